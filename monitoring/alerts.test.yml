@@ -92,6 +92,17 @@ tests:
           - { labels: 'ALERTS{alertname="ClusterActorsDataNotServed", alertstate="firing", job="f", instance="w1", clusteractors_state="waiting", severity="page"}', value: 1 }
           - { labels: 'ALERTS{alertname="ClusterActorsCopiesMissing", alertstate="firing", job="f", instance="w1", severity="ticket"}', value: 1 }
 
+  - name: A restart of the database raises nothing, but a longer outage does
+    interval: 15s
+    input_series:
+      - { series: 'clusteractors_database_reachable{job="f", instance="a"}', values: '1 0 1x10' }
+      - { series: 'clusteractors_database_reachable{job="f", instance="b"}', values: '1 0x11' }
+    promql_expr_test:
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 2m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsDatabaseAway", alertstate="firing", job="f", instance="b", severity="page"}', value: 1 }
+
   - name: A restarted voter raises nothing, but one that has lost its ballot and a worker outside the fleet do
     interval: 15s
     input_series:

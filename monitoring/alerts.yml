@@ -38,6 +38,14 @@ groups:
           summary: "{{ $labels.service_instance_id }} runs, but is not a working part of {{ $labels.job }}"
           description: "The node's /readyz has the reason. Check its clustersServer, its secret and its network."
 
+      - alert: ClusterActorsDatabaseAway
+        expr: clusteractors_database_reachable == 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.service_instance_id }} cannot use the fleet's PostgreSQL database"
+          description: "Its calls to rooms and the fleet store fail. The node's log has the reason."
+
       # A lost node counts until it returns or manager.keepGone has passed. The second term serves a leader of version 0.6.
       - alert: ClusterActorsServerLost
         expr: |

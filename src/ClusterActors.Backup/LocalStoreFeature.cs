@@ -49,6 +49,9 @@ internal sealed class LocalStoreFeature(OriginStores stores) : INodeFeature
                 node.Add<IDataOrigins>(node.Add(stores));
                 node.Add(new OriginStatusTable());
                 break;
+            case StartStage.Prepare when node.Handler is { UsesData: true } && node.Settings.PostgreSql.IsOn:
+                throw new StartupException(
+                    $"The handler {node.Handler.GetType().Name} uses a local store (UsesData), which needs a disk and voters. On PostgreSQL, use IFleetStore or rooms instead.");
             case StartStage.Prepare when node.Handler is { UsesData: true }:
                 EntryStore.CheckLibrary();
                 break;

@@ -18,5 +18,6 @@ internal static class PostgreSqlFeatures
 {
     /// <summary>Lets a node run on PostgreSQL. The features do nothing unless <c>postgreSql.connectionString</c> is set.</summary>
     public static AkkaConfigurationBuilder AddPostgreSqlFeatures(this AkkaConfigurationBuilder akka) => akka
-        .AddNodeFeature(new PostgreSqlFeature());
+        .AddNodeFeature(new PostgreSqlFeature())
+        .AddNodeFeature(new LeaseFeature());
 }

@@ -45,7 +45,9 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
         addition?.AddFeatures(akka);
         var loaded = ApplicationSettings.Load(services.GetRequiredService<IConfiguration>(), inCode, DefaultDirectory);
         var settings = loaded.Settings;
-        if (!settings.ClustersSwitch)
+        if (settings is { ClustersSwitch: true, PostgreSql.IsOn: true, IsLoopbackHost: true })
+            log.LogInformation("ClusterActors forms a fleet with the instances on this machine. To include other machines, set security.secretFile");
+        else if (settings is { ClustersSwitch: false, PostgreSql.IsOn: false })
             log.LogInformation("ClusterActors runs as a single instance, with its data in {Directory}. To form a fleet, set clustersServer", settings.DataDirectory);
         else if (settings.Node != ApplicationSettings.SingleNode && NodeFolder.Exists(settings.DataDirectory, ApplicationSettings.SingleNode))
             log.LogWarning("The fleet does not use the data that this application stored as a single instance, in {Directory}", Path.Combine(settings.DataDirectory, ApplicationSettings.SingleNode));
@@ -88,7 +90,12 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
     private string? DefaultDirectory(bool isFleet)
     {
         if (IsInTest)
+        {
+            if (isFleet)
+                log.LogWarning("This instance of a fleet keeps its data and votes in a temporary directory, because the application has loaded TestHost. Set dataDirectory to keep them");
             return (_temporary ??= Directory.CreateTempSubdirectory("clusteractors-")).FullName;
+        }
+
         if (Environment.GetEnvironmentVariable("STATE_DIRECTORY") is { Length: > 0 } ofSystemd)
             return ofSystemd.Split(':')[0];
 

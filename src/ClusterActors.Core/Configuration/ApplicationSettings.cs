@@ -28,14 +28,16 @@ internal static class ApplicationSettings
         ConfigurationLoader.Load(configuration, (written, reference, journal) =>
         {
             written = written.Under(SectionOf(inCode, "ClusterActorsOptions", reference));
-            var isFleet = Find(written, "clustersSwitch") is HoconScalar { Text: var text } ? text == "1" : Has(written, "clustersServer");
+            var hasDatabase = Has(written, "postgreSql.connectionString");
+            var isFleet = Find(written, "clustersSwitch") is HoconScalar { Text: var text } ? text == "1" : hasDatabase || Has(written, "clustersServer");
+            var needsDirectory = !hasDatabase && !Has(written, "dataDirectory");
             var defaults = new Dictionary<string, string> { ["port"] = "", ["http.enabled"] = "off", ["worker.maxClientCount"] = "1000000" };
             if (!isFleet)
                 (defaults["clustersSwitch"], defaults["node"]) = ("0", SingleNode);
-            if (!Has(written, "dataDirectory") && defaultDirectory(isFleet) is { } directory)
+            if (needsDirectory && defaultDirectory(isFleet) is { } directory)
                 defaults["dataDirectory"] = directory;
-            else if (!Has(written, "dataDirectory"))
-                journal.Refuse($"{KnownKeys.Root}.dataDirectory", null, "an instance of a fleet keeps its data and votes there", "a directory that survives a deployment");
+            else if (needsDirectory)
+                journal.Refuse($"{KnownKeys.Root}.dataDirectory", null, "an instance of a fleet keeps its data and votes there", "a directory that survives a deployment, or AddClusterActorsPostgreSql");
             journal.NeedsNoPort = true;
             RefuseUnused(written, isFleet, journal);
             return SectionOf(defaults, "the defaults of AddClusterActors", reference).Under(written);

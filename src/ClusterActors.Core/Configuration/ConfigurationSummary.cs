@@ -88,7 +88,7 @@ public static class ConfigurationSummary
         }
 
         var named = settings.Changed.Any(change => change.Key == "node");
-        if (settings.ClustersSwitch && !named && settings.ClustersPort == 0 && settings.Ports.All(port => port == 0))
+        if (settings is { ClustersSwitch: true, PostgreSql.IsOn: false } && !named && settings.ClustersPort == 0 && settings.Ports.All(port => port == 0))
         {
             warnings.Add(
                 $"The id {settings.Node} is shared by every node on this machine that uses only port 0. Set node to a unique id.");
@@ -181,6 +181,7 @@ public static class ConfigurationSummary
     private static string Dials(NodeSettings settings) => settings switch
     {
         { ClustersSwitch: false } => "It connects to no other node.",
+        { PostgreSql.IsOn: true } => $"It finds the other nodes in {settings.PostgreSql}, and writes nothing to disk.",
         { ClustersServer.Count: 0 } => "It has no other manager to connect to.",
         _ => $"Its managers are {string.Join(", ", settings.ClustersServer)}; it connects to each of them except itself.",
     };

@@ -24,10 +24,13 @@ internal static class MachineNames
     }
 
     /// <summary>Returns the id for a machine name and a port that only one node on that machine uses.</summary>
-    public static string IdOf(string machine, int port)
+    public static string IdOf(string machine, int port) => IdOf(machine, port.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Returns the id for a machine name and a text that tells the nodes on that machine apart.</summary>
+    public static string IdOf(string machine, string instance)
     {
         var plain = Plain(machine);
-        var suffix = Suffix(port);
+        var suffix = $"-{instance}";
         if (plain == machine && plain.Length + suffix.Length <= NodeFolder.MaxNodeLength)
             return plain + suffix;
 

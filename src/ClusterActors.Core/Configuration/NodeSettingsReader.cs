@@ -19,7 +19,8 @@ internal static class NodeSettingsReader
         var below = (HoconSection)reference.Members[KnownKeys.Root];
         var keys = new KnownKeys(below);
         CheckOtherNames(written, keys, journal, mentioned);
-        var reader = new SettingsReader(KnownKeys.Root, SectionOf(written, KnownKeys.Root, journal) ?? below, below, keys, journal);
+        var section = SectionOf(written, KnownKeys.Root, journal) ?? below;
+        var reader = new SettingsReader(KnownKeys.Root, section, below, keys, journal);
         var settings = reader.Complete(new NodeSettings
         {
             Node = reader.Text("node", NodeFolder.Allowed, IsNodeOrEmpty),
@@ -59,6 +60,8 @@ internal static class NodeSettingsReader
             Compat = CompatSettings.Read(reader.Section("compat")),
         });
 
+        if (settings.PostgreSql.IsOn)
+            settings = DisposableNode.Complete(settings, section, below, machineName);
         NodeSettingsRules.Check(settings, reader.Refuse, journal.NeedsNoPort);
         settings.Worker.Limits.Check(reader, settings.Connection.MaxMessageBytes);
         var (node, former) = settings.Node.Length > 0 ? (settings.Node, null) : DefaultNode(settings, machineName);

@@ -9,14 +9,12 @@ internal static class NodeSettingsRules
     public static void Check(NodeSettings settings, Refusal refuse, bool needsNoPort)
     {
         CheckPorts(settings, refuse);
-        if (settings.ClustersSwitch)
-        {
-            CheckManagers(settings, refuse);
-        }
-        else
-        {
+        if (!settings.ClustersSwitch)
             CheckStandalone(settings, refuse, needsNoPort);
-        }
+        else if (settings.PostgreSql.IsOn)
+            DisposableNode.Check(settings, refuse);
+        else
+            CheckManagers(settings, refuse);
     }
 
     private static void CheckPorts(NodeSettings settings, Refusal refuse)

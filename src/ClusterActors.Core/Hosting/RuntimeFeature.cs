@@ -22,7 +22,7 @@ internal sealed class RuntimeFeature : INodeFeature
         : Math.Min(settings.Worker.MaxReaderWriters, Math.Max(1, Environment.ProcessorCount / 2));
 
     /// <summary>Whether the node locks its folder at startup. Otherwise the first use of the fleet store does.</summary>
-    public static bool LocksAtStartup(NodeContext node) => node.Settings.ClustersSwitch || node.Handler is { UsesData: true };
+    public static bool LocksAtStartup(NodeContext node) => !node.Settings.PostgreSql.IsOn && (node.Settings.ClustersSwitch || node.Handler is { UsesData: true });
 
     /// <exception cref="StartupException">Another process uses the folder.</exception>
     public static void LockFolder(NodeContext node) =>

@@ -47,15 +47,16 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
     }
 
     /// <summary>
-    /// Links to the managers that the database lists, and to the leader. A manager that is no longer listed is given up only if
-    /// it has no link either, because after an outage of the database the list is incomplete.
+    /// Links to the managers that the database lists, and to the leader. Just after an outage of the database the list is
+    /// incomplete, so an open link to a manager that it lacks is kept for a while.
     /// </summary>
     public void FollowList(DatabaseView? before, DatabaseView view)
     {
         var wanted = view.Others.Where(other => other.IsManager).Select(other => other.Run.Node).ToHashSet();
         if (view.Lease?.Holder is { } leader && leader.Node != State.Self.Node)
             wanted.Add(leader.Node);
-        foreach (var gone in _dialed.Where(name => !wanted.Contains(name) && routes.Find(name) is null).ToList())
+        var isComplete = options.Gate.Now - State.Database!.ReachableSince > State.Settings.Lease;
+        foreach (var gone in _dialed.Where(name => !wanted.Contains(name) && (isComplete || routes.Find(name) is null)).ToList())
         {
             _dialed.Remove(gone);
             Gateway.Tell(new GatewayCommands.HangUp(gone));

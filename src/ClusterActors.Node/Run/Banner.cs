@@ -49,6 +49,10 @@ internal static class Banner
             yield return $"  {command} allocate{manager}    show which worker a client is sent to (--explain shows why)";
             yield return $"  {command} try{manager}         connect as a client and send a message";
         }
+        else if (settings is { ClustersSwitch: true, PostgreSql.IsOn: true })
+        {
+            yield return $"This node reports to the managers that it finds in {settings.PostgreSql}.";
+        }
         else if (settings.ClustersSwitch)
         {
             yield return "This node reports to " + string.Join(" and ", settings.ClustersServer) + ". To see it in the fleet, run:";

@@ -1,0 +1,61 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using ClusterActors.Actors.Configuration.Hocon;
+
+namespace ClusterActors.Actors.Configuration;
+
+/// <summary>Completes the settings of a node on PostgreSQL, which has no stable name, address or disk.</summary>
+internal static class DisposableNode
+{
+    private const int SuffixLength = 6;
+
+    /// <summary>Generates or detects the id, address and ports that the user has not set.</summary>
+    /// <param name="settings">The settings as they were read.</param>
+    /// <param name="written">Section <c>clusterActors</c>, including the defaults.</param>
+    /// <param name="reference">The same section of reference.hocon.</param>
+    /// <param name="machineName">The first part of a generated id.</param>
+    public static NodeSettings Complete(NodeSettings settings, HoconSection written, HoconSection reference, string machineName)
+    {
+        // Without a secret, the cluster ports listen on loopback only.
+        var isOnNetwork = settings.Security.AsksForProof || settings.Security.Insecure;
+        return settings with
+        {
+            Node = settings.Node.Length > 0 ? settings.Node : MachineNames.IdOf(machineName, RandomNumberGenerator.GetHexString(SuffixLength, lowercase: true)),
+            Host = !IsSet("host") && isOnNetwork && Choose(OwnAddresses()) is { } address ? address.ToString() : settings.Host,
+            ClustersPort = IsSet("clustersPort") ? settings.ClustersPort : 0,
+            ClustersServer = IsSet("clustersServer") ? settings.ClustersServer : [],
+            AkkaPort = IsSet("akkaPort") ? settings.AkkaPort : 0,
+        };
+
+        bool IsSet(string key) => written.Members.GetValueOrDefault(key) is { } value and not HoconNull && value.Origin != reference.Members[key].Origin;
+    }
+
+    /// <summary>Returns the address at which other machines most likely reach this one; null if it has none.</summary>
+    public static IPAddress? Choose(IEnumerable<(IPAddress Address, bool HasGateway)> addresses) => addresses
+        .Where(own => !IPAddress.IsLoopback(own.Address) && !own.Address.IsIPv6LinkLocal && own.Address.GetAddressBytes() is not [169, 254, _, _])
+        .OrderByDescending(own => own.HasGateway)
+        .ThenByDescending(own => own.Address.AddressFamily == AddressFamily.InterNetwork)
+        .Select(own => own.Address)
+        .FirstOrDefault();
+
+    /// <summary>Refuses the settings that need voters or a disk.</summary>
+    public static void Check(NodeSettings settings, NodeSettingsRules.Refusal refuse)
+    {
+        const string Remedy = "no such setting, or no postgreSql.connectionString";
+        if (settings.ClustersServer.Count > 0)
+            refuse("clustersServer", "nodes on PostgreSQL find each other in the database", Remedy);
+        if (settings.ClustersWitness.Count > 0)
+            refuse("clustersWitness", "a fleet on PostgreSQL has no voters", Remedy);
+        if (settings.Worker.KeepChanges)
+            refuse("worker", "worker.keepChanges needs a disk, and nodes on PostgreSQL write nothing to disk", Remedy);
+    }
+
+    private static IEnumerable<(IPAddress, bool)> OwnAddresses() =>
+        from adapter in NetworkInterface.GetAllNetworkInterfaces()
+        where adapter.OperationalStatus is OperationalStatus.Up or OperationalStatus.Unknown && adapter.NetworkInterfaceType != NetworkInterfaceType.Loopback
+        let properties = adapter.GetIPProperties()
+        from unicast in properties.UnicastAddresses
+        select (unicast.Address, properties.GatewayAddresses.Count > 0);
+}

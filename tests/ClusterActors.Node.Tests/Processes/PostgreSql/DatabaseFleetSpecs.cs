@@ -1,0 +1,136 @@
+using System.Net;
+using ClusterActors.Client;
+using ClusterActors.Node.Tests.Operator;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Rooms.Tests;
+using ClusterActors.TestSupport;
+using Npgsql;
+
+namespace ClusterActors.Node.Tests.Processes.PostgreSql;
+
+/// <summary>Processes of the program whose only setting for their fleet is a connection string.</summary>
+[Trait("Category", "Slow")]
+public sealed class DatabaseFleetSpecs(PostgreSqlServer server) : IClassFixture<PostgreSqlServer>, IAsyncLifetime
+{
+    private readonly List<NodeProcess> _nodes = [];
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        foreach (var node in _nodes)
+            await node.DisposeAsync();
+    }
+
+    [SkippableFact]
+    public async Task Behind_PgBouncer_a_fleet_is_managed_as_with_voters_and_does_not_see_another_fleet()
+    {
+        await using var bouncer = await PgBouncerServer.StartAsync(new NpgsqlConnectionStringBuilder(await server.CreateSchemaAsync()));
+        var nodes = await StartAsync(3, bouncer.ConnectionString, "postgreSql.schema=managed");
+        var stranger = await StartAsync(1, bouncer.ConnectionString, "postgreSql.schema=stranger");
+        var view = await AgreeAsync(nodes);
+        Assert.Equal(3, view.Nodes.Count);
+        Assert.Single((await AgreeAsync(stranger)).Nodes);
+
+        var follower = view.Nodes.First(node => node.Node != view.Authority).Node;
+        Assert.Contains($"leader {view.Authority}", await RunAsync(0, nodes[0], "status"), StringComparison.Ordinal);
+        await RunAsync(0, nodes[1], "allocate");
+        await RunAsync(0, nodes[2], "command", follower, "add-workers", "1");
+        Assert.Contains("has no voters", await RunAsync(1, nodes[0], "voters", "add", follower), StringComparison.Ordinal);
+        await RunAsync(0, nodes[0], "handover", follower);
+        var handedOver = await AgreeAsync(nodes, after: view);
+        Assert.Equal(follower, handedOver.Authority);
+
+        // The frozen leader wakes up with an epoch that it must not use.
+        var frozen = nodes.Single(node => node.Manager.ToString() == handedOver.Holder);
+        await frozen.PauseAsync();
+        var replaced = await AgreeAsync([.. nodes.Except([frozen])], after: handedOver);
+        frozen.Send(Signal.Continue);
+        Assert.InRange((await AgreeAsync(nodes, after: handedOver)).Epoch, replaced.Epoch, long.MaxValue);
+        Assert.Contains($"lost management authority at epoch {handedOver.Epoch}", frozen.Output, StringComparison.Ordinal);
+        await RunAsync(0, frozen, "command", follower, "add-workers", "1");
+    }
+
+    [SkippableFact]
+    public async Task While_the_database_is_away_clients_and_groups_continue_and_afterwards_the_fleet_heals()
+    {
+        var admin = await server.CreateSchemaAsync();
+        await PostgreSqlServer.ExecuteAsync(admin, "CREATE DATABASE away");
+        var database = new NpgsqlConnectionStringBuilder(admin) { Database = "away" }.ConnectionString;
+        var ports = new[] { FreePort.Next(), FreePort.Next() };
+        var nodes = (await Task.WhenAll(ports.Select(port => StartAsync(1, database, "worker.handler=chat", "authority.lease=3s", $"http.port={port}")))).SelectMany(one => one).ToArray();
+        var before = await AgreeAsync(nodes);
+        await using var ann = await EnterAsync(nodes[0], "Ann");
+        using var http = new HttpClient();
+        foreach (var port in ports)
+            await Fleet.HoldsAsync(async () => await ReadinessAsync(port) == HttpStatusCode.OK, Context);
+
+        await PostgreSqlServer.ExecuteAsync(admin, "ALTER DATABASE away ALLOW_CONNECTIONS false");
+        await PostgreSqlServer.ExecuteAsync(admin, "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE datname = 'away'");
+        await Fleet.HoldsAsync(async () => (await Fleet.ViewAsync(nodes[0].Manager))?.Why?.Contains("database cannot be used", StringComparison.Ordinal) == true, Context);
+
+        await using var bo = await EnterAsync(nodes[1], "Bo");
+        await bo.SendAsync("op=say&id=1&text=still here");
+        while (!(await ann.ReceiveAsync()).Contains("text=still here", StringComparison.Ordinal))
+        {
+        }
+
+        Assert.Equal([HttpStatusCode.OK, HttpStatusCode.OK], await Task.WhenAll(ports.Select(ReadinessAsync)));
+        Assert.Matches(@"clusteractors_database_reachable\S* 0", await http.GetStringAsync(new Uri($"http://127.0.0.1:{ports[0]}/metrics")));
+
+        await PostgreSqlServer.ExecuteAsync(admin, "ALTER DATABASE away ALLOW_CONNECTIONS true");
+        await AgreeAsync(nodes, after: before);
+        await RunAsync(0, nodes[1], "allocate");
+
+        async Task<HttpStatusCode> ReadinessAsync(int port)
+        {
+            using var response = await http.GetAsync(new Uri($"http://127.0.0.1:{port}/readyz"));
+            return response.StatusCode;
+        }
+    }
+
+    [Fact]
+    public async Task A_handler_with_a_local_store_is_refused_with_the_remedy()
+    {
+        await using var node = NodeProcess.Start(NodeProcess.Call([$"postgreSql.connectionString=\"Host=127.0.0.1;Port={FreePort.Next()}\"", "port=[0]", "worker.handler=data"]));
+
+        Assert.NotEqual(0, await node.EndAsync());
+        Assert.Contains("On PostgreSQL, use IFleetStore or rooms instead", node.Output, StringComparison.Ordinal);
+    }
+
+    private static async Task<TextClient> EnterAsync(NodeProcess node, string name)
+    {
+        var client = await TextClient.ConnectAsync(node);
+        Assert.StartsWith("event=entered", await client.AskAsync($"op=enter&room=tea&name={name}"), StringComparison.Ordinal);
+        return client;
+    }
+
+    private async Task<string> RunAsync(int expectedCode, NodeProcess manager, params string[] arguments)
+    {
+        var console = CapturedConsole.WithRealTime(width: 200);
+        var code = await console.RunAsync([.. arguments, "--manager", manager.Manager.ToString()]);
+        Assert.True(code == expectedCode, $"{arguments[0]} ended with {code}: {console.Output}{console.Errors}\n{Context()}");
+        return console.Output + console.Errors;
+    }
+
+    private async Task<NodeProcess[]> StartAsync(int count, string database, params string[] settings)
+    {
+        NodeProcess[] nodes = [.. Enumerable.Range(0, count).Select(_ => NodeProcess.Start(NodeProcess.Call([$"postgreSql.connectionString=\"{database}\"", "port=[0]", .. settings])))];
+        _nodes.AddRange(nodes);
+        return await Task.WhenAll(nodes.Select(NodeProcess.ReadyAsync));
+    }
+
+    /// <summary>Waits until all nodes see each other up, and name one leader that is newer than that of an earlier view.</summary>
+    private async Task<ViewReply> AgreeAsync(NodeProcess[] nodes, ViewReply? after = null)
+    {
+        ViewReply?[] views = [];
+        await Fleet.HoldsAsync(
+            async () => (views = await Task.WhenAll(nodes.Select(node => Fleet.ViewAsync(node.Manager)))).All(view =>
+                view is { Authority.Length: > 0 } && view.Epoch > (after?.Epoch ?? 0) && (view.Holder, view.Epoch) == (views[0]?.Holder, views[0]?.Epoch)
+                && nodes.All(node => view.Nodes.Any(seen => seen.ClustersPort == node.ClusterPort && seen.State == ServerState.Up))),
+            Context);
+        return views[0]!;
+    }
+
+    private string Context() => string.Join("\n\n", _nodes.Select(node => string.Join('\n', node.Output.Split('\n').TakeLast(30))));
+}
