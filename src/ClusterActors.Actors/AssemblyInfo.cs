@@ -136,6 +136,7 @@ using System.Runtime.CompilerServices;
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.RoomPage<>))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.RoomServices))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.StoredRoom))]
+[assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.Subscriber))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.StoreChange))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.StoreChangeKind))]
 

@@ -50,3 +50,9 @@ internal sealed class RefusingRouter(string reason) : IRoomRouter
 
     public void Send(RoomRequest request) => request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Refused, reason));
 }
+
+/// <summary>Sends replies to an actor.</summary>
+internal sealed class ActorReplyTarget(IActorRef actor) : IRoomReplyTarget
+{
+    public void OnReply(RoomReply reply) => actor.Tell(reply, ActorRefs.NoSender);
+}

@@ -30,12 +30,13 @@ internal static class LostMessages
     }
 
     /// <summary>Checks the rooms that have subscribers here, after another worker has failed. Nothing else may call them soon.</summary>
+    /// <remarks>A room that knows its subscribers starts in any case, because it stays in memory for them.</remarks>
     public static async Task CheckSubscribedAsync(RoomRuntime runtime) => await Parallel.ForEachAsync(
         await runtime.Node.Audience.ListSubscribedAsync().ConfigureAwait(false),
         new ParallelOptions { MaxDegreeOfParallelism = MaxChecks },
         async (room, _) =>
         {
-            if (await MayHaveLostAsync(runtime, room).ConfigureAwait(false))
+            if (runtime.FindType(room.Type) is { KnowsSubscribers: true } || await MayHaveLostAsync(runtime, room).ConfigureAwait(false))
                 await RestartAsync(runtime, room).ConfigureAwait(false);
         }).ConfigureAwait(false);
 

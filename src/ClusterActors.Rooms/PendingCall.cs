@@ -9,6 +9,8 @@ internal readonly record struct OutgoingCall(RoomKey Room, RoomRequestKind Kind,
     public RoomKey[] Callers { get; init; } = [];
 
     public string? TraceParent { get; init; }
+
+    public (long Stream, long Sequence) OneWay { get; init; }
 }
 
 /// <summary>The reply type of a call without a result.</summary>
@@ -45,7 +47,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         Runtime = runtime;
         Room = call.Room;
         Hash = call.Room.GetHashCode();
-        _name = call.Kind == RoomRequestKind.Call ? call.Call : call.Kind.ToString();
+        _name = call.Call.Length > 0 ? call.Call : call.Kind.ToString();
         _timeout = call.Deadline - call.SentAt;
     }
 
@@ -66,6 +68,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         {
             Callers = call.Callers,
             TraceParent = call.TraceParent,
+            OneWay = call.OneWay,
             ReplyTo = this,
         };
         _cancellation = cancellation.UnsafeRegister(static (pending, token) => ((PendingCall)pending!).Cancel(token), this);
@@ -189,9 +192,17 @@ internal abstract class PendingCall : IRoomReplyTarget
     private void Finish(RoomReply reply, bool mayHaveHappened)
     {
         Release();
+        if (reply.ErrorType?.StartsWith(RoomReply.RefusalType, StringComparison.Ordinal) == true)
+        {
+            var code = reply.ErrorType[RoomReply.RefusalType.Length..];
+            SetException(new RoomException(RoomError.Refused, reply.Error ?? "") { Code = RoomClass.IsName(code) ? code : null });
+            return;
+        }
+
         if (reply.Status != RoomStatus.Done)
         {
-            Throw(ErrorOf(reply.Status), reply.Error ?? $"The room replied with status {reply.Status}.", mayHaveHappened, reply.ErrorType);
+            var (error, type) = reply.ErrorType == RoomReply.CycleType ? (RoomError.Cycle, null) : (ErrorOf(reply.Status), reply.ErrorType);
+            Throw(error, reply.Error ?? $"The room replied with status {reply.Status}.", mayHaveHappened, type);
             return;
         }
 

@@ -30,11 +30,6 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
         public static Signal Check { get; } = new();
     }
 
-    private sealed class ActorReplyTarget(IActorRef actor) : IRoomReplyTarget
-    {
-        public void OnReply(RoomReply reply) => actor.Tell(reply, ActorRefs.NoSender);
-    }
-
     /// <summary>How many milliseconds the clocks of workers may differ. A request still runs this long after its deadline.</summary>
     public const long ClockTolerance = 2000;
 
@@ -52,6 +47,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
 
     private readonly Queue<RoomRequest> _queue = new(1);
     private readonly RecentCalls _recent = new();
+    private readonly CycleCheck _cycles = new();
     private readonly CheckTimer _checks = new(Context.Self, Signal.Check);
     private CancellationTokenSource _cancel = new();
     private RoomType? _type;
@@ -60,6 +56,8 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
     private RoomInstance? _instance;
     private RoomTurn? _turn;
     private RoomOutbox? _outbox;
+    private RoomCourier? _courier;
+    private SubscriberCheck? _subscribers;
     private RoomReply? _closed;
     private ITimer? _dueTimer;
     private long _abandonAt = Never;
@@ -75,7 +73,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
 
     private bool IsQuiet => _turn is null && _outbox?.IsEmpty != false;
 
-    public static Props Props(RoomRuntime runtime, IRoomParent parent) => Akka.Actor.Props.CreateBy(new Producer(runtime, parent));
+    public static Props Props(RoomRuntime runtime, IRoomParent parent) => Akka.Actor.Props.CreateBy(new RoomActorProducer(runtime, parent));
 
     /// <summary>Whether a request with this deadline is refused.</summary>
     public static bool HasExpired(long deadline, long now) => now - ClockTolerance > deadline;
@@ -84,6 +82,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
     {
         _dueTimer?.Dispose();
         _checks.Dispose();
+        _courier?.Dispose();
         if (_turn is not null)
             _instance?.Abandon(_turn);
         _instance?.Dispose();
@@ -106,18 +105,29 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
             case LoadEnded load when load.Owner == this:
                 EndLoad(load);
                 break;
+            case RoomCourier.Ended ended when ended.Owner == _courier && _closed is null:
+                if (_courier.End(ended))
+                    _outbox!.RequestWrite();
+                break;
+            case SubscriberCheck.Requested:
+                _subscribers?.Request();
+                break;
+            case SubscriberCheck.Ended ended:
+                _subscribers?.End(ended);
+                break;
             case Signal when ReferenceEquals(message, Signal.Due):
                 WatchNextDue(force: true);
                 break;
             case Signal:
                 Check(RoomRuntime.RealNow);
                 break;
-            case StopIfIdle when IsQuiet && _queue.Count == 0 && _live?.IdleFor >= runtime.Options.IdleTimeout:
+            case StopIfIdle when IsQuiet && _queue.Count == 0 && _live?.IdleFor >= runtime.Options.IdleTimeout && _instance?.Relations.NeedsWake != true:
                 Close(RoomStatus.Retry, "The room is stopping because it was idle.");
                 break;
             case StopRoom when !IsStopping:
                 // All rooms of a shard wait for this one, and a write to a store that cannot be reached does not end.
                 _stopAt = RoomRuntime.RealNow + (runtime.Hosting.State.Outage is null ? GracePeriod : 0);
+                PrepareMove();
                 Close(RoomStatus.Retry, "The room is stopping or moving to another worker.");
                 break;
         }
@@ -144,7 +154,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
             ReplyToDuplicate(request, known);
         else if (_closed is not null)
             RefuseAsClosed(request);
-        else if (request.Kind > RoomRequestKind.Wake || (request.Kind == RoomRequestKind.Call && !_type!.MethodsByName.ContainsKey(request.Call)))
+        else if (request.Kind is RoomRequestKind.KeepAlive or > RoomRequestKind.Unsubscribe || (request.IsCall && !_type!.MethodsByName.ContainsKey(request.Call)))
             _recent.Refuse(request, RoomStatus.Unknown, _type!.State is null ? NotRegistered : $"The room's worker has a version of {_type.Class.Name} that does not handle this call.");
         else if (request is { Kind: RoomRequestKind.Delete, Json.Length: > 0 } && _instance is not null && MayAct())
             TryAnswerWithoutTurn(_instance, request);
@@ -152,13 +162,27 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
             _queue.Enqueue(request);
         else
             RefuseAsOverloaded(request);
+        _cycles.Note(request, _turn);
 
         // An alarm that is due runs before the request that the scanner has sent for it.
         if (request.Kind == RoomRequestKind.Wake)
         {
             _answerWakesAt = Math.Min(_answerWakesAt, RoomRuntime.RealNow + WakeTimeout);
             WatchNextDue(force: true);
+            _subscribers?.Request();
+            if (TokenOf(request) != 0)
+                _courier?.Retry();
         }
+    }
+
+    /// <summary>Has the next instance start without a call, if there are one-way calls to deliver or subscribers to serve.</summary>
+    private void PrepareMove()
+    {
+        if (_closed is not null || _instance is null || !parent.MayAct)
+            return;
+        _instance.IsMoving = true;
+        if (_instance.Relations.NeedsWake)
+            _outbox!.RequestWrite();
     }
 
     private void RefuseAsOverloaded(RoomRequest request)
@@ -228,6 +252,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
         {
             _instance = new RoomInstance(runtime, _type!, new RoomKey(_type!.Name, _id), room);
             _outbox = new RoomOutbox(runtime, _type, _instance, _recent);
+            _subscribers = new SubscriberCheck(runtime, _instance, Self);
             _answerWakesAt = _answerWakesAt == Never ? Never : RoomRuntime.RealNow + WakeTimeout;
             WatchNextDue(force: true);
         }
@@ -249,6 +274,11 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
                 RunNext(_instance);
             if (_closed is not null && IsQuiet)
                 ConfirmMessages();
+            if (_instance is not null && _closed is null && (_instance.Relations.NeedsWake || _courier is not null) && MayAct())
+            {
+                (_courier ??= new RoomCourier(runtime, _type!, _instance, Self)).Continue();
+                _subscribers!.Continue();
+            }
         }
         while (TryWriteImmediately());
 
@@ -281,7 +311,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
         }
         else if (_type!.State is null)
         {
-            ReplyOutOfOrder(instance, request => request.Kind == RoomRequestKind.Wake && !instance.HasAlarms);
+            ReplyOutOfOrder(instance, request => request.Kind == RoomRequestKind.Wake && !instance.NeedsWake);
             Close(RoomStatus.Unknown, NotRegistered);
         }
     }
@@ -301,7 +331,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
     {
         // Alarms and timers take turns with calls, so that neither can starve the other. A deletion makes them pointless.
         var runsDue = _isDue && (_queue.Count == 0 || (!_lastTurnWasDue && _queue.Peek().Kind != RoomRequestKind.Delete));
-        if (!runsDue && _queue.Peek() is var request && TryAnswerWithoutTurn(instance, request))
+        if (!runsDue && !(instance.MustStart && _queue.Peek().Kind == RoomRequestKind.Wake) && _queue.Peek() is var request && TryAnswerWithoutTurn(instance, request))
         {
             _queue.Dequeue();
             _lastTurnWasDue = false;
@@ -343,9 +373,16 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
         else if (request.Kind == RoomRequestKind.Delete)
         {
             AbandonForDeletion();
-            instance.Delete();
+            instance.Delete(isForced: request.Json.Length > 0);
             WatchNextDue(force: false);
             _outbox!.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);
+        }
+        else if (instance.AnswerFromRelations(request) is { } reply)
+        {
+            if (reply.Status == RoomStatus.Retry)
+                _recent.Refuse(request, reply);
+            else
+                _outbox!.Answer(request, reply, changesRecord: request.Kind == RoomRequestKind.EndOfStream);
         }
         else
         {
@@ -365,7 +402,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
     {
         var turn = _turn is null ? Never : _abandonAt == Never ? _turn.Deadline : _abandonAt;
         var chores = _instance is null || _closed is not null ? Never : Math.Min(_answerWakesAt, _instance.ConfirmMessagesAt);
-        return Math.Min(Math.Min(turn, chores), _stopAt);
+        return Math.Min(Math.Min(turn, chores), Math.Min(_stopAt, _cycles.NextDue));
     }
 
     /// <summary>Does what was waiting for a time.</summary>
@@ -385,6 +422,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
             _ = _cancel.CancelAsync();
         }
 
+        _cycles.RefuseOverdue(now, _turn, _queue, _recent);
         if (_instance is null || _closed is not null || !MayAct())
             return;
         if (now >= _answerWakesAt)
@@ -453,11 +491,14 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
         var isCancelled = wasLate && failure is OperationCanceledException;
         if (failure is RefusedException { Status: RoomStatus.Retry })
             Monitor.Stuck(_type!, _id, OperationOf(turn), failure.Message);
-        else if (!isCancelled)
+        else if (!isCancelled && turn.Refusal is null)
             Monitor.Failed(_type!, _id, OperationOf(turn), failure);
-        var (status, type, problem) = failure is RefusedException refusal
-            ? (refusal.Status, null, failure.Message)
-            : (RoomStatus.Failed, failure.GetType().FullName, $"The room threw {failure.GetType().Name}: {failure.Message}");
+        var (status, type, problem) = failure switch
+        {
+            RefusedException invalid => (invalid.Status, null, failure.Message),
+            RoomException refusal when refusal == turn.Refusal => (RoomStatus.Failed, RoomReply.RefusalType + refusal.Code, failure.Message),
+            _ => (RoomStatus.Failed, failure.GetType().FullName, $"The room threw {failure.GetType().Name}: {failure.Message}"),
+        };
         if (turn.Kind == TurnKind.Start)
         {
             Close(status, $"The room cannot start. {problem}", type);
@@ -546,15 +587,4 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
     private static long TokenOf(RoomRequest wake) => Utf8Parser.TryParse(wake.Json, out long token, out _) ? token : 0;
 
     private static string OperationOf(RoomTurn turn) => turn.Kind.ToString().ToLowerInvariant();
-
-    private sealed class Producer(RoomRuntime runtime, IRoomParent parent) : IIndirectActorProducer
-    {
-        public Type ActorType => typeof(RoomActor);
-
-        public ActorBase Produce() => new RoomActor(runtime, parent);
-
-        public void Release(ActorBase actor)
-        {
-        }
-    }
 }

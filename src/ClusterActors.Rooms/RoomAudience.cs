@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Rooms;
@@ -14,12 +15,24 @@ internal interface IRoomAudience
 
     /// <summary>Sends a message to the subscribers, and waits while other workers lag.</summary>
     /// <returns>False if the node has stopped.</returns>
-    ValueTask<bool> PublishAsync(RoomKey room, MessageKind kind, byte[] payload);
+    ValueTask<bool> PublishAsync(RoomKey room, Publication message);
+
+    /// <summary>Adds a client of any worker to a room's group, in order with the messages from this worker.</summary>
+    Task AddAsync(RoomKey room, string connectionId);
+
+    /// <summary>Removes a client of any worker from a room's group, in order with the messages from this worker.</summary>
+    void Remove(RoomKey room, string connectionId);
+
+    /// <summary>Returns the subscriptions whose client is certainly not in the room's group, and whether all their workers have replied.</summary>
+    Task<(IReadOnlyList<Subscription> Gone, bool IsComplete)> FindGoneAsync(RoomKey room, IReadOnlyList<Subscription> subscriptions);
 
     /// <summary>Subscribes a client, and waits until the other workers know of it.</summary>
     Task SubscribeAsync(RoomKey room, IClient client);
 
     void Unsubscribe(RoomKey room, IClient client);
+
+    /// <summary>The groups of this worker's clients.</summary>
+    ISubscriberGroups Groups { get; }
 
     /// <summary>Lists the rooms that have subscribers on this worker, except for those whose group has a hashed name.</summary>
     Task<IReadOnlyList<RoomKey>> ListSubscribedAsync();
@@ -38,6 +51,8 @@ internal sealed class RoomAudience(IBusinessHost host, ISubscriberGroups? groups
 
     public int MaxBytes => maxBytes;
 
+    public ISubscriberGroups Groups => groups ?? throw new InvalidOperationException("This node has no worker, so it has no clients.");
+
     /// <summary>Returns the name of a room's group. An address that is too long for a group name is hashed.</summary>
     public static string GroupOf(RoomKey room)
     {
@@ -45,7 +60,24 @@ internal sealed class RoomAudience(IBusinessHost host, ISubscriberGroups? groups
         return CommandRequest.IsName(name) ? name : $"{Prefix}#{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))}";
     }
 
-    public ValueTask<bool> PublishAsync(RoomKey room, MessageKind kind, byte[] payload) => host.SendToGroupAsync(GroupOf(room), kind, payload);
+    public ValueTask<bool> PublishAsync(RoomKey room, Publication message) => message.Recipient is { } recipient
+        ? Groups.SendToMemberAsync(GroupOf(room), recipient, message.Kind, message.Payload)
+        : host.SendToGroupAsync(GroupOf(room), message.Kind, message.Payload);
+
+    public async Task AddAsync(RoomKey room, string connectionId) => await host.Groups.AddAsync(connectionId, GroupOf(room)).ConfigureAwait(false);
+
+    public void Remove(RoomKey room, string connectionId) => _ = host.Groups.RemoveAsync(connectionId, GroupOf(room));
+
+    public async Task<(IReadOnlyList<Subscription> Gone, bool IsComplete)> FindGoneAsync(RoomKey room, IReadOnlyList<Subscription> subscriptions)
+    {
+        var byNode = subscriptions.ToLookup(each => ConnectionIds.TryGetNode(each.ConnectionId, out var node) ? node : "");
+        var members = await Groups.MembersOnAsync(GroupOf(room), [.. byNode.Select(each => each.Key)]).ConfigureAwait(false);
+        var present = members.Connections.Select(member => member.ConnectionId).ToHashSet(StringComparer.Ordinal);
+
+        // A list that was cut short proves nothing.
+        var answered = byNode.Where(node => present.Count == members.Count && !members.Unanswered.Contains(node.Key));
+        return ([.. answered.SelectMany(node => node).Where(each => !present.Contains(each.ConnectionId))], members.Unanswered.Count == 0);
+    }
 
     public Task SubscribeAsync(RoomKey room, IClient client) => host.Groups.AddAsync(client, GroupOf(room), most: 0);
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors.Rooms.Storage;
 
 namespace ClusterActors.Actors.Rooms;
 
@@ -50,6 +51,9 @@ internal sealed class RoomBatch : INoSerializationVerificationNeeded, IDeadLette
 
     /// <summary>Completes when the write is committed. It is cancelled if the instance is discarded first.</summary>
     public Task Durable => _durable.Task;
+
+    /// <summary>The relations in the record that is written.</summary>
+    public RoomRelations? Relations { get; set; }
 
     public BatchOutcome Outcome { get; private set; }
 

@@ -10,8 +10,8 @@ namespace ClusterActors.Actors.Rooms;
 /// <param name="Name">The stored name.</param>
 /// <param name="Type">The class.</param>
 /// <param name="State">The type of its state.</param>
-/// <param name="Calls">The <c>IHandle</c> interfaces that it implements, by the name of their call.</param>
-internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDictionary<string, Type> Calls)
+/// <param name="Calls">Its handlers, by the name of their call.</param>
+internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDictionary<string, RoomHandler> Calls)
 {
     private const int MaxNameLength = 64;
 
@@ -21,6 +21,9 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
     /// <inheritdoc cref="IMigrateState.Migrate"/>
     public Func<JsonNode, int, JsonNode>? Migrate { get; private init; }
 
+    /// <summary>Whether a text is a valid name of a room type or code of a refusal.</summary>
+    public static bool IsName(string name) => name.Length is > 0 and <= MaxNameLength && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_');
+
     /// <exception cref="ArgumentException">The class is not a valid room.</exception>
     public static RoomClass Of(Type type)
     {
@@ -28,7 +31,7 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
             throw new ArgumentException($"The room {type.FullName} is abstract. Register a class that can be created.");
         var name = type.GetCustomAttribute<RoomAttribute>()?.Name
             ?? throw new ArgumentException($"The room {type.FullName} has no name. Add an attribute such as [Room(\"auction\")].");
-        if (name.Length is 0 or > MaxNameLength || !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_'))
+        if (!IsName(name))
         {
             throw new ArgumentException(
                 $"The name {Wording.Quote(name)} of the room {type.FullName} must have 1-{MaxNameLength} ASCII letters, digits, dots, hyphens or underscores.");
@@ -49,27 +52,26 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
         ? this with { StateVersion = TRoom.StateVersion, Migrate = TRoom.Migrate }
         : throw new ArgumentException($"The room {Type.FullName} has StateVersion {TRoom.StateVersion}. Versions begin with {StateFormat.FirstVersion}.");
 
-    private static Dictionary<string, Type> CallsOf(Type room)
+    private static Dictionary<string, RoomHandler> CallsOf(Type room)
     {
-        var calls = new Dictionary<string, Type>(StringComparer.Ordinal);
-        foreach (var handle in room.GetInterfaces().Where(IsHandle))
+        var calls = new Dictionary<string, RoomHandler>(StringComparer.Ordinal);
+        foreach (var handler in RoomHandler.AllOf(room))
         {
-            var call = handle.GenericTypeArguments[0];
+            var call = handler.Call;
             var name = call.GetCustomAttribute<RoomCallAttribute>()?.Name ?? call.Name;
             if (call.IsAbstract)
                 throw new ArgumentException($"The call {call.FullName} of the room {room.FullName} is abstract. Implement IHandle for each concrete call.");
             if (name.Length is 0 or > MaxNameLength)
                 throw new ArgumentException($"The name {Wording.Quote(name)} of the call {call.FullName} must have 1-{MaxNameLength} characters. Set it with [RoomCall].");
-            if (!calls.TryAdd(name, handle))
+            if (calls.GetValueOrDefault(name)?.Call == call)
+                throw new ArgumentException($"The room {room.FullName} has two methods that handle {call.Name}. Remove or rename one of them.");
+            if (!calls.TryAdd(name, handler))
             {
                 throw new ArgumentException(
-                    $"The calls {calls[name].GenericTypeArguments[0]} and {call} of the room {room.FullName} are both named \"{name}\". Rename one with [RoomCall].");
+                    $"The calls {calls[name].Call} and {call} of the room {room.FullName} are both named \"{name}\". Rename one with [RoomCall].");
             }
         }
 
         return calls;
     }
-
-    private static bool IsHandle(Type type) =>
-        type.IsGenericType && type.GetGenericTypeDefinition() is var open && (open == typeof(IHandle<>) || open == typeof(IHandle<,>));
 }

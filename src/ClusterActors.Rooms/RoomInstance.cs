@@ -38,7 +38,24 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     /// <summary>Completes when the user's last object has been disposed of. It never fails.</summary>
     public Task ObjectEnded { get; private set; } = Task.CompletedTask;
 
-    public bool HasAlarms => !_record.Alarms.IsEmpty;
+    /// <inheritdoc cref="RoomRecord.NeedsWake"/>
+    public bool NeedsWake => _record.NeedsWake;
+
+    /// <summary>The one-way calls and subscribers, whether or not they are written yet.</summary>
+    public RoomRelations Relations
+    {
+        get => _record.Relations;
+        set => _record = _record with { Relations = value };
+    }
+
+    /// <summary>The relations of the last write whose messages have been sent.</summary>
+    public RoomRelations Committed { get; set; } = loaded.Record.Relations;
+
+    /// <summary>Whether the next write makes the alarm index wake the room's next instance immediately.</summary>
+    public bool IsMoving { get; set; }
+
+    /// <summary>Whether the room was loaded with subscribers, and its object has yet to start, so that its timers run for them.</summary>
+    public bool MustStart { get; private set; } = !loaded.Record.Relations.Subscriptions.IsEmpty && loaded.Problem is null && type.State is not null;
 
     /// <summary>When <see cref="ConfirmMessages"/> is due, in real time; <see cref="long.MaxValue"/> if it is not needed.</summary>
     public long ConfirmMessagesAt => _record.PublishedAt == 0 || Problem is not null ? long.MaxValue : _record.PublishedAt + LostMessages.Quiet;
@@ -55,7 +72,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
 
     /// <summary>Creates the turn of a call or, for <see langword="null"/>, the turn that creates and starts the user's object.</summary>
     public RoomTurn NewTurn(RoomRequest? request, RoomKey[] callers, Task earlierSaves) =>
-        NewTurn(request is null ? TurnKind.Start : TurnKind.Call, request?.Call ?? "", request, callers, earlierSaves);
+        NewTurn(request is null ? TurnKind.Start : TurnKind.Call, request?.Name ?? "", request, callers, earlierSaves);
 
     /// <summary>Creates the turn of the alarm or timer that is due first.</summary>
     public RoomTurn NewDueTurn(Task earlierSaves)
@@ -81,13 +98,17 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     /// <returns>Whether the record has changed.</returns>
     public bool Apply(RoomTurn turn)
     {
+        var relations = turn.Change(Relations);
+        var changesRelations = !ReferenceEquals(relations, Relations);
+        if (changesRelations)
+            Relations = relations;
         if (turn.Deletes)
         {
             Delete();
             return true;
         }
 
-        IsStarted = true;
+        (IsStarted, MustStart) = (true, false);
         var changesAlarms = turn.Alarms != _record.Alarms;
         var changesRecord = changesAlarms || turn.State is not null;
         if (changesRecord)
@@ -102,7 +123,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             FindNextDue();
         }
 
-        return changesRecord;
+        return changesRecord || changesRelations;
     }
 
     /// <summary>Drops the changes of a turn that has thrown. Its alarm, if it has one, is set again.</summary>
@@ -139,13 +160,40 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         Dispose();
     }
 
-    /// <summary>Removes the state, the alarms and the user's object. The receipts remain.</summary>
-    public void Delete()
+    /// <summary>Removes the state, the alarms and the user's object. The receipts and the relations remain.</summary>
+    /// <param name="isForced">Whether an operator asks for it. That also drops the undelivered one-way calls, which may be stuck.</param>
+    public void Delete(bool isForced = false)
     {
-        _record = RoomRecord.Empty with { Indexed = _record.Indexed, PublishedAt = _record.PublishedAt };
-        (_loadedState, _keptJson, Problem) = (null, null, null);
+        if (isForced)
+            Relations = Relations with { Outgoing = [], Subscriptions = type.State is null ? [] : Relations.Subscriptions };
+        _record = RoomRecord.Empty with { Indexed = _record.Indexed, PublishedAt = _record.PublishedAt, Relations = Relations };
+        (_loadedState, _keptJson, Problem, MustStart) = (null, null, null, false);
         Dispose();
         FindNextDue();
+    }
+
+    /// <summary>Returns the reply to a one-way call or a change of a subscription if the room's code is not needed for it.</summary>
+    public RoomReply? AnswerFromRelations(RoomRequest request)
+    {
+        switch (request.Kind)
+        {
+            case RoomRequestKind.OneWay when Relations.HasReceived(request) is not false and var hasReceived:
+                return hasReceived is null
+                    ? RoomReply.Of(request, RoomStatus.Failed, "The attempt is too old to tell whether it is a repetition.")
+                    : RoomReply.Of(request, RoomStatus.Done);
+            case RoomRequestKind.EndOfStream:
+                Relations = Relations.After(request);
+                return RoomReply.Of(request, RoomStatus.Done);
+            case RoomRequestKind.Subscribe when Subscription.Of(request) is var wanted && Relations.FindSubscription(wanted.ConnectionId) is { } existing:
+                if (existing.Ticket >= wanted.Ticket)
+                    return RoomReply.Of(request, RoomStatus.Done);
+                _ = runtime.Subscriptions.EndAsync(key, existing);
+                return RoomReply.Of(request, RoomStatus.Retry, "The client's previous subscription has not ended yet.");
+            case RoomRequestKind.Unsubscribe when !Relations.Subscriptions.Contains(Subscription.Of(request)):
+                return RoomReply.Of(request, RoomStatus.Done);
+            default:
+                return null;
+        }
     }
 
     /// <summary>Stops relying on an index entry that a scanner is about to remove.</summary>
@@ -169,8 +217,9 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         if (batch.NeedsWrite)
         {
             var before = _record.Indexed;
-            _record = _record.Reindexed(runtime.Node.Now, _recheckAt);
-            if (batch.Publications.Count > 0)
+            batch.Relations = Relations = Relations.Trimmed(RoomRuntime.RealNow);
+            _record = _record.Reindexed(runtime.Node.Now, _recheckAt, IsMoving);
+            if (batch.Publications.Exists(publication => publication.Joins is null))
                 _record = _record with { PublishedAt = RoomRuntime.RealNow };
             Receipts.Trim(RoomRuntime.RealNow - (long)runtime.Options.CurrentCallTimeout.TotalMilliseconds - ReceiptMargin);
             var started = Stopwatch.GetTimestamp();
@@ -184,11 +233,20 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         batch.Commit();
         try
         {
-            foreach (var (kind, payload) in batch.Publications)
+            List<Task>? joins = null;
+            foreach (var publication in batch.Publications)
             {
-                if (!await runtime.Node.Audience.PublishAsync(key, kind, payload).ConfigureAwait(false))
+                if (publication.Joins == true)
+                    (joins ??= []).Add(runtime.Node.Audience.AddAsync(key, publication.Recipient!));
+                else if (publication.Joins == false)
+                    runtime.Node.Audience.Remove(key, publication.Recipient!);
+                else if (!await runtime.Node.Audience.PublishAsync(key, publication).ConfigureAwait(false))
                     throw new InvalidOperationException("The node has stopped.");
             }
+
+            // The worker of a client that could not be added notices that from the reply, and reports it.
+            if (joins is not null)
+                await Task.WhenAll(joins).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         catch (Exception failure)
         {

@@ -4,14 +4,17 @@ using ClusterActors.Actors.Rooms.Storage;
 
 namespace ClusterActors.Actors.Rooms;
 
-/// <summary>Does a worker's periodic work for rooms. It keeps the fleet's alarm scanners running and stops idle rooms.</summary>
+/// <summary>Does a worker's periodic work for rooms. It keeps the fleet's alarm scanners running, stops idle rooms and finds disconnected subscribers.</summary>
 internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWithTimers
 {
     private sealed record KeepScannersAlive : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record StopIdleRooms : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    private sealed record FindDisconnected : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DisconnectedInterval = TimeSpan.FromMilliseconds(200);
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -21,6 +24,8 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
     {
         Timers.StartPeriodicTimer(nameof(KeepScannersAlive), new KeepScannersAlive(), TimeSpan.Zero, KeepAliveInterval);
         Timers.StartPeriodicTimer(nameof(StopIdleRooms), new StopIdleRooms(), runtime.Options.IdleTimeout / 4);
+        if (runtime.Types.Any(type => type.KnowsSubscribers))
+            Timers.StartPeriodicTimer(nameof(FindDisconnected), new FindDisconnected(), DisconnectedInterval);
     }
 
     protected override void OnReceive(object message)
@@ -34,6 +39,9 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
             case StopIdleRooms:
                 foreach (var (_, room) in runtime.Types.SelectMany(type => type.Live).Where(room => room.Value.IdleFor >= runtime.Options.IdleTimeout))
                     room.Actor.Tell(new RoomActor.StopIfIdle());
+                break;
+            case FindDisconnected:
+                _ = runtime.Subscriptions.RemoveDisconnectedAsync();
                 break;
             default:
                 Unhandled(message);

@@ -8,21 +8,22 @@ namespace ClusterActors.Actors.Rooms;
 /// <summary>Serializes one type of call and runs its handler.</summary>
 internal abstract class RoomMethod(string name, JsonCarrier call)
 {
-    private sealed class WithReply<TCall, TReply>(string name, RoomJson json) : RoomMethod(name, new JsonCarrier(json, typeof(TCall), "call"))
-        where TCall : IRoomCall<TReply>
+    private sealed class WithReply<TReply>(string name, RoomHandler handler, RoomJson json) : RoomMethod(name, new JsonCarrier(json, handler.Call, "call"))
     {
         private readonly JsonCarrier _reply = new(json, typeof(TReply), "reply");
+        private readonly Func<Room, object, CancellationToken, ValueTask<TReply>> _handle = handler.Compile<ValueTask<TReply>>();
 
         public override async ValueTask<byte[]> InvokeAsync(Room room, byte[] bytes, CancellationToken cancel) =>
-            _reply.Write(await ((IHandle<TCall, TReply>)room).HandleAsync((TCall)Parse(bytes), cancel).ConfigureAwait(false));
+            _reply.Write(await _handle(room, Parse(bytes), cancel).ConfigureAwait(false));
     }
 
-    private sealed class WithoutReply<TCall>(string name, RoomJson json) : RoomMethod(name, new JsonCarrier(json, typeof(TCall), "call"))
-        where TCall : IRoomCall
+    private sealed class WithoutReply(string name, RoomHandler handler, RoomJson json) : RoomMethod(name, new JsonCarrier(json, handler.Call, "call"))
     {
+        private readonly Func<Room, object, CancellationToken, ValueTask> _handle = handler.Compile<ValueTask>();
+
         public override async ValueTask<byte[]> InvokeAsync(Room room, byte[] bytes, CancellationToken cancel)
         {
-            await ((IHandle<TCall>)room).HandleAsync((TCall)Parse(bytes), cancel).ConfigureAwait(false);
+            await _handle(room, Parse(bytes), cancel).ConfigureAwait(false);
             return [];
         }
     }
@@ -31,12 +32,10 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
 
     public JsonCarrier Call => call;
 
-    /// <summary>Creates the method for an <c>IHandle</c> interface.</summary>
-    public static RoomMethod Create(string name, Type handle, RoomJson json)
+    public static RoomMethod Create(string name, RoomHandler handler, RoomJson json)
     {
-        var types = handle.GenericTypeArguments;
-        var method = (types.Length == 1 ? typeof(WithoutReply<>) : typeof(WithReply<,>)).MakeGenericType(types);
-        return (RoomMethod)Activator.CreateInstance(method, BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions, null, [name, json], null)!;
+        var method = handler.Reply is null ? typeof(WithoutReply) : typeof(WithReply<>).MakeGenericType(handler.Reply);
+        return (RoomMethod)Activator.CreateInstance(method, BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions, null, [name, handler, json], null)!;
     }
 
     /// <summary>Runs the handler and returns its reply as JSON.</summary>

@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 using Akka.Event;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Rooms.Json;
+using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms;
@@ -56,7 +57,7 @@ internal sealed class RoomMonitor : IDisposable
 
     /// <summary>Starts the span of a call, if anything listens.</summary>
     public static Activity? StartActivity(RoomRequest request) => Activities.HasListeners()
-        ? Activities.StartActivity($"{request.Room.Type} {request.Call}", ActivityKind.Server, request.TraceParent)?.SetTag("clusteractors.room.id", request.Room.Id)
+        ? Activities.StartActivity($"{request.Room.Type} {request.Name}", ActivityKind.Server, request.TraceParent)?.SetTag("clusteractors.room.id", request.Room.Id)
         : null;
 
     /// <summary>Records a write that has ended as a span under each call that shares it.</summary>
@@ -107,6 +108,14 @@ internal sealed class RoomMonitor : IDisposable
         $"room {room.Type} unknown member",
         "Room {RoomType}/{RoomId}: its state has the member {Member}, which this release does not know. The member is kept",
         room.Type, room.Id, Wording.WithoutControls(member));
+
+    /// <summary>Logs the refusal of a one-way call, which no caller sees.</summary>
+    public void OneWayRefused(RoomKey sender, OneWayCall call, string reason) => _throttle.Log(
+        _log,
+        LogLevel.InfoLevel,
+        $"room {call.Type} refused {call.Call}",
+        "Room {RoomType}/{RoomId} has refused the one-way call {Call} from {Sender}: {Reason}",
+        call.Type, call.Id, call.Call, sender.ToString(), Wording.WithoutControls(reason));
 
     public void ThreadsBlocked(int threads) => _throttle.Log(
         _log, LogLevel.WarningLevel, "rooms block threads", "All {Threads} threads of the pool are blocked. In rooms, await instead of blocking", threads);

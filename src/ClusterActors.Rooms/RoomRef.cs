@@ -31,6 +31,9 @@ internal sealed class RoomRef : IRoomRef
 
     public string Group => RoomAudience.GroupOf(Key);
 
+    /// <inheritdoc cref="RoomType.KnowsSubscribers"/>
+    public bool KnowsSubscribers => _type.KnowsSubscribers;
+
     private RoomKey Key => new(_type.Name, Id);
 
     /// <summary>Whether a text is a valid id. Half a surrogate pair is not, because two such ids would be stored as one.</summary>
@@ -55,28 +58,52 @@ internal sealed class RoomRef : IRoomRef
 
     public Task DeleteAsync(CancellationToken cancellation = default) => Send<NoReply>(RoomRequestKind.Delete, "", [], cancellation);
 
-    public Task SubscribeAsync(IClient client) => _runtime.Node.Audience.SubscribeAsync(Key, client);
+    public Task SubscribeAsync(IClient client) => SubscribeAsync(client, client?.Admission.User);
 
-    public void Unsubscribe(IClient client) => _runtime.Node.Audience.Unsubscribe(Key, client);
+    /// <summary>Subscribes a client under the name of a user. That of a hub's connection can differ from the admitted one.</summary>
+    public Task SubscribeAsync(IClient? client, string? user)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return KnowsSubscribers ? _runtime.Subscriptions.SubscribeAsync(Key, client, user) : _runtime.Node.Audience.SubscribeAsync(Key, client);
+    }
 
-    private Task<TReply> Call<TReply>(object call, CancellationToken cancellation)
+    public void Unsubscribe(IClient client)
+    {
+        _runtime.Node.Audience.Unsubscribe(Key, client);
+        _ = _runtime.Subscriptions.UnsubscribeAsync(Key, client);
+    }
+
+    /// <summary>Returns the name and the JSON of a call.</summary>
+    /// <exception cref="RoomException">The room does not handle the call, or it cannot be sent.</exception>
+    public (string Name, byte[] Json) Serialize(object call)
     {
         ArgumentNullException.ThrowIfNull(call);
         if (!_type.MethodsByCall.TryGetValue(call.GetType(), out var method))
-            return Refuse<TReply>(RoomError.Unknown, $"The room {_type.Class.Name} does not handle {call.GetType().Name}. Implement IHandle for that call.");
-        byte[] json;
+            throw Failure(RoomError.Unknown, $"The room {_type.Class.Name} does not handle {call.GetType().Name}. Add a public method Handle that takes that call and returns its reply.");
         try
         {
-            json = method.Call.Write(call);
+            var json = method.Call.Write(call);
+            return json.Length > _runtime.Options.MaxCallBytes
+                ? throw Failure(RoomError.TooLarge, $"The call {method.Name} to {Key} has {json.Length} bytes; RoomOptions.MaxCallBytes is {_runtime.Options.MaxCallBytes}.")
+                : (method.Name, json);
         }
         catch (RefusedException refusal)
         {
-            return Refuse<TReply>(RoomError.Failed, $"The call {method.Name} to {Key} was not sent. {refusal.Message}");
+            throw Failure(RoomError.Failed, $"The call {method.Name} to {Key} was not sent. {refusal.Message}");
         }
+    }
 
-        return json.Length > _runtime.Options.MaxCallBytes
-            ? Refuse<TReply>(RoomError.TooLarge, $"The call {method.Name} to {Key} has {json.Length} bytes; RoomOptions.MaxCallBytes is {_runtime.Options.MaxCallBytes}.")
-            : Send<TReply>(RoomRequestKind.Call, method.Name, json, cancellation);
+    private Task<TReply> Call<TReply>(object call, CancellationToken cancellation)
+    {
+        try
+        {
+            var (name, json) = Serialize(call);
+            return Send<TReply>(RoomRequestKind.Call, name, json, cancellation);
+        }
+        catch (RoomException failure)
+        {
+            return Task.FromException<TReply>(failure);
+        }
     }
 
     private Task<TReply> Send<TReply>(RoomRequestKind kind, string name, byte[] json, CancellationToken cancellation)
@@ -86,11 +113,13 @@ internal sealed class RoomRef : IRoomRef
         if (RoomTurn.Current is not { IsOver: false } turn)
             return _runtime.Caller.Start<TReply>(call, cancellation);
 
+        // An earlier room of the chain may not have awaited its call, so that room decides. See CycleCheck.
         RoomKey[] callers = [.. turn.Callers, turn.Key];
-        if (Array.IndexOf(callers, Key) is >= 0 and var first)
-            return Refuse<TReply>(RoomError.Cycle, $"The call would wait for itself: {string.Join(" -> ", callers[first..])} -> {Key}. Use an alarm or a reply instead.");
+        if (turn.Key == Key)
+            return Refuse<TReply>(RoomError.Cycle, CycleCheck.Describe([Key], Key));
         if (callers.Length > MaxCallers)
             return Refuse<TReply>(RoomError.Cycle, $"More than {MaxCallers} rooms would wait for each other: {string.Join(" -> ", callers)} -> {Key}.");
+        turn.HasCalled = true;
         call = call with { Callers = callers, Deadline = Math.Min(call.Deadline, turn.Deadline) };
         return turn.EarlierSaves.IsCompletedSuccessfully ? _runtime.Caller.Start<TReply>(call, cancellation) : SendAfterAsync<TReply>(turn, call, cancellation);
     }
@@ -102,9 +131,11 @@ internal sealed class RoomRef : IRoomRef
         return await _runtime.Caller.Start<TReply>(call, cancellation).ConfigureAwait(false);
     }
 
-    private Task<TReply> Refuse<TReply>(RoomError error, string message)
+    private Task<TReply> Refuse<TReply>(RoomError error, string message) => Task.FromException<TReply>(Failure(error, message));
+
+    private RoomException Failure(RoomError error, string message)
     {
         _runtime.Monitor?.CallFailed(_type.Name, error);
-        return Task.FromException<TReply>(new RoomException(error, message));
+        return new RoomException(error, message);
     }
 }

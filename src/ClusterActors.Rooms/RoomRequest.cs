@@ -26,6 +26,18 @@ internal enum RoomRequestKind : byte
 
     /// <summary>Starts an alarm scanner if it is not running. It has no reply.</summary>
     KeepAlive = 3,
+
+    /// <summary>Runs the handler of a one-way call, unless it has run. Version 0.7 does not know this and the later kinds.</summary>
+    OneWay = 4,
+
+    /// <summary>Lets the room forget a stream of one-way calls.</summary>
+    EndOfStream = 5,
+
+    /// <summary>Begins the subscription in the JSON.</summary>
+    Subscribe = 6,
+
+    /// <summary>Ends the subscription in the JSON.</summary>
+    Unsubscribe = 7,
 }
 
 /// <summary>One attempt to call a room.</summary>
@@ -46,6 +58,15 @@ internal sealed record RoomRequest(RoomKey Room, RoomRequestKind Kind, string Ca
 
     /// <summary>The W3C <c>traceparent</c> of the caller.</summary>
     public string? TraceParent { get; init; }
+
+    /// <summary>The position of a one-way call, or of the end of its stream.</summary>
+    public (long Stream, long Sequence) OneWay { get; init; }
+
+    /// <summary>Whether it runs the handler that <see cref="Call"/> names.</summary>
+    public bool IsCall => Kind is RoomRequestKind.Call or RoomRequestKind.OneWay;
+
+    /// <summary>The name for logs and traces.</summary>
+    public string Name => IsCall ? Call : Kind.ToString();
 
     /// <summary>Receives the reply in this process. It is not serialized. Without it, the reply goes to the message's sender.</summary>
     public IRoomReplyTarget? ReplyTo { get; init; }
@@ -94,6 +115,12 @@ internal enum RoomStatus : byte
 /// <param name="Json">The result as JSON; empty if there is none.</param>
 internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
 {
+    /// <summary>The <see cref="ErrorType"/> of a call that would wait for itself.</summary>
+    public const string CycleType = "cycle:";
+
+    /// <summary>Begins the <see cref="ErrorType"/> of a refusal, and is followed by its code. Version 0.7 takes that reply for a failure.</summary>
+    public const string RefusalType = "refusal:";
+
     private const int MaxErrorLength = 2000;
 
     /// <summary>Whether the outcome is stored with the room's state, so that no other attempt can have another.</summary>

@@ -40,6 +40,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     private volatile IRoomRouter? _router;
     private volatile RoomNode? _node;
     private volatile bool _isStopped;
+    private int _senders;
 
     /// <exception cref="InvalidOperationException">An option is invalid, or a room's constructor or types cannot be used.</exception>
     public RoomRuntime(IServiceProvider services, IEnumerable<RoomClass> classes, IOptions<RoomOptions> options)
@@ -53,6 +54,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         _byName = classes.ToFrozenDictionary(room => room.Name, room => new RoomType(room, Json), StringComparer.Ordinal);
         _byClass = _byName.Values.ToFrozenDictionary(type => type.Class);
         Caller = new RoomCaller(this);
+        Subscriptions = new LocalSubscriptions(this);
     }
 
     /// <summary>The real time in Unix milliseconds, as in the deadlines of requests.</summary>
@@ -65,6 +67,11 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public RoomJson Json { get; }
 
     public RoomCaller Caller { get; }
+
+    public LocalSubscriptions Subscriptions { get; }
+
+    /// <summary>Whether a room on this worker has one-way calls to deliver, apart from those that wait after a failure.</summary>
+    public bool IsSending => Volatile.Read(ref _senders) > 0;
 
     public RoomHosting Hosting { get; } = new();
 
@@ -138,18 +145,21 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     /// <summary>Makes a room look at its alarms, and waits until its record is written.</summary>
     /// <param name="room">The room.</param>
     /// <param name="token">The index entry that the room must no longer rely on; 0 for none.</param>
-    public Task WakeAsync(RoomKey room, long token)
-    {
-        var (now, json) = (RealNow, Encoding.UTF8.GetBytes(token.ToString(CultureInfo.InvariantCulture)));
-        return Caller.Start<NoReply>(new OutgoingCall(room, RoomRequestKind.Wake, "", json, now, DeadlineAfter(now)), CancellationToken.None);
-    }
+    public Task WakeAsync(RoomKey room, long token) => SendAsync(room, RoomRequestKind.Wake, Encoding.UTF8.GetBytes(token.ToString(CultureInfo.InvariantCulture)));
 
     /// <summary>Deletes a room of any type, ahead of its running and queued calls.</summary>
-    public Task DeleteNowAsync(RoomKey room, CancellationToken cancellation)
+    public Task DeleteNowAsync(RoomKey room, CancellationToken cancellation) => SendAsync(room, RoomRequestKind.Delete, "true"u8.ToArray(), cancellation: cancellation);
+
+    /// <summary>Sends a request that has no result, and for which no room waits.</summary>
+    public Task SendAsync(RoomKey room, RoomRequestKind kind, byte[] json, OneWayCall? oneWay = null, CancellationToken cancellation = default)
     {
         var now = RealNow;
-        return Caller.Start<NoReply>(new OutgoingCall(room, RoomRequestKind.Delete, "", "true"u8.ToArray(), now, DeadlineAfter(now)), cancellation);
+        var call = new OutgoingCall(room, kind, oneWay?.Call ?? "", json, now, DeadlineAfter(now)) { OneWay = (oneWay?.Stream ?? 0, oneWay?.Sequence ?? 0) };
+        return Caller.Start<NoReply>(call, cancellation);
     }
+
+    /// <summary>Counts a room for <see cref="IsSending"/>.</summary>
+    public void CountSender(int change) => Interlocked.Add(ref _senders, change);
 
     /// <summary>Returns the deadline of work that begins at a time, both in Unix milliseconds.</summary>
     public long DeadlineAfter(long start) => start + (long)Options.CurrentCallTimeout.TotalMilliseconds;

@@ -23,8 +23,12 @@ internal enum TurnKind
 /// <summary>An in-memory timer. Times are milliseconds, and a period of 0 means one tick.</summary>
 internal readonly record struct RoomTimer(long Due, long Period);
 
-/// <summary>A message for a room's subscribers.</summary>
-internal readonly record struct Publication(MessageKind Kind, byte[] Payload);
+/// <summary>A message for a room's subscribers, or a change of its group that must keep its place among them.</summary>
+/// <param name="Kind">Text or binary.</param>
+/// <param name="Payload">The message.</param>
+/// <param name="Recipient">The connection of the one subscriber that it is for; <see langword="null"/> for all.</param>
+/// <param name="Joins">Whether the recipient joins the group or leaves it; <see langword="null"/> for a message.</param>
+internal readonly record struct Publication(MessageKind Kind, byte[] Payload, string? Recipient = null, bool? Joins = null);
 
 /// <summary>
 /// One run of a room's code. It collects what that code changes. The room's actor applies the changes when the run has
@@ -95,9 +99,19 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 
     public bool Saves { get; set; }
 
+    /// <summary>Whether the turn has called another room, and so may be waiting for it. Read on any thread.</summary>
+    public bool HasCalled { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     public bool Deletes { get; set; }
 
     public List<Publication>? Publications { get; private set; }
+
+    /// <summary>The one-way calls that the turn has sent.</summary>
+    public List<OneWayCall>? Sent { get; private set; }
+
+    public IReadOnlyList<Subscriber> Subscribers => field ??= type.KnowsSubscribers
+        ? [.. Record.Relations.After(Request).Subscriptions.Select(each => each.Subscriber)]
+        : throw new InvalidOperationException($"{type.Class.Name} does not know its subscribers. Override OnSubscribedAsync or OnUnsubscribedAsync.");
 
     /// <summary>The reply as JSON.</summary>
     public byte[] Result { get; private set; } = [];
@@ -106,6 +120,9 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     public byte[]? State { get; private set; }
 
     public Exception? Failure { get; private set; }
+
+    /// <summary>The <see cref="Failure"/>, if it is a refusal that has a recipient.</summary>
+    public RoomException? Refusal => Request is { Kind: not RoomRequestKind.Unsubscribe } && Failure is RoomException { Error: RoomError.Refused } refusal ? refusal : null;
 
     /// <summary>The span of the call, if anything listens.</summary>
     public Activity? Activity { get; private set; }
@@ -133,13 +150,35 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 
     void IThreadPoolWorkItem.Execute() => _ = RunAsync();
 
-    public void PublishJson<T>(T value) => Publish(MessageKind.Text, JsonSerializer.SerializeToUtf8Bytes(value, runtime.Options.Json));
+    /// <summary>Returns relations with the changes of this turn.</summary>
+    public RoomRelations Change(RoomRelations relations) => Sent?.Aggregate(relations.After(Request), (all, call) => all.WithOutgoing(call)) ?? relations.After(Request);
 
-    public void Publish(MessageKind messageKind, byte[] payload)
+    public void Send(Type room, string id, IRoomCall call)
+    {
+        var target = runtime.TypeOf(room);
+        var (callName, json) = new RoomRef(runtime, target, id).Serialize(call);
+        if ((Sent ??= []).Count + Record.Relations.Outgoing.Count(each => !each.IsEnd) >= RoomRelations.MaxOutgoing)
+            throw new RoomException(RoomError.Overloaded, $"The room {key} has {RoomRelations.MaxOutgoing} one-way calls that are not delivered yet, which is the limit.");
+        Sent.Add(new OneWayCall(target.Name, id, callName, json));
+    }
+
+    public void PublishValue<T>(T value, string? recipient)
+    {
+        var bytes = value switch
+        {
+            byte[] array => [.. array],
+            ReadOnlyMemory<byte> memory => memory.ToArray(),
+            Memory<byte> memory => memory.ToArray(),
+            _ => null,
+        };
+        Publish(bytes is null ? MessageKind.Text : MessageKind.Binary, bytes ?? JsonSerializer.SerializeToUtf8Bytes(value, runtime.Options.Json), recipient);
+    }
+
+    public void Publish(MessageKind messageKind, byte[] payload, string? recipient = null)
     {
         if (payload.Length > runtime.Node.Audience.MaxBytes)
             throw new ArgumentException($"The message has {payload.Length} bytes; the limit is {runtime.Node.Audience.MaxBytes} (connection.maxMessageBytes less the header).");
-        (Publications ??= []).Add(new Publication(messageKind, payload));
+        (Publications ??= []).Add(new Publication(messageKind, payload, recipient));
     }
 
     void IRoomAlarms.Set(string name, TimeSpan delay) => SetAlarm(name, After(delay));
@@ -178,8 +217,10 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         {
             try
             {
-                if (kind == TurnKind.Call)
-                    Result = await type.MethodsByName[name].InvokeAsync(Room!, Request!.Json, _cancel).ConfigureAwait(false);
+                if (Request is { IsCall: true })
+                    Result = await type.MethodsByName[name].InvokeAsync(Room!, Request.Json, _cancel).ConfigureAwait(false);
+                else if (Request is not null)
+                    await ChangeSubscriptionAsync(Subscription.Of(Request), begins: Request.Kind == RoomRequestKind.Subscribe).ConfigureAwait(false);
                 else if (kind == TurnKind.Start)
                     await StartObjectAsync().ConfigureAwait(false);
                 else if (kind == TurnKind.Alarm)
@@ -193,7 +234,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
             catch (Exception failure)
             {
                 Failure = failure;
-                Activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
+                if (Refusal is null)
+                    Activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
                 Restore();
             }
         }
@@ -213,6 +255,14 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         Room = Object.Create();
         Room.Restore(LoadedState ?? type.State!.Read(Record)?.Value);
         await Room.RunStartAsync(_cancel).ConfigureAwait(false);
+    }
+
+    private ValueTask ChangeSubscriptionAsync(Subscription subscription, bool begins)
+    {
+        if (begins && Record.Relations.Subscriptions.Count >= RoomRelations.MaxSubscriptions)
+            throw new RefusedException(RoomStatus.Overloaded, $"The room has {RoomRelations.MaxSubscriptions} subscribers, which is the limit for a room that knows them.");
+        Publications = [new Publication(default, [], subscription.ConnectionId, begins)];
+        return Room!.RunSubscriptionAsync(subscription.Subscriber, begins, _cancel);
     }
 
     // The turn may have changed a mutable state in place, so the object from before the turn will not do.
@@ -259,5 +309,9 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
             throw new RefusedException(RoomStatus.TooLarge, $"The state has {State.Length} bytes; RoomOptions.MaxStateBytes is {options.MaxStateBytes}.");
         if (Result.Length > options.MaxCallBytes)
             throw new RefusedException(RoomStatus.TooLarge, $"The reply has {Result.Length} bytes; RoomOptions.MaxCallBytes is {options.MaxCallBytes}.");
+        var grows = State is not null || Sent is not null || Request?.Kind is RoomRequestKind.OneWay or RoomRequestKind.Subscribe;
+        var bytes = grows && Change(Record.Relations) is { IsInUse: true } relations ? relations.ToJson().Length + (State ?? Record.State ?? []).Length : 0;
+        if (bytes > RoomRelations.MaxBytesWithState)
+            throw new RefusedException(RoomStatus.TooLarge, $"The state, the one-way calls and the subscribers have {bytes} bytes together; the limit is {RoomRelations.MaxBytesWithState}.");
     }
 }

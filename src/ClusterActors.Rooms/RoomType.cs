@@ -49,6 +49,7 @@ internal sealed class RoomType
         Name = room.Name;
         Class = room.Type;
         NeedsServices = room.Type.GetConstructors().Any(constructor => constructor.GetParameters().Length > 0);
+        KnowsSubscribers = Room.KnowsSubscribers(room.Type);
         MethodsByName = room.Calls.ToFrozenDictionary(call => call.Key, call => RoomMethod.Create(call.Key, call.Value, json), StringComparer.Ordinal);
         MethodsByCall = MethodsByName.Values.ToFrozenDictionary(method => method.Call.Contract.Type);
         _factory = ActivatorUtilities.CreateFactory(room.Type, []);
@@ -67,6 +68,9 @@ internal sealed class RoomType
 
     /// <summary>Whether the constructor has parameters, so that an object needs a scope.</summary>
     public bool NeedsServices { get; }
+
+    /// <summary>Whether its rooms are told of their subscribers, and save them.</summary>
+    public bool KnowsSubscribers { get; }
 
     public FrozenDictionary<string, RoomMethod> MethodsByName { get; } = FrozenDictionary<string, RoomMethod>.Empty;
 

@@ -18,6 +18,9 @@ namespace ClusterActors.Actors.Hosting;
 /// <summary>Connects the rooms that the handler's container has registered to their node, and answers requests about rooms.</summary>
 internal sealed class RoomsFeature : INodeFeature
 {
+    // How long a stopping worker waits for rooms to learn that its clients have left. They find out later otherwise.
+    private static readonly TimeSpan FarewellTimeout = TimeSpan.FromSeconds(1);
+
     // Null while this node has no membership system.
     private volatile IActorRef? _surveys;
 
@@ -77,6 +80,7 @@ internal sealed class RoomsFeature : INodeFeature
         runtime.Start(membership is null ? StartLocalParent(node.System, runtime) : StartShards(node, runtime, membership));
         var keeper = node.System.ActorOf(RoomKeeperActor.Props(runtime), "room-keeper");
         host.Stopping.Register(() => node.System.Stop(keeper));
+        node.Get<WorkerAdditions>().BeforeFlush.Insert(0, () => Task.WhenAny(runtime.Subscriptions.RemoveDisconnectedAsync(), Task.Delay(FarewellTimeout, TimeProvider.System)));
         WatchStore(node, runtime, isAlone: membership is null);
         if (membership is null)
             ReportReadiness(node.System, runtime);

@@ -1,3 +1,4 @@
+using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Delivery;
@@ -17,6 +18,7 @@ public static class RoomSubscriptions
     /// <param name="context">The hub's <see cref="Hub.Context"/>.</param>
     /// <returns>A task that completes when the other workers know of the subscriber.</returns>
     /// <exception cref="ArgumentException">The name of the room type and the id together exceed 120 bytes of UTF-8.</exception>
+    /// <exception cref="RoomException">The room knows its subscribers, and has refused this one or could not be told.</exception>
     public static Task SubscribeAsync(this IRoomRef room, HubCallerContext context)
     {
         ArgumentNullException.ThrowIfNull(room);
@@ -24,7 +26,9 @@ public static class RoomSubscriptions
         if (!RoomMessages.IsRoom(room.Group))
             throw new ArgumentException("A hub connection can subscribe only to a room whose type name and id together have at most 120 bytes of UTF-8.", nameof(room));
         var session = IHubSession.Of(context.Features);
-        return session.Hub.Groups.AddAsync(session.ConnectionId, room.Group);
+        return room is RoomRef { KnowsSubscribers: true } known
+            ? known.SubscribeAsync(session.Client, context.UserIdentifier)
+            : session.Hub.Groups.AddAsync(session.ConnectionId, room.Group);
     }
 
     /// <summary>Ends the subscription of the calling connection. It has no effect if there is none.</summary>

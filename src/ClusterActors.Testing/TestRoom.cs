@@ -5,7 +5,6 @@ using Akka.Actor;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Actors.Telemetry;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Rooms;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
@@ -26,41 +25,17 @@ namespace ClusterActors.Testing;
 /// </remarks>
 public sealed class TestRoom : IAsyncDisposable
 {
-    private sealed class Recorder(RoomKey tested) : IRoomAudience
-    {
-        private const string NoClients = "A TestRoom has no clients. Read its Published property, or use a TestWorker.";
-
-        public ConcurrentQueue<string> Texts { get; } = new();
-
-        // The limit of a node with the default settings.
-        public int MaxBytes => 1024 * 1024;
-
-        public ValueTask<bool> PublishAsync(RoomKey room, MessageKind kind, byte[] payload)
-        {
-            if (room == tested)
-                Texts.Enqueue(kind == MessageKind.Text ? Encoding.UTF8.GetString(payload) : Convert.ToBase64String(payload));
-            return new(true);
-        }
-
-        public Task SubscribeAsync(RoomKey room, IClient client) => throw new NotSupportedException(NoClients);
-
-        public void Unsubscribe(RoomKey room, IClient client) => throw new NotSupportedException(NoClients);
-
-        public Task<IReadOnlyList<RoomKey>> ListSubscribedAsync() => Task.FromResult<IReadOnlyList<RoomKey>>([]);
-
-        public Task ReportGapAsync(RoomKey room, TimeSpan age) => Task.CompletedTask;
-    }
-
     private readonly FakeTimeProvider _clock;
     private readonly ServiceProvider _services;
     private readonly RoomRuntime _runtime;
     private readonly RoomKey _key;
     private readonly RoomRef _room;
-    private readonly Recorder _recorder;
+    private readonly RecordingAudience _recorder;
     private readonly ActorSystem _system;
     private readonly IActorRef _parent;
     private readonly MemoryRoomStore _store = new();
     private readonly ConcurrentQueue<Exception> _failures = new();
+    private int _subscribers;
 
     private TestRoom(ServiceProvider services, FakeTimeProvider clock, Type room, string id)
     {
@@ -68,7 +43,7 @@ public sealed class TestRoom : IAsyncDisposable
         _runtime = services.GetRequiredService<RoomRuntime>();
         _room = new RoomRef(_runtime, _runtime.TypeOf(room), id);
         _key = new RoomKey(_runtime.TypeOf(room).Name, id);
-        _recorder = new Recorder(_key);
+        _recorder = new RecordingAudience(_key);
         _system = ActorSystem.Create("test-room", "akka { stdout-loglevel = OFF, loglevel = OFF, loggers = [], coordinated-shutdown.run-by-clr-shutdown-hook = off }");
         _runtime.Attach(new RoomNode(_store, _recorder, clock), _system, NodeMetrics.Of(_system).Meter);
         _runtime.Monitor!.OnFailure = NoteFailure;
@@ -79,7 +54,7 @@ public sealed class TestRoom : IAsyncDisposable
     /// <summary>The time on the fake clock. It starts at 2000-01-01 00:00 UTC.</summary>
     public DateTimeOffset Now => _clock.GetUtcNow();
 
-    /// <summary>The messages that the room has published, in order. A binary message is in Base64.</summary>
+    /// <summary>The messages that the room has published to all subscribers, in order. A binary message is in Base64.</summary>
     public IReadOnlyList<string> Published => [.. _recorder.Texts];
 
     /// <summary>Reaches the other rooms of the test. They share the clock and the store.</summary>
@@ -103,10 +78,40 @@ public sealed class TestRoom : IAsyncDisposable
     }
 
     /// <inheritdoc cref="IRoomRef.CallAsync{TReply}"/>
-    public Task<TReply> CallAsync<TReply>(IRoomCall<TReply> call, CancellationToken cancellation = default) => _room.CallAsync(call, cancellation);
+    /// <remarks>It also waits for the one-way calls that follow. <see cref="AdvanceAsync"/> reports one that has failed, and repeats it.</remarks>
+    public async Task<TReply> CallAsync<TReply>(IRoomCall<TReply> call, CancellationToken cancellation = default)
+    {
+        var reply = _room.CallAsync(call, cancellation);
+        await DeliverAfterAsync(reply).ConfigureAwait(false);
+        return await reply.ConfigureAwait(false);
+    }
 
     /// <inheritdoc cref="IRoomRef.CallAsync(IRoomCall, CancellationToken)"/>
-    public Task CallAsync(IRoomCall call, CancellationToken cancellation = default) => _room.CallAsync(call, cancellation);
+    /// <remarks>It also waits for the one-way calls that follow. <see cref="AdvanceAsync"/> reports one that has failed, and repeats it.</remarks>
+    public Task CallAsync(IRoomCall call, CancellationToken cancellation = default) => DeliverAfterAsync(_room.CallAsync(call, cancellation));
+
+    /// <summary>Subscribes a new client to the room.</summary>
+    /// <param name="user">The client's user; <see langword="null"/> for an anonymous client.</param>
+    /// <exception cref="RoomException">The room has refused the subscriber, or has thrown.</exception>
+    public async Task<Subscriber> SubscribeAsync(string? user = null)
+    {
+        var subscriber = new Subscriber(FormattableString.Invariant($"test~{Interlocked.Increment(ref _subscribers)}"), user);
+        await (_room.KnowsSubscribers ? NotifyAsync(RoomRequestKind.Subscribe, subscriber) : _recorder.AddAsync(_key, subscriber.ConnectionId)).ConfigureAwait(false);
+        return subscriber;
+    }
+
+    /// <summary>Ends a subscription, as a disconnect does.</summary>
+    /// <exception cref="RoomException">The room has thrown.</exception>
+    public Task UnsubscribeAsync(Subscriber subscriber)
+    {
+        ArgumentNullException.ThrowIfNull(subscriber);
+        _recorder.Remove(_key, subscriber.ConnectionId);
+        return _room.KnowsSubscribers ? NotifyAsync(RoomRequestKind.Unsubscribe, subscriber) : Task.CompletedTask;
+    }
+
+    /// <summary>Returns the messages that a subscriber has received, in order. A binary message is in Base64.</summary>
+    public IReadOnlyList<string> ReceivedBy(Subscriber subscriber) =>
+        [.. _recorder.Received.Where(message => message.ConnectionId == subscriber.ConnectionId).Select(message => message.Text)];
 
     /// <summary>Reads the saved state from the store.</summary>
     /// <returns>The state, or the default of <typeparamref name="TState"/> if the room has never saved or was deleted.</returns>
@@ -131,7 +136,7 @@ public sealed class TestRoom : IAsyncDisposable
     }
 
     /// <summary>Advances the clock. Each alarm and timer runs at its time, and has saved and published when the task completes.</summary>
-    /// <exception cref="InvalidOperationException">An alarm or a timer has thrown. The clock has advanced all the same.</exception>
+    /// <exception cref="InvalidOperationException">An alarm, a timer or a one-way call has thrown. The clock has advanced all the same.</exception>
     public async Task AdvanceAsync(TimeSpan duration)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.Zero);
@@ -173,10 +178,25 @@ public sealed class TestRoom : IAsyncDisposable
         return stopped.Task;
     }
 
+    private Task NotifyAsync(RoomRequestKind kind, Subscriber subscriber) =>
+        DeliverAfterAsync(_runtime.SendAsync(_key, kind, new Subscription(subscriber.ConnectionId, subscriber.User, Ticket: 0).ToJson()));
+
+    /// <summary>Waits for a request, and then until each one-way call is delivered or has failed.</summary>
+    private async Task DeliverAfterAsync(Task request)
+    {
+        await request.ConfigureAwait(false);
+        for (var deadline = _runtime.DeadlineAfter(RoomRuntime.RealNow); _runtime.IsSending;)
+        {
+            if (RoomRuntime.RealNow > deadline + RoomActor.ClockTolerance)
+                throw new TimeoutException("The rooms were still sending one-way calls after RoomOptions.CallTimeout. Check that they do not send in an endless circle.");
+            await Task.Delay(1).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Waits for the turns and writes that the live rooms have begun, and returns when anything is due next.</summary>
     private async Task<long> SettleAsync()
     {
-        await Task.WhenAll(_runtime.LiveRooms.Select(room => _runtime.WakeAsync(room, token: 0))).ConfigureAwait(false);
+        await DeliverAfterAsync(Task.WhenAll(_runtime.LiveRooms.Select(room => _runtime.WakeAsync(room, token: 0)))).ConfigureAwait(false);
         return _runtime.Types.SelectMany(type => type.Live.Values).Select(room => room.NextDue)
             .Concat(_store.Alarms.Select(entry => entry.Due))
             .Append(long.MaxValue)
@@ -185,7 +205,7 @@ public sealed class TestRoom : IAsyncDisposable
 
     private void NoteFailure(RoomKey room, string operation, object problem)
     {
-        if (operation is "alarm" or "timer" && _failures.IsEmpty)
+        if (operation is "alarm" or "timer" or "send" && _failures.IsEmpty)
             _failures.Enqueue(new InvalidOperationException($"The {operation} of {room} has failed: {(problem as Exception)?.Message ?? problem}", problem as Exception));
     }
 }

@@ -139,7 +139,7 @@ public class RoomCallSpecs
     }
 
     [Fact]
-    public async Task A_call_cycle_fails_immediately_with_its_path_in_the_error()
+    public async Task A_call_cycle_fails_with_its_path_in_the_error()
     {
         await using var rooms = new RoomHarness();
         var back = rooms.Script.Step((room, cancel) => room.Other("a").CallAsync(new Run("unreachable"), cancel));
@@ -153,6 +153,23 @@ public class RoomCallSpecs
 
         Assert.Contains("script/a -> script/b -> script/c -> script/a", failure.Message, StringComparison.Ordinal);
         Assert.Equal("1", await rooms.RunAsync(async (room, cancel) => $"{await room.Other("b").CallAsync(new Increment(), cancel)}"));
+    }
+
+    [Fact]
+    public async Task A_room_can_be_called_back_after_a_call_that_it_has_not_awaited()
+    {
+        await using var rooms = new RoomHarness();
+        var (returned, calls) = (RoomHarness.Gate(), new List<Task<string>>());
+        var back = rooms.Script.Step(async (room, cancel) =>
+        {
+            await returned.Task;
+            return $"{await room.Other("a").CallAsync(new Increment(), cancel)}";
+        });
+
+        await rooms.RunAsync(room => calls.Add(room.Other("b").CallAsync(back)));
+        returned.SetResult();
+
+        Assert.Equal("1", await calls[0]);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using ClusterActors.Actors.Rooms;
+using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Testing;
@@ -119,6 +120,8 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
 
     int IRoomAudience.MaxBytes => 1000;
 
+    ISubscriberGroups IRoomAudience.Groups => throw new NotSupportedException();
+
     public IRoomRef this[string id] => Runtime.Get<ScriptRoom>(id);
 
     public static TaskCompletionSource Gate() => new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -147,9 +150,9 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
         await _services.DisposeAsync();
     }
 
-    ValueTask<bool> IRoomAudience.PublishAsync(RoomKey room, MessageKind kind, byte[] payload)
+    ValueTask<bool> IRoomAudience.PublishAsync(RoomKey room, Publication message)
     {
-        Published.Enqueue(global::System.Text.Encoding.UTF8.GetString(payload));
+        Published.Enqueue(global::System.Text.Encoding.UTF8.GetString(message.Payload));
         return new(true);
     }
 
@@ -160,6 +163,13 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
     }
 
     Task<IReadOnlyList<RoomKey>> IRoomAudience.ListSubscribedAsync() => throw new NotSupportedException();
+
+    Task IRoomAudience.AddAsync(RoomKey room, string connectionId) => throw new NotSupportedException();
+
+    void IRoomAudience.Remove(RoomKey room, string connectionId) => throw new NotSupportedException();
+
+    Task<(IReadOnlyList<Subscription> Gone, bool IsComplete)> IRoomAudience.FindGoneAsync(RoomKey room, IReadOnlyList<Subscription> subscriptions) =>
+        throw new NotSupportedException();
 
     Task IRoomAudience.SubscribeAsync(RoomKey room, IClient client) => throw new NotSupportedException();
 

@@ -17,6 +17,9 @@ public sealed record Count : IRoomCall<int>;
 /// <summary>Runs the step of the <see cref="Script"/> that has this name.</summary>
 public sealed record Run(string Step, string Padding = "") : IRoomCall<string>;
 
+/// <summary>Like <see cref="Run"/>, without a reply.</summary>
+public sealed record RunOneWay(string Step) : IRoomCall;
+
 /// <summary>The code that a test wants to run inside a <see cref="ScriptRoom"/>, and what has happened there.</summary>
 public sealed class Script
 {
@@ -68,6 +71,10 @@ public sealed class ScriptRoom(Script script, IRooms rooms) : Room<Tally>, IHand
 
     public new void Publish(string text) => base.Publish(text);
 
+    public new void Publish<T>(T value) => base.Publish(value);
+
+    public void Send(string id, Run call) => Send<ScriptRoom>(id, new RunOneWay(call.Step));
+
     public new void Delete() => base.Delete();
 
     public int Add()
@@ -85,6 +92,8 @@ public sealed class ScriptRoom(Script script, IRooms rooms) : Room<Tally>, IHand
     public ValueTask<int> HandleAsync(Count call, CancellationToken cancel) => new(State.Count);
 
     public ValueTask<string> HandleAsync(Run call, CancellationToken cancel) => new(script.RunAsync(call.Step, this, cancel));
+
+    public Task HandleAsync(RunOneWay call, CancellationToken cancel) => script.RunAsync(call.Step, this, cancel);
 
     public void Dispose()
     {

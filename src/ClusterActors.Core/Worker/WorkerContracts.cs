@@ -53,6 +53,22 @@ internal interface ISubscriberGroups
 
     /// <summary>Notifies the members on all workers that they may have missed a message of a certain age.</summary>
     Task ReportGapAsync(string name, TimeSpan age);
+
+    /// <summary>Sends a message of a group to one client on any worker, in order with the group's other messages.</summary>
+    /// <returns>False if the node has stopped.</returns>
+    ValueTask<bool> SendToMemberAsync(string name, string connectionId, MessageKind kind, byte[] payload);
+
+    /// <summary>Lists a group's members on some workers. A worker that has left the fleet, or that the leader has lost, has none.</summary>
+    Task<GroupMembers> MembersOnAsync(string name, IReadOnlyList<string> nodes);
+
+    /// <summary>Whether a client of this worker is in a group, or is being added.</summary>
+    bool Contains(IClient client, string name);
+
+    /// <summary>Whether a client of this worker has disconnected.</summary>
+    bool IsGone(IClient client);
+
+    /// <exception cref="InvalidOperationException">A limit on memberships keeps a client of this worker out of a group.</exception>
+    void CheckLimits(IClient client, string name);
 }
 
 /// <summary>What features add to a worker. They add it before <see cref="Hosting.StartStage.Listen"/>.</summary>

@@ -7,7 +7,7 @@ public interface IRoomCall;
 /// <typeparam name="TReply">The type of the reply.</typeparam>
 public interface IRoomCall<TReply>;
 
-/// <summary>Implemented by a room for each call without a result that it handles.</summary>
+/// <summary>Declares that a room handles a call without a result. It is optional for a public method named <c>Handle</c> or <c>HandleAsync</c>.</summary>
 /// <typeparam name="TCall">The call.</typeparam>
 public interface IHandle<in TCall>
     where TCall : IRoomCall
@@ -18,7 +18,7 @@ public interface IHandle<in TCall>
     ValueTask HandleAsync(TCall call, CancellationToken cancel);
 }
 
-/// <summary>Implemented by a room for each call that it handles.</summary>
+/// <summary>Declares that a room handles a call. It is optional for a public method named <c>Handle</c> or <c>HandleAsync</c>.</summary>
 /// <typeparam name="TCall">The call.</typeparam>
 /// <typeparam name="TReply">The type of the reply.</typeparam>
 public interface IHandle<in TCall, TReply>

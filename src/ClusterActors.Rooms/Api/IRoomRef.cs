@@ -28,9 +28,10 @@ public interface IRoomRef
     Task DeleteAsync(CancellationToken cancellation = default);
 
     /// <summary>Sends a client everything that the room publishes from now on, until it unsubscribes or disconnects.</summary>
-    /// <remarks>If a message may have been lost, the client and the handler learn of a gap, as for any group.</remarks>
+    /// <remarks>If a message may have been lost, the client and the handler learn of a gap, as for any group. Subscribing again has no effect.</remarks>
     /// <param name="client">A client of this worker.</param>
     /// <exception cref="InvalidOperationException">A limit on group memberships is reached. See <see cref="IGroups.Add"/>.</exception>
+    /// <exception cref="RoomException">The room knows its subscribers, and has refused this one or could not be told.</exception>
     Task SubscribeAsync(IClient client);
 
     /// <summary>Ends a client's subscription. Has no effect if it has none.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using System.Text;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Worker;
@@ -7,7 +8,7 @@ namespace ClusterActors.Rooms;
 
 /// <summary>The members that all rooms share. Derive your room from <see cref="Room{TState}"/>.</summary>
 /// <remarks>
-/// Use the protected members only while a call, an alarm, a timer or <see cref="OnStartAsync"/> is running. Elsewhere, and in
+/// Use the protected members only while a call or one of the <c>On</c> methods is running. Elsewhere, and in
 /// the constructor, they throw <see cref="InvalidOperationException"/>.
 /// </remarks>
 public abstract class Room
@@ -28,6 +29,10 @@ public abstract class Room
     /// <summary>The room's in-memory timers.</summary>
     protected IRoomTimers Timers => Turn;
 
+    /// <summary>The subscribed clients, oldest first. It includes the one that is arriving, and not the one that is leaving.</summary>
+    /// <exception cref="InvalidOperationException">The room overrides neither <see cref="OnSubscribedAsync"/> nor <see cref="OnUnsubscribedAsync"/>.</exception>
+    protected IReadOnlyList<Subscriber> Subscribers => Turn.Subscribers;
+
     private protected RoomTurn Turn => RoomTurn.Current is { IsOver: false } turn && ReferenceEquals(turn.Room, this)
         ? turn
         : throw new InvalidOperationException(
@@ -37,9 +42,22 @@ public abstract class Room
     /// <summary>The state, for serialization.</summary>
     internal abstract object BoxedState { get; }
 
-    /// <summary>Sends a value as JSON to the subscribed clients, after the current call's changes are durable.</summary>
+    /// <summary>Ends the current call with a reason for its caller. Nothing is saved, published or sent, and no failure is logged.</summary>
+    /// <remarks>The caller gets a <see cref="RoomException"/> with <see cref="RoomError.Refused"/>.</remarks>
+    /// <example><c>throw Refuse("The game is full.", "full")</c></example>
+    /// <param name="reason">A text for the user. It is cut after 2,000 characters.</param>
+    /// <param name="code">Identifies the reason for programs: 1 to 64 ASCII letters, digits, dots, hyphens or underscores.</param>
+    /// <returns>It always throws. The result lets you write it after <c>throw</c>.</returns>
+    [DoesNotReturn]
+    protected static Exception Refuse(string reason, string? code = null)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(reason);
+        throw new RoomException(RoomError.Refused, reason) { Code = code };
+    }
+
+    /// <summary>Sends a value as JSON to the subscribed clients, after the current call's changes are durable. Bytes are sent as a binary message.</summary>
     /// <exception cref="ArgumentException">The message is too long for a group.</exception>
-    protected void Publish<T>(T value) => Turn.PublishJson(value);
+    protected void Publish<T>(T value) => Turn.PublishValue(value, recipient: null);
 
     /// <summary>Sends a text to the subscribed clients, after the current call's changes are durable.</summary>
     /// <exception cref="ArgumentException">The message is too long for a group.</exception>
@@ -49,9 +67,34 @@ public abstract class Room
     /// <exception cref="ArgumentException">The message is too long for a group.</exception>
     protected void Publish(MessageKind kind, ReadOnlySpan<byte> payload) => Turn.Publish(kind, payload.ToArray());
 
+    /// <summary>Like <see cref="Publish{T}(T)"/>, and in order with it, for one of the <see cref="Subscribers"/>. It has no effect if that one has left.</summary>
+    /// <exception cref="ArgumentException">The message is too long for a group.</exception>
+    protected void PublishTo<T>(Subscriber subscriber, T value)
+    {
+        ArgumentNullException.ThrowIfNull(subscriber);
+        if (!Subscribers.Any(each => each.ConnectionId == subscriber.ConnectionId))
+            return;
+        if (value is string text)
+            Turn.Publish(MessageKind.Text, Encoding.UTF8.GetBytes(text), subscriber.ConnectionId);
+        else
+            Turn.PublishValue(value, subscriber.ConnectionId);
+    }
+
+    /// <summary>
+    /// Sends a one-way call. It is saved with the current call's changes and then takes effect once, after this room's earlier
+    /// one-way calls to the same room. This room does not wait for it.
+    /// </summary>
+    /// <remarks>If the target throws, the call is tried again every 5 seconds. If the target refuses it, it is dropped with a log line.</remarks>
+    /// <typeparam name="TRoom">The target's class.</typeparam>
+    /// <param name="id">The target's id.</param>
+    /// <param name="call">The call. It is serialized before this method returns.</param>
+    /// <exception cref="RoomException">The target does not handle the call, the call is too large, or 1,000 calls are undelivered.</exception>
+    protected void Send<TRoom>(string id, IRoomCall call)
+        where TRoom : Room => Turn.Send(typeof(TRoom), id, call);
+
     /// <summary>
     /// Deletes the room's state, alarms and timers when the current call has completed, including those that the call sets.
-    /// The next call gets a new object with the initial state. Subscriptions remain.
+    /// The next call gets a new object with the initial state. Subscriptions remain, and one-way calls are still delivered.
     /// </summary>
     /// <exception cref="InvalidOperationException">Called in <see cref="OnStartAsync"/>.</exception>
     protected void Delete()
@@ -78,6 +121,28 @@ public abstract class Room
     protected virtual ValueTask OnTimerAsync(string name, CancellationToken cancel) =>
         throw new NotSupportedException($"{GetType().Name} has the timer \"{name}\" but does not override OnTimerAsync.");
 
+    /// <summary>
+    /// Called when a client subscribes. It receives what the room publishes from this method on, so pass it the state with
+    /// <see cref="PublishTo"/>. If the method throws or refuses, the client is not subscribed.
+    /// </summary>
+    /// <remarks>
+    /// A room that overrides this method or <see cref="OnUnsubscribedAsync"/> saves its <see cref="Subscribers"/>, at most 1,000, and stays
+    /// in memory while it has any.
+    /// </remarks>
+    /// <param name="subscriber">The client.</param>
+    /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the instance is discarded.</param>
+    protected virtual ValueTask OnSubscribedAsync(Subscriber subscriber, CancellationToken cancel) => default;
+
+    /// <summary>Called when a subscriber has unsubscribed or disconnected, or its worker has died. If it throws, it is called again within a minute.</summary>
+    /// <inheritdoc cref="OnSubscribedAsync"/>
+    protected virtual ValueTask OnUnsubscribedAsync(Subscriber subscriber, CancellationToken cancel) => default;
+
+    /// <summary>Whether a room class overrides a method that is called for subscribers.</summary>
+    internal static bool KnowsSubscribers(Type room) => room.GetMethods(BindingFlags.Instance | BindingFlags.NonPublic).Any(method =>
+        method.Name is nameof(OnSubscribedAsync) or nameof(OnUnsubscribedAsync)
+        && method.DeclaringType != typeof(Room)
+        && method.GetBaseDefinition().DeclaringType == typeof(Room));
+
     /// <summary>Sets the state; <see langword="null"/> stands for the initial state.</summary>
     internal abstract void Restore(object? state);
 
@@ -86,11 +151,14 @@ public abstract class Room
     internal ValueTask RunAlarmAsync(string name, CancellationToken cancel) => OnAlarmAsync(name, cancel);
 
     internal ValueTask RunTimerAsync(string name, CancellationToken cancel) => OnTimerAsync(name, cancel);
+
+    internal ValueTask RunSubscriptionAsync(Subscriber subscriber, bool begins, CancellationToken cancel) =>
+        begins ? OnSubscribedAsync(subscriber, cancel) : OnUnsubscribedAsync(subscriber, cancel);
 }
 
 /// <summary>
-/// One live object per id in the whole fleet, with durable state. Give your class a <see cref="RoomAttribute"/>, implement
-/// <see cref="IHandle{TCall, TReply}"/> for each call, and register it with <c>services.AddRoom</c>. Its constructor can take
+/// One live object per id in the whole fleet, with durable state. Give your class a <see cref="RoomAttribute"/> and a public
+/// method <c>Handle</c> or <c>HandleAsync</c> for each call, and register it with <c>services.AddRoom</c>. Its constructor can take
 /// any service. If it is disposable, it is disposed when the room stops.
 /// </summary>
 /// <typeparam name="TState">The saved state. It is stored as JSON. Prefer an immutable record.</typeparam>

@@ -1,6 +1,9 @@
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Protocol;
+
 namespace ClusterActors.Rooms;
 
-/// <summary>Thrown when a call to a room fails.</summary>
+/// <summary>Thrown when a call to a room fails, or the room refuses it.</summary>
 /// <param name="error">The kind of failure.</param>
 /// <param name="message">What failed and why.</param>
 public sealed class RoomException(RoomError error, string message) : Exception(message)
@@ -16,6 +19,16 @@ public sealed class RoomException(RoomError error, string message) : Exception(m
 
     /// <summary>For <see cref="RoomError.Failed"/>, the full name of the exception type that the room threw.</summary>
     public string? ExceptionType { get; init; }
+
+    /// <summary>For <see cref="RoomError.Refused"/>, the code that the room has given, if any.</summary>
+    /// <exception cref="ArgumentException">The code does not have 1 to 64 ASCII letters, digits, dots, hyphens or underscores.</exception>
+    public string? Code
+    {
+        get;
+        init => field = value is null || RoomClass.IsName(value)
+            ? value
+            : throw new ArgumentException($"The code {Wording.Quote(value)} must have 1-64 ASCII letters, digits, dots, hyphens or underscores.", nameof(value));
+    }
 }
 
 /// <summary>The kinds of <see cref="RoomException"/>.</summary>
@@ -44,4 +57,7 @@ public enum RoomError
 
     /// <summary>This node cannot use rooms, or it has stopped.</summary>
     Unavailable,
+
+    /// <summary>The room has refused the call. The message is its reason, and is meant for the user.</summary>
+    Refused,
 }

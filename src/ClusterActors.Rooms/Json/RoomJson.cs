@@ -23,7 +23,7 @@ internal sealed class RoomJson
     /// <param name="rooms">The room classes. Derived types are looked for in their assemblies and in those of their states and calls.</param>
     public RoomJson(JsonSerializerOptions configured, IEnumerable<RoomClass> rooms)
     {
-        var types = rooms.SelectMany(room => room.Calls.Values.SelectMany(handle => handle.GenericTypeArguments).Append(room.State).Append(room.Type));
+        var types = rooms.SelectMany(room => room.Calls.Values.SelectMany(handler => new[] { handler.Call, handler.Reply }).OfType<Type>().Append(room.State).Append(room.Type));
         Configured = configured;
         Options = new RoomContracts([.. types.Where(type => !RoomContracts.IsFramework(type)).Select(type => type.Assembly).Distinct()]).Extend(configured);
         Options.MakeReadOnly();

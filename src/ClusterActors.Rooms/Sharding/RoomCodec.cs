@@ -102,7 +102,7 @@ internal static class RoomCodec
     private const int HeaderBytes = 5;
 
     // More than the header and all numbers of an item.
-    private const int FixedBytes = 96;
+    private const int FixedBytes = 112;
 
     private const byte IsResend = 1;
     private const byte WantsReply = 2;
@@ -131,6 +131,12 @@ internal static class RoomCodec
         item.Byte((byte)request.Callers.Length);
         foreach (var caller in request.Callers)
             item.Key(caller);
+        if (request.OneWay != default)
+        {
+            item.Int64(request.OneWay.Stream);
+            item.Int64(request.OneWay.Sequence);
+        }
+
         output.Advance(item.Finish(RequestTag));
     }
 
@@ -178,7 +184,13 @@ internal static class RoomCodec
             callers[index] = item.Key();
         if (origin is not null && !ActorPath.TryParseAddress(origin, out sender))
             throw new SerializationException("A room request names a caller that is not an Akka address.");
-        var request = new RoomRequest(room, kind, call, id, json, sentAt, deadline) { IsResend = (flags & IsResend) != 0, TraceParent = trace, Callers = callers };
+        var request = new RoomRequest(room, kind, call, id, json, sentAt, deadline)
+        {
+            IsResend = (flags & IsResend) != 0,
+            TraceParent = trace,
+            Callers = callers,
+            OneWay = kind is RoomRequestKind.OneWay or RoomRequestKind.EndOfStream ? (item.Int64(), item.Int64()) : default,
+        };
         return new RoutedRequest(request, (flags & WantsReply) != 0 ? sender : null);
     }
 

@@ -78,6 +78,8 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
     {
         runtime.Caller.ResendAll();
         _ = LostMessages.CheckSubscribedAsync(runtime);
+        foreach (var (_, room) in runtime.Types.Where(type => type.KnowsSubscribers).SelectMany(type => type.Live))
+            room.Actor.Tell(new SubscriberCheck.Requested(), ActorRefs.NoSender);
     }
 
     private async Task StartAsync(ActorSystem system)

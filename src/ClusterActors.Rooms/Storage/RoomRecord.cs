@@ -16,6 +16,12 @@ internal sealed record IndexPosition(long Due, long Token);
 /// <param name="Indexed">The index entry that wakes the room no later than its first alarm needs.</param>
 internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Alarm> Alarms, IndexPosition? Indexed)
 {
+    /// <summary>After this many milliseconds, a room with undelivered one-way calls is woken, and tries again.</summary>
+    public const long OneWayRetryDelay = 5000;
+
+    /// <summary>After this many milliseconds, a room with subscribers is woken, and checks them.</summary>
+    public const long SubscriberCheckDelay = 30_000;
+
     public static RoomRecord Empty { get; } = new(null, ImmutableDictionary.Create<string, Alarm>(StringComparer.Ordinal), null);
 
     /// <summary>The version of <see cref="State"/>; <see langword="null"/> if there is none, or version 0.7 has written the record.</summary>
@@ -24,21 +30,33 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>When messages were last committed that may not have been sent, in Unix milliseconds; 0 if all were. See <see cref="LostMessages"/>.</summary>
     public long PublishedAt { get; init; }
 
-    /// <summary>Whether the record is needed only as a fence and for its receipts. Such a record expires.</summary>
+    /// <summary>Its one-way calls and subscribers.</summary>
+    public RoomRelations Relations { get; init; } = RoomRelations.None;
+
+    /// <summary>Whether the room has neither state nor alarms.</summary>
     public bool IsEmpty => State is null && Alarms.IsEmpty;
+
+    /// <summary>Whether the record is needed only as a fence and for its receipts.</summary>
+    public bool Expires => IsEmpty && !Relations.IsInUse;
+
+    /// <summary>Whether the room needs an entry in the alarm index.</summary>
+    public bool NeedsWake => !Alarms.IsEmpty || Relations.NeedsWake;
 
     /// <summary>When the first alarm is due; <see cref="long.MaxValue"/> if there is none.</summary>
     public long FirstDue => Alarms.IsEmpty ? long.MaxValue : Alarms.Min(alarm => alarm.Value.Due);
 
-    /// <summary>Returns the record with the index entry that its alarms need.</summary>
+    /// <summary>Returns the record with the index entry that its alarms, one-way calls and subscribers need.</summary>
     /// <remarks>An entry that is too early is kept until it is due, so that postponing an alarm costs no further write.</remarks>
     /// <param name="now">The current time.</param>
     /// <param name="recheckAt">When to wake the room for an alarm that is due already. The past means immediately.</param>
-    public RoomRecord Reindexed(long now, long recheckAt)
+    /// <param name="isMoving">Whether the instance is stopping, so that the next one must take over its relations.</param>
+    public RoomRecord Reindexed(long now, long recheckAt, bool isMoving = false)
     {
-        if (Alarms.IsEmpty)
+        if (!NeedsWake)
             return Indexed is null ? this : this with { Indexed = null };
         var needed = FirstDue > now ? FirstDue : Math.Max(recheckAt, now);
+        if (Relations.NeedsWake)
+            needed = Math.Min(needed, now + (isMoving ? 0 : Relations.Outgoing.IsEmpty ? SubscriberCheckDelay : OneWayRetryDelay));
         var isUseful = Indexed is { } entry && entry.Due <= needed && (entry.Due > now || needed == now);
         return isUseful ? this : this with { Indexed = new IndexPosition(needed, Random.Shared.NextInt64(1, long.MaxValue)) };
     }

@@ -9,20 +9,21 @@ namespace ClusterActors.Actors.Rooms.Storage;
 /// <remarks>
 /// <code>
 /// { "format": 1, "state": ..., "stateVersion": 1, "published": time, "alarms": { "name": [due, failures] }, "indexed": [due, token],
+///   "relations": { "outgoing": [...], "incoming": [...], "forgottenUpTo": time, "subscriptions": [...] },
 ///   "forgotten": [sentAt, resentAt],
 ///   "calls": [[caller, slot, sequence, sentAt, resentAt, 0, reply], [..., status, error, errorType]],
 ///   "dropped": { "forgotten": [sentAt, resentAt], "calls": [[caller, slot, sequence, sentAt, resentAt]] } }
 /// </code>
 /// All properties but the first are optional. Times are Unix milliseconds.
 /// <para>
-/// Version 0.7 drops the properties that it does not know. A migrated state therefore has format 2, which it refuses. The outer
-/// <c>forgotten</c> also covers the calls in <c>dropped</c>, so that it never runs one of them again.
+/// Version 0.7 drops the properties that it does not know. A record with a migrated state or with relations in use therefore has
+/// format 2, which it refuses. The outer <c>forgotten</c> also covers the calls in <c>dropped</c>, so that it never runs one of them again.
 /// </para>
 /// </remarks>
 internal static class RoomRecordJson
 {
     private const int Format = 1;
-    private const int MigratedFormat = 2;
+    private const int ExtendedFormat = 2;
 
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
@@ -35,7 +36,7 @@ internal static class RoomRecordJson
         using (var json = new Utf8JsonWriter(buffer, new JsonWriterOptions { SkipValidation = true }))
         {
             json.WriteStartObject();
-            json.WriteNumber("format"u8, record.StateVersion > StateFormat.FirstVersion ? MigratedFormat : Format);
+            json.WriteNumber("format"u8, record.StateVersion > StateFormat.FirstVersion || record.Relations.IsInUse ? ExtendedFormat : Format);
             if (record.State is { } state)
             {
                 json.WritePropertyName("state"u8);
@@ -56,6 +57,12 @@ internal static class RoomRecordJson
 
             if (record.Indexed is { } indexed)
                 WritePair(json, "indexed", indexed.Due, indexed.Token);
+            if (record.Relations != RoomRelations.None)
+            {
+                json.WritePropertyName("relations"u8);
+                json.WriteRawValue(record.Relations.ToJson(), skipInputValidation: true);
+            }
+
             WriteReceipts(json, receipts);
             json.WriteEndObject();
         }
@@ -71,8 +78,8 @@ internal static class RoomRecordJson
         {
             using var document = JsonDocument.Parse(bytes, Reading);
             var root = document.RootElement;
-            if (root.GetProperty(part).GetInt32() is not (Format or MigratedFormat) and var format)
-                throw new JsonException($"The record has format {format}, and this version reads only formats {Format} and {MigratedFormat}.");
+            if (root.GetProperty(part).GetInt32() is not (Format or ExtendedFormat) and var format)
+                throw new JsonException($"The record has format {format}, and this version reads only formats {Format} and {ExtendedFormat}.");
             var record = RoomRecord.Empty;
             receipts = new CallReceipts();
             if (root.TryGetProperty(part = "state", out var state))
@@ -85,6 +92,8 @@ internal static class RoomRecordJson
                 record = record with { Alarms = record.Alarms.SetItems(alarms.EnumerateObject().Select(ReadAlarm)) };
             if (root.TryGetProperty(part = "indexed", out var indexed))
                 record = record with { Indexed = new IndexPosition(Time(indexed[0]), indexed[1].GetInt64()) };
+            if (root.TryGetProperty(part = "relations", out var relations))
+                record = record with { Relations = relations.Deserialize<RoomRelations>(RoomRelations.Format) ?? throw new FormatException("It is null.") };
             ReadReceipts(root, receipts, ref part);
             if (root.TryGetProperty(part = "dropped", out var dropped))
                 ReadReceipts(dropped, receipts, ref part);

@@ -41,7 +41,7 @@ internal sealed class RoomStorage
                 throw new InvalidOperationException("This worker may have been removed from the cluster.");
             var json = stored?.Json ?? RoomRecordJson.Write(record, receipts);
             if (await store.TryWriteAsync(room, json, stored?.Version, LifetimeOf(record), cancellation).ConfigureAwait(false) is { } version)
-                return new LoadedRoom(new RoomStorage(store, version, record.IsEmpty), record, receipts, state);
+                return new LoadedRoom(new RoomStorage(store, version, record.Expires), record, receipts, state);
         }
 
         throw new InvalidOperationException("Another instance of the room keeps writing its state.");
@@ -58,11 +58,11 @@ internal sealed class RoomStorage
             version = await _store.TryWriteAsync(room, json, expected: null, LifetimeOf(record), cancellation).ConfigureAwait(false);
         if (version is null)
             return false;
-        (_version, _expires) = (version, record.IsEmpty);
+        (_version, _expires) = (version, record.Expires);
         return true;
     }
 
-    private static TimeSpan? LifetimeOf(RoomRecord record) => record.IsEmpty ? EmptyLifetime : null;
+    private static TimeSpan? LifetimeOf(RoomRecord record) => record.Expires ? EmptyLifetime : null;
 
     private static (RoomRecord Record, CallReceipts Receipts, LoadedState? State, string? Problem) Parse(StoredRoom? stored, StateFormat? format)
     {

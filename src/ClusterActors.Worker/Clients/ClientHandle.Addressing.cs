@@ -56,9 +56,9 @@ internal sealed partial class ClientHandle
         Context.Failures.Encode(encoder, message, group, isDirect ? this : null);
 
     /// <summary>Writes a message that another worker has sent to this client's id. On the event loop only.</summary>
-    internal void Deliver(ExchangeMessage message)
+    internal void Deliver(ExchangeMessage message, string? group)
     {
-        if (_gone || Encode(Encoder, message, null, isDirect: true) is not { } encoded || Connection.IsClosing)
+        if (_gone || Encode(Encoder, message, group, isDirect: group is null) is not { } encoded || Connection.IsClosing)
             return;
         WritePushes();
         WriteFrame(Connection.Output, ToOpcode(encoded.Kind), encoded.Payload.Span);

@@ -101,19 +101,19 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster, Hoste
             client.Dismiss(goodbye);
     }
 
-    /// <summary>Sends a message to one client, then calls <paramref name="done"/> on any thread.</summary>
-    public void Send(IWorkerClient recipient, ExchangeMessage message, Action done)
+    /// <summary>Sends a message to one client, then calls <paramref name="done"/> on any thread. Its encoder gets the group, if there is one.</summary>
+    public void Send(IWorkerClient recipient, ExchangeMessage message, string? group, Action done)
     {
         if (recipient is not ClientHandle client)
         {
-            hosted.Send((HostedClient)recipient, [message], group: null);
+            hosted.Send((HostedClient)recipient, [message], group);
             done();
             return;
         }
 
         var isRunning = loops.RunOnLane(client.Lane, _ =>
         {
-            client.Deliver(message);
+            client.Deliver(message, group);
             client.Connection.AfterOutput(done);
         });
         if (!isRunning)

@@ -25,6 +25,9 @@ internal sealed class MembershipLimit(int perClient, int total)
     /// <summary>How many memberships there are.</summary>
     public int InUse => Volatile.Read(ref _inUse);
 
+    /// <summary>Whether a membership is counted.</summary>
+    public bool Contains(IClient client, string group) => _groups.TryGetValue(client, out var groups) && groups.AsSpan().Contains(KeyOf(group));
+
     /// <summary>Counts a membership, unless it exists.</summary>
     /// <exception cref="InvalidOperationException">A limit is reached.</exception>
     public void Take(IClient client, string group)

@@ -18,14 +18,14 @@ internal sealed class Census
     /// <returns>The callback that receives this worker's own members.</returns>
     public static Action<GroupRoster> Start(GroupCommands.Count question, GroupFleet fleet, string node)
     {
-        var others = fleet.CandidatePeersFor(question.Group);
+        var others = question.Nodes?.Where(other => other != node && !fleet.IsGone(other)).ToList() ?? fleet.CandidatePeersFor(question.Group).ConvertAll(peer => peer.Node);
         var census = new Census(question, fleet, others.Count + 1);
-        foreach (var peer in others)
+        foreach (var other in others)
         {
-            if (peer.IsSilent)
-                census.Add(peer.Node, null);
-            else
+            if (fleet.Find(other) is { IsSilent: false } peer)
                 census.Ask(peer, isOld: peer.KnowsOperations == false);
+            else
+                census.Add(other, null);
         }
 
         return roster => census.Add(node, roster);

@@ -59,6 +59,9 @@ internal static class GroupCommands
     {
         /// <summary>Whether to leave out the users and connections.</summary>
         public bool IsCountOnly { get; init; }
+
+        /// <summary>The workers to ask besides this one; <see langword="null"/> for all that may have members.</summary>
+        public IReadOnlyList<string>? Nodes { get; init; }
     }
 
     /// <summary>Write the members of a group to a watcher, and then each change.</summary>

@@ -53,6 +53,28 @@ internal sealed partial class GroupService
         return true;
     }
 
+    public ValueTask<bool> SendToMemberAsync(string name, string connectionId, MessageKind kind, byte[] payload) =>
+        Budget.SendAsync(() => Post(new GroupMessage(name, kind == MessageKind.Text, payload) { Connection = connectionId }, null), CancellationToken.None);
+
+    public Task<GroupMembers> MembersOnAsync(string name, IReadOnlyList<string> nodes)
+    {
+        var answer = new TaskCompletionSource<GroupMembers>(TaskCreationOptions.RunContinuationsAsynchronously);
+        groups.Tell(new GroupCommands.Count(name, DefaultTimeout, answer.SetResult) { Nodes = settings.IsAlone ? [] : nodes }, ActorRefs.NoSender);
+        return answer.Task;
+    }
+
+    public bool Contains(IClient client, string name) => settings.Limit.Contains(client, name);
+
+    public bool IsGone(IClient client) => OwnClient(client).IsGone;
+
+    public void CheckLimits(IClient client, string name)
+    {
+        if (IsGone(client) || Contains(client, name))
+            return;
+        settings.Limit.Take(client, name);
+        settings.Limit.Free(client, name);
+    }
+
     /// <summary>Sends a message to the members of a group, except for some connections.</summary>
     /// <returns>False if the message was refused.</returns>
     public bool SendExcept(string name, IReadOnlyCollection<string> except, MessageKind kind, ReadOnlySpan<byte> payload, Func<Action>? owe)

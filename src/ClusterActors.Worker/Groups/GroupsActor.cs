@@ -215,7 +215,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         var client = _settings.Connections.Find(message.Connection);
         if (client is not null && message.Operation == GroupOperation.Send)
         {
-            _settings.Clients.Send(client, GroupFleet.ToExchange(message), send.Done);
+            _settings.Clients.Send(client, GroupFleet.ToExchange(message), message.Group.Length == 0 ? null : message.Group, send.Done);
             return;
         }
 

@@ -1,0 +1,15 @@
+using Akka.Actor;
+
+namespace ClusterActors.Actors.Rooms;
+
+/// <summary>Creates the actors of rooms without reflection.</summary>
+internal sealed class RoomActorProducer(RoomRuntime runtime, IRoomParent parent) : IIndirectActorProducer
+{
+    public Type ActorType => typeof(RoomActor);
+
+    public ActorBase Produce() => new RoomActor(runtime, parent);
+
+    public void Release(ActorBase actor)
+    {
+    }
+}

@@ -1,0 +1,113 @@
+using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using System.Threading.Channels;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms;
+using ClusterActors.SignalR.Connections;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Protocol;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace ClusterActors.SignalR;
+
+/// <summary>Passes a room's refusal that a hub does not catch to the hub's client.</summary>
+/// <remarks>
+/// SignalR logs every exception of a hub as an error, and calls it unexpected in its reply. So this filter returns the refusal as the
+/// method's result, and the connection's protocol writes that result as an error.
+/// </remarks>
+internal sealed class RoomRefusals : IHubFilter
+{
+    private sealed record Refusal(string Text);
+
+    private sealed class Resolver(IHubProtocolResolver inner) : IHubProtocolResolver
+    {
+        public IReadOnlyList<IHubProtocol> AllProtocols => inner.AllProtocols;
+
+        public IHubProtocol? GetProtocol(string protocolName, IReadOnlyList<string>? supportedProtocols) =>
+            inner.GetProtocol(protocolName, supportedProtocols) is { } protocol ? new RefusalWriter(protocol) : null;
+    }
+
+    private sealed class RefusalWriter(IHubProtocol inner) : IHubProtocol
+    {
+        public string Name => inner.Name;
+
+        public int Version => inner.Version;
+
+        public TransferFormat TransferFormat => inner.TransferFormat;
+
+        public bool IsVersionSupported(int version) => inner.IsVersionSupported(version);
+
+        public bool TryParseMessage(ref ReadOnlySequence<byte> input, IInvocationBinder binder, [NotNullWhen(true)] out HubMessage? message) =>
+            inner.TryParseMessage(ref input, binder, out message);
+
+        public void WriteMessage(HubMessage message, IBufferWriter<byte> output) => inner.WriteMessage(Convert(message), output);
+
+        public ReadOnlyMemory<byte> GetMessageBytes(HubMessage message) => inner.GetMessageBytes(Convert(message));
+
+        private static HubMessage Convert(HubMessage message) =>
+            message is CompletionMessage { Result: Refusal refusal, InvocationId: { } id } ? CompletionMessage.WithError(id, refusal.Text) : message;
+    }
+
+    // Marks a connection that a room has refused in OnConnectedAsync. None of the hub's code runs for it any more.
+    private static readonly object RefusedKey = new();
+
+    /// <summary>Sets up refusals for hubs and endpoints. It has no effect on an application without rooms. Call it once, after <c>AddSignalR</c>.</summary>
+    public static void AddTo(IServiceCollection services)
+    {
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, RoomProblems>());
+        if (services.Last(service => service.ServiceType == typeof(IHubProtocolResolver)).ImplementationType is not { } original)
+            return;
+        services.AddSingleton(provider =>
+        {
+            var resolver = (IHubProtocolResolver)ActivatorUtilities.CreateInstance(provider, original);
+            return provider.GetServices<RoomClass>().Any() ? new Resolver(resolver) : resolver;
+        });
+        services.AddOptions<HubOptions>().Configure<IHubProtocolResolver>((options, resolver) =>
+        {
+            if (resolver is Resolver)
+                options.AddFilter(new RoomRefusals());
+        });
+    }
+
+    public async ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next)
+    {
+        if (invocationContext.Context.Items.ContainsKey(RefusedKey))
+            throw new HubException("The connection was refused.");
+        try
+        {
+            return await next(invocationContext).ConfigureAwait(false);
+        }
+        catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
+        {
+            return IsStream(invocationContext.HubMethod.ReturnType) ? throw new HubException(TextOf(refusal)) : new Refusal(TextOf(refusal));
+        }
+    }
+
+    public async Task OnConnectedAsync(HubLifetimeContext context, Func<HubLifetimeContext, Task> next)
+    {
+        try
+        {
+            await next(context).ConfigureAwait(false);
+        }
+        catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
+        {
+            var features = context.Context.Features;
+            if ((features.Get<IHubSession>() ?? features.Get<HubSession>()) is not { Connection: { } connection } session)
+                throw new HubException(TextOf(refusal));
+            context.Context.Items[RefusedKey] = true;
+            await session.WriteAsync(connection, new CloseMessage(TextOf(refusal), allowReconnect: false), CancellationToken.None).ConfigureAwait(false);
+            connection.Abort();
+        }
+    }
+
+    public Task OnDisconnectedAsync(HubLifetimeContext context, Exception? exception, Func<HubLifetimeContext, Exception?, Task> next) =>
+        context.Context.Items.ContainsKey(RefusedKey) ? Task.CompletedTask : next(context, exception);
+
+    private static string TextOf(RoomException refusal) => refusal.Code is null ? refusal.Message : $"{refusal.Message} ({refusal.Code})";
+
+    private static bool IsStream(Type result) => result.IsGenericType && result.GetGenericTypeDefinition() is var open
+        && (open == typeof(Task<>) || open == typeof(ValueTask<>) ? IsStream(result.GenericTypeArguments[0]) : open == typeof(IAsyncEnumerable<>) || open == typeof(ChannelReader<>));
+}

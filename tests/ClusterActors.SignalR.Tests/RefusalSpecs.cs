@@ -1,0 +1,118 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using System.Threading.Channels;
+using ClusterActors.Rooms;
+using ClusterActors.SignalR.Tests.Harness;
+using ClusterActors.TestSupport;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterActors.SignalR.Tests;
+
+public sealed record Knock(string? Code) : IRoomCall<int>;
+
+/// <summary>Refuses every call, and the subscribers of the room <c>closed</c>. It greets the others.</summary>
+[Room("door")]
+public sealed class DoorRoom : Room<int>
+{
+    public int Handle(Knock knock) => throw Refuse($"The door {Id} is <locked>.", knock.Code);
+
+    protected override int Initial() => 0;
+
+    protected override ValueTask OnSubscribedAsync(Subscriber subscriber, CancellationToken cancel)
+    {
+        PublishTo(subscriber, $"welcome {subscriber.User}");
+        return Id == "closed" ? throw Refuse("We are closed.", "closed") : default;
+    }
+
+    protected override ValueTask OnUnsubscribedAsync(Subscriber subscriber, CancellationToken cancel)
+    {
+        Publish($"goodbye {subscriber.User}");
+        return default;
+    }
+}
+
+public sealed class DoorHub(IRooms rooms) : Hub
+{
+    public override Task OnConnectedAsync() => Context.GetHttpContext()!.Request.Query["door"] is [{ } id] ? Watch(id) : Task.CompletedTask;
+
+    public Task Watch(string id) => rooms.Get<DoorRoom>(id).SubscribeAsync(Context);
+
+    public void Leave(string id) => rooms.Get<DoorRoom>(id).Unsubscribe(Context);
+
+    public Task<int> Knock(string? code) => rooms.Get<DoorRoom>("front").CallAsync(new Knock(code));
+}
+
+/// <summary>Refusals and subscribers on both kinds of hub hosting.</summary>
+public class RefusalSpecs
+{
+    [Fact]
+    public async Task A_refusal_reaches_the_clients_of_a_hub_on_the_own_transport()
+    {
+        using var setup = new HubHost();
+        using var host = setup.Build(hubs => hubs.MapHub<DoorHub>("/doors"), services => services.AddRoom<DoorRoom>());
+        await host.StartAsync();
+
+        await CheckHubAsync($"{setup.Url}/doors");
+
+        Assert.Empty(setup.Warnings);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_refusal_reaches_the_clients_of_a_hub_and_an_endpoint_on_Kestrel()
+    {
+        using var setup = new HubHost();
+        using var files = new TemporaryFiles();
+        var builder = WebFleet.CreateBuilder($"dataDirectory={files.Root}");
+        builder.Logging.AddProvider(setup);
+        HubFleet.AddServices(builder.Services, setup.Events);
+        builder.Services.AddRoom<DoorRoom>().AddProblemDetails().AddSignalR().AddClusterActors();
+        await using var app = builder.Build();
+        app.UseExceptionHandler();
+        app.MapHub<DoorHub>("/doors", options => options.AllowStatefulReconnects = true);
+        app.MapGet("/doors/{id}/knock", (string id, IRooms rooms) => rooms.Get<DoorRoom>(id).CallAsync(new Knock("locked")));
+        await app.StartAsync();
+        using var http = new HttpClient();
+
+        await CheckHubAsync($"{app.Urls.Single()}/doors");
+        using var response = await http.GetAsync(new Uri($"{app.Urls.Single()}/doors/back/knock"));
+
+        var problem = await response.Content.ReadFromJsonAsync<JsonElement>();
+        Assert.Equal((HttpStatusCode.Conflict, "application/problem+json"), (response.StatusCode, response.Content.Headers.ContentType!.MediaType));
+        Assert.Equal(("The door back is <locked>.", "locked"), (problem.GetProperty("detail").GetString(), problem.GetProperty("code").GetString()));
+        Assert.Empty(setup.Warnings);
+        await app.StopAsync();
+    }
+
+    private static async Task CheckHubAsync(string url)
+    {
+        await using var ann = await HubClient.ConnectAsync(url, HubFleet.TokenOf("ann"));
+        var bo = await HubClient.ConnectAsync(url, HubFleet.TokenOf("bo"), messagePack: true);
+        Assert.Equal("The door front is <locked>. (locked)", await ErrorOfAsync(ann.CallAsync<int>("Knock", "locked")));
+        Assert.Equal("The door front is <locked>.", await ErrorOfAsync(bo.CallAsync<int>("Knock", [null])));
+        Assert.Equal("We are closed. (closed)", await ErrorOfAsync(ann.CallAsync("Watch", "closed")));
+
+        await using var refused = await HubClient.ConnectAsync($"{url}?door=closed", reconnects: true);
+        Assert.EndsWith("We are closed. (closed)", (await refused.Closed)!.Message, StringComparison.Ordinal);
+
+        var messages = Channel.CreateUnbounded<string>();
+        ann.Connection.On<string, string>("door", (text, id) => messages.Writer.TryWrite($"{id}: {text}"));
+        await ann.CallAsync("Watch", "open");
+        await ann.CallAsync("Leave", "open");
+        await ann.CallAsync("Watch", "open");
+        await bo.CallAsync("Watch", "open");
+        await bo.DisposeAsync();
+        var received = new List<string>();
+        while (!received.Contains("open: goodbye bo"))
+            received.Add(await messages.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Limit));
+        Assert.Equal(["open: welcome ann", "open: welcome ann", "open: goodbye bo"], received);
+
+        static async Task<string> ErrorOfAsync(Task call) => (await Assert.ThrowsAsync<HubException>(() => call)).Message;
+    }
+}
