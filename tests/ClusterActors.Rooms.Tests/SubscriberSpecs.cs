@@ -70,7 +70,7 @@ public class SubscriberSpecs
     [Fact]
     public async Task A_room_stays_in_memory_until_its_last_subscriber_has_disconnected()
     {
-        IRooms? rooms = null;
+        RoomRuntime? rooms = null;
         await using var worker = await TestWorker.StartAsync<MatchHandler>(services =>
         {
             AddMatch(services);
@@ -89,7 +89,7 @@ public class SubscriberSpecs
         await Eventually.HoldsAsync(() => !IsLive("kept"), "the other room has stopped");
         Assert.Equal(["+ 1", "- 0"], (await rooms.Get<MatchRoom>("kept").CallAsync(new Look())).Events);
 
-        bool IsLive(string id) => ((RoomRuntime)rooms).IsLive(new RoomKey("match", id));
+        bool IsLive(string id) => rooms.IsLive(new RoomKey("match", id));
     }
 
     [Fact]
