@@ -32,14 +32,15 @@ internal sealed class FleetStoreFeature : INodeFeature
         if (stage == StartStage.Create)
             CreateRouter(node);
         else if (stage == StartStage.Stores && node.Handler is not null)
-            StartPartitions(node);
+            StartStore(node);
         else if (stage == StartStage.Services && node.FindActor<LeadershipActor>() is { } leadership)
             StartPlanning(node, leadership);
     }
 
     private static void CreateRouter(NodeContext node)
     {
-        var router = node.Add(new StoreRouter(new PartitionStores(node.Settings.Node, BootClock.Instance), node.Settings.FleetStore.Timeout, BootClock.Instance));
+        var partitions = new PartitionStores(node.Settings.Node, BootClock.Instance);
+        var router = node.Add(new StoreRouter(partitions, node.Settings.FleetStore.Timeout, BootClock.Instance) { HasDatabase = node.Settings.PostgreSql.IsOn });
         var store = new FleetStoreService(router);
         node.Add<UseFleetStore>(() =>
         {
@@ -50,6 +51,21 @@ internal sealed class FleetStoreFeature : INodeFeature
             router.Close("this node runs no worker, and only workers can use the fleet store");
         else
             router.Actor = node.System.ActorOf(StoreRouterActor.Props(router), "fleet-store");
+    }
+
+    private static void StartStore(NodeContext node)
+    {
+        var router = node.Get<StoreRouter>();
+        RegisterInstruments(node.Metrics.Meter, router);
+        node.Get<WorkerAdditions>().Outputs.Add(("calls to the fleet store", router.FlushAsync));
+        if (!router.HasDatabase)
+        {
+            StartPartitions(node);
+            return;
+        }
+
+        router.Actor.Tell(new RouterCommands.UseDatabase(node.Get<IDatabaseStore>()), ActorRefs.NoSender);
+        node.Get<RequestRoutes>().Add<BackupStreamRequest>((stream, source) => stream.Use == StreamUse.Forward ? LocalStoreFeature.StreamTo(router.Actor, stream, source) : null);
     }
 
     private static void StartPartitions(NodeContext node)
@@ -77,9 +93,7 @@ internal sealed class FleetStoreFeature : INodeFeature
         };
         var partitions = node.StartActor<WorkerContracts.IPartitions>(PartitionsActor.Props(options), "partitions");
         router.Actor.Tell(new RouterCommands.Begin(partitions, options.Stores.Gateway), ActorRefs.NoSender);
-        RegisterInstruments(node.Metrics.Meter, router);
         node.Get<RequestRoutes>().Add<BackupStreamRequest>((stream, source) => LocalStoreFeature.IsLocal(stream) ? null : LocalStoreFeature.StreamTo(partitions, stream, source));
-        node.Get<WorkerAdditions>().Outputs.Add(("calls to the fleet store", router.FlushAsync));
         system.OnStop(StopStage.HandOver, "hand-over-partitions", () =>
         {
             // The actor keeps the time limit itself, unless its disk is stalled.
@@ -94,8 +108,6 @@ internal sealed class FleetStoreFeature : INodeFeature
     private static void StartPlanning(NodeContext node, IActorRef leadership)
     {
         var (settings, gate, board) = (node.Settings, node.Get<LeadershipGate>(), new PlacementBoard());
-        var rules = new PlannerRules(settings.Authority.Lease, settings.Backup.Copies) { Grows = settings.Backup.Grows };
-        var planner = node.System.ActorOf(PlannerActor.Props(rules, gate, leadership, board), "planner");
         var options = new InventoryOptions
         {
             Node = settings.Node,
@@ -103,6 +115,7 @@ internal sealed class FleetStoreFeature : INodeFeature
             Leadership = leadership,
             Manager = node.Get<ManagerOnDemand>(),
             Board = board,
+            Database = node.Find<IDatabaseStore>() is { } database ? (settings.PostgreSql.Schema, database) : null,
             Metrics = new InventoryMetrics(node.Metrics.Meter, ManagerStatistics.Of(node.System), node.Time),
             Lease = settings.Authority.Lease,
             Copies = settings.Backup.Copies,
@@ -110,8 +123,12 @@ internal sealed class FleetStoreFeature : INodeFeature
         };
         var inventory = node.System.ActorOf(InventoryActor.Props(options), "inventory");
         var (routes, leader) = (node.Get<RequestRoutes>(), node.Get<ManagerRoutes>());
-        routes.Add<PlacementRequest>((request, source) => source.IsClusterPort ? leader.To(planner, request, request) : null);
         routes.Add<InventoryRequest>((request, _) => leader.OnManager(inventory, request, request));
+        if (options.Database is not null)
+            return;
+        var rules = new PlannerRules(settings.Authority.Lease, settings.Backup.Copies) { Grows = settings.Backup.Grows };
+        var planner = node.System.ActorOf(PlannerActor.Props(rules, gate, leadership, board), "planner");
+        routes.Add<PlacementRequest>((request, source) => source.IsClusterPort ? leader.To(planner, request, request) : null);
     }
 
     private static void RegisterInstruments(Meter meter, StoreRouter router)

@@ -13,7 +13,8 @@ internal static partial class FleetSchema
 
     private const string FindMissing = """
         SELECT (SELECT count(*) = 1 FROM pg_namespace WHERE nspname = $1), (SELECT string_agg(wanted, ', ') FROM unnest($2) AS wanted
-            WHERE NOT EXISTS (SELECT FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE nspname = $1 AND relname = wanted))
+            WHERE NOT EXISTS (SELECT FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE nspname = $1 AND relname = wanted)
+            AND NOT EXISTS (SELECT FROM pg_proc JOIN pg_namespace ON pg_namespace.oid = pronamespace WHERE nspname = $1 AND proname = wanted))
         """;
 
     /// <summary>The script that creates the tables in the current schema.</summary>
@@ -63,6 +64,6 @@ internal static partial class FleetSchema
         await command.ExecuteNonQueryAsync().ConfigureAwait(false);
     }
 
-    [GeneratedRegex(@"^CREATE [A-Z ]+ IF NOT EXISTS (\w+)", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^CREATE [A-Z ]+ (?:IF NOT EXISTS|FUNCTION) (\w+)", RegexOptions.Multiline)]
     private static partial Regex Created();
 }

@@ -19,5 +19,6 @@ internal static class PostgreSqlFeatures
     /// <summary>Lets a node run on PostgreSQL. The features do nothing unless <c>postgreSql.connectionString</c> is set.</summary>
     public static AkkaConfigurationBuilder AddPostgreSqlFeatures(this AkkaConfigurationBuilder akka) => akka
         .AddNodeFeature(new PostgreSqlFeature())
-        .AddNodeFeature(new LeaseFeature());
+        .AddNodeFeature(new LeaseFeature())
+        .AddNodeFeature(new DatabaseStoreFeature());
 }

@@ -7,7 +7,7 @@ using NpgsqlTypes;
 namespace ClusterActors.Rooms.PostgreSql;
 
 /// <summary>Stores each room in a row, with a random version that every write replaces. It uses at most five connections.</summary>
-internal sealed class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSource, string? schema, ILogger log) : IRoomStore, IDisposable
+internal class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSource, string? schema, ILogger log) : IRoomStore, IDisposable
 {
     // In milliseconds.
     private const long Minute = 60_000;
@@ -89,7 +89,7 @@ internal sealed class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSour
         await RunAsync(_writes, remove, entry.Room, cancellation).ConfigureAwait(false);
     }
 
-    public async Task<IReadOnlyList<AlarmEntry>> ListAlarmsAsync(int shard, (long Due, long Token) after, long until, int limit, CancellationToken cancellation)
+    public virtual async Task<IReadOnlyList<AlarmEntry>> ListAlarmsAsync(int shard, (long Due, long Token) after, long until, int limit, CancellationToken cancellation)
     {
         var tables = await OpenAsync(cancellation).ConfigureAwait(false);
         var list = new Statement(
@@ -140,7 +140,7 @@ internal sealed class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSour
     }
 
     /// <summary>Waits for the tables. After a failure, the next operation tries again.</summary>
-    private Task<RoomTables> OpenAsync(CancellationToken cancellation)
+    protected virtual Task<RoomTables> OpenAsync(CancellationToken cancellation)
     {
         if (Volatile.Read(ref _tables) is var last && last?.Value is null or { IsCompleted: true, IsCompletedSuccessfully: false })
             Interlocked.CompareExchange(ref _tables, new(() => RoomTables.OpenAsync(source, schema, log)), last);

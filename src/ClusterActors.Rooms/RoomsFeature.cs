@@ -104,19 +104,18 @@ internal sealed class RoomsFeature : INodeFeature
 
     private static void WatchStore(NodeContext node, RoomRuntime runtime, bool isAlone)
     {
-        var isFleetStore = runtime.Node.Store is FleetRoomStore;
-        if (isFleetStore)
+        if (runtime.Node.Store is IBuiltInRoomStore)
             runtime.Hosting.Change(state => state.Reached(StoreProbeActor.FleetStore, isAlone));
 
         // That store is then a part of this very node.
-        if (isFleetStore && isAlone)
+        if (runtime.Node.Store is FleetRoomStore && isAlone)
             return;
         var probe = node.System.ActorOf(StoreProbeActor.Props(runtime, isAlone), "room-store-probe");
         node.Get<IBusinessHost>().Stopping.Register(() => node.System.Stop(probe));
     }
 
     private static IRoomStore StoreOf(RoomRuntime runtime, NodeContext node) =>
-        runtime.Services.GetService<IRoomStore>() ?? new FleetRoomStore(node.Get<UseFleetStore>()());
+        runtime.Services.GetService<IRoomStore>() ?? node.Find<IBuiltInRoomStore>() ?? new FleetRoomStore(node.Get<UseFleetStore>()());
 
     private static string? ProblemOf(NodeSettings settings, bool isMember) => settings switch
     {

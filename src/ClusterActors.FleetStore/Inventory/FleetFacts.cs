@@ -27,6 +27,12 @@ internal sealed record FleetFacts(string Leader, ImmutableSortedDictionary<strin
     /// <summary>The planner's view of the fleet store; null until it has read the registers.</summary>
     public PlacementStatus? Placement { get; init; }
 
+    /// <summary>The schema in PostgreSQL that has the fleet store; null if the workers have it.</summary>
+    public string? Schema { get; init; }
+
+    /// <summary>Why the leader cannot use that database; null if it can.</summary>
+    public string? DatabaseProblem { get; init; }
+
     /// <summary>Whether the fleet store exists, but the planner has not described it yet.</summary>
     public bool LacksPlacement => Placement is null && Registers.ContainsKey(FleetPartitions.Origin);
 

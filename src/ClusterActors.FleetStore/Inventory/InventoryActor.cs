@@ -5,6 +5,7 @@ using Akka.Event;
 using ClusterActors.Actors.Backup.Custody;
 using ClusterActors.Actors.Backup.Planner;
 using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors.FleetStore;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager;
@@ -182,6 +183,8 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
             IsSettled = now - _managerSince >= LiveWorkers.SettledAfter,
             Copies = _options.Copies,
             Placement = _options.Board.Current,
+            Schema = _options.Database?.Schema,
+            DatabaseProblem = _options.Database?.Store.Problem,
         };
     }
 }
@@ -202,6 +205,9 @@ internal sealed record InventoryOptions
 
     /// <summary>The planner's view of the fleet store.</summary>
     public required PlacementBoard Board { get; init; }
+
+    /// <summary>The database that has the fleet store in place of the partitions, if any.</summary>
+    public (string Schema, IDatabaseStore Store)? Database { get; init; }
 
     public required InventoryMetrics Metrics { get; init; }
 

@@ -96,7 +96,7 @@ internal sealed class ForwardedLinkActor : UntypedActor
         _endpoint.Submit();
     }
 
-    private void Relay(StoreRequest request) => _router.Submit(new RelayedCall(request, _endpoint));
+    private void Relay(StoreRequest request) => _router.Submit(new RelayedCall(request, _endpoint) { IsRelayed = true });
 
     private void SendResponses()
     {

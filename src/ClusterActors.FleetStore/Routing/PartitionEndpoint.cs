@@ -15,7 +15,7 @@ namespace ClusterActors.Actors.FleetStore;
 /// Executes the requests of one caller on this worker's partitions. The caller is another worker's link or this worker's own
 /// router. One actor uses it, and receives <see cref="Responded"/> when there are responses to <see cref="Take"/>.
 /// </summary>
-internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef owner) : IDisposable
+internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef owner) : IStoreEndpoint
 {
     /// <summary>Responses are waiting.</summary>
     public sealed record Responded : INoSerializationVerificationNeeded, IDeadLetterSuppression

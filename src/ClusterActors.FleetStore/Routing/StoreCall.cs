@@ -29,6 +29,9 @@ internal abstract class StoreCall(StoreRequest request)
         set => _isAbandoned = value;
     }
 
+    /// <summary>Whether an operator has sent it, as <c>backup import</c> does.</summary>
+    public bool IsRelayed { get; init; }
+
     public bool IsWrite => PartitionEndpoint.IsWrite(Request);
 
     public int Bytes => Request.Key.Length + Request.Value.Length;

@@ -10,7 +10,7 @@ namespace ClusterActors.Actors.FleetStore;
 /// <summary>A worker to which the router sends requests, and the calls that wait for its responses. Not thread-safe.</summary>
 /// <param name="node">Its node id.</param>
 /// <param name="local">This worker's own endpoint; null for another worker, which needs a link.</param>
-internal sealed class StorePeer(string node, PartitionEndpoint? local)
+internal sealed class StorePeer(string node, IStoreEndpoint? local)
 {
     /// <summary>A message is sent when it has this size, and receipt is confirmed after this many bytes.</summary>
     public const int MessageBytes = 1 << 20;
@@ -57,7 +57,10 @@ internal sealed class StorePeer(string node, PartitionEndpoint? local)
         call.SentAt = now;
         _calls.Add(call.Request.Id, call);
         _bytes += call.Bytes;
-        Send(call.Request);
+        if (call.IsRelayed && local is not null)
+            local.Import(call.Request);
+        else
+            Send(call.Request);
     }
 
     /// <summary>Sends a request whose response nothing waits for.</summary>

@@ -33,6 +33,9 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
     /// <summary>The <see cref="StoreRouterActor"/>. It is set before the router is handed out.</summary>
     public IActorRef Actor { get; set; } = ActorRefs.Nobody;
 
+    /// <summary>Whether a database has the store, as its only partition.</summary>
+    public bool HasDatabase { get; init; }
+
     /// <summary>The calls that are admitted and not complete.</summary>
     public int Pending => Volatile.Read(ref _calls);
 
@@ -45,6 +48,9 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
         get => _hasHandedOver;
         set => _hasHandedOver = value;
     }
+
+    /// <summary>Returns what a message calls a partition.</summary>
+    public string NameOf(int partition) => HasDatabase ? "PostgreSQL" : $"partition {FleetPartitions.NameOf(partition)}";
 
     /// <summary>Returns how many calls have ended with a status.</summary>
     public long CountOf(StoreStatus status) => Volatile.Read(ref _outcomes[(int)status]);

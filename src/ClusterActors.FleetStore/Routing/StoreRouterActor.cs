@@ -37,10 +37,10 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly StoreRouter _router;
-    private readonly PartitionEndpoint _local;
     private readonly WatchRegistry _watches;
     private readonly Dictionary<string, StorePeer> _peers = [];
     private readonly List<TaskCompletionSource> _flushes = [];
+    private IStoreEndpoint _local;
     private List<StoreCall> _waiting = [];
     private PartitionEvents.Placed _placed = new(PlacementTable.Unused, "this server has not started yet", IsRefused: false);
     private RouterCommands.Begin _node = new(ActorRefs.Nobody, ActorRefs.Nobody);
@@ -106,6 +106,11 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
                 break;
             case RouterCommands.Begin begin:
                 (_node, _placed) = (begin, _placed with { Problem = null });
+                break;
+            case RouterCommands.UseDatabase use:
+                (_local, _placed) = (use.Database, _placed with { Problem = null });
+                _primaries = [_peers[_router.Partitions.Node] = new StorePeer(_router.NameOf(0), _local)];
+                RetryWaiting();
                 break;
             case RouterCommands.Flush flush:
                 _flushes.Add(flush.Done);
@@ -232,7 +237,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
 
     private string Explain(StoreCall call)
     {
-        var subject = _primaries.Length == 0 ? "the fleet store" : $"partition {FleetPartitions.NameOf(PartitionOf(call))}";
+        var subject = _primaries.Length == 0 ? "the fleet store" : _router.NameOf(PartitionOf(call));
         var reason = _primaries.Length == 0 && _placed.Problem is { } only ? only : string.Join("; ", new[] { call.LastFailureReason, _placed.Problem }.OfType<string>());
         return FormattableString.Invariant($"{subject} was unavailable for {_router.Timeout.TotalSeconds:0.#} s (fleetStore.timeout): {reason}");
     }
@@ -247,7 +252,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
     private void HandleLost(StoreCall call, string reason)
     {
         if (call.IsWrite)
-            GiveUp(call, StoreStatus.Unknown, $"the outcome of a write to {FleetPartitions.NameOf(call.Request.Partition)} is unknown: {reason}");
+            GiveUp(call, StoreStatus.Unknown, $"the outcome of a write to {_router.NameOf(call.Request.Partition)} is unknown: {reason}");
         else
             Wait(call, reason);
     }
@@ -471,6 +476,9 @@ internal static class RouterCommands
     /// <param name="Partitions">Fetches the table.</param>
     /// <param name="Gateway">Opens links.</param>
     public sealed record Begin(IActorRef Partitions, IActorRef Gateway) : INoSerializationVerificationNeeded;
+
+    /// <summary>The node has started, and has a database in place of partitions.</summary>
+    public sealed record UseDatabase(IDatabaseStore Database) : INoSerializationVerificationNeeded;
 
     /// <summary>Calls are queued in the <see cref="StoreRouter"/>.</summary>
     public sealed record Submitted : INoSerializationVerificationNeeded, IDeadLetterSuppression

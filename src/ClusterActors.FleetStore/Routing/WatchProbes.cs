@@ -10,7 +10,7 @@ namespace ClusterActors.Actors.FleetStore;
 /// <param name="route">Sends a call to the primary of its partition, and repeats it until it succeeds.</param>
 internal sealed class WatchProbes(StoreRouter router, Action<StoreCall> route)
 {
-    private sealed class Probe(Pulse pulse, int partition) : StoreCall(new StoreRequest(0, StoreOperation.ListKeys, partition, new byte[1]) { Number = 1 })
+    private sealed class Probe(Pulse pulse, int partition) : StoreCall(new StoreRequest(0, StoreOperation.ListKeys, partition, ProbeKey) { Number = 1 })
     {
         public override void Complete(StoreResponse response)
         {
@@ -33,10 +33,15 @@ internal sealed class WatchProbes(StoreRouter router, Action<StoreCall> route)
         public bool IsLost { get; set; }
     }
 
+    private static readonly ReadOnlyMemory<byte> ProbeKey = new byte[1];
+
     private readonly Dictionary<int, Pulse> _pulses = [];
 
     /// <summary>How often to call <see cref="Check"/>.</summary>
     public TimeSpan Interval => router.Timeout / 10;
+
+    /// <summary>Whether a request of this process is a probe, and not a caller's list with the same prefix.</summary>
+    public static bool IsProbe(StoreRequest request) => request.Key.Equals(ProbeKey);
 
     /// <summary>Probes the watched partitions, and returns those that have become silent, with the reason, or respond again, with null.</summary>
     public List<(int Partition, string? Reason)> Check(IReadOnlySet<int> watched)
@@ -56,7 +61,7 @@ internal sealed class WatchProbes(StoreRouter router, Action<StoreCall> route)
             // The next check would come too late.
             var isLost = now - pulse.LastConfirmedAt >= router.Timeout - (2 * Interval);
             if (isLost != pulse.IsLost)
-                changes.Add((partition, isLost ? $"partition {FleetPartitions.NameOf(partition)} is unavailable: {pulse.Pending?.LastFailureReason ?? pulse.Failure ?? "its primary does not answer"}" : null));
+                changes.Add((partition, isLost ? $"{router.NameOf(partition)} is unavailable: {pulse.Pending?.LastFailureReason ?? pulse.Failure ?? (router.HasDatabase ? "it does not answer" : "its primary does not answer")}" : null));
             pulse.IsLost = isLost;
             if (pulse.Pending is null && now - pulse.LastConfirmedAt >= 2 * Interval)
                 route(pulse.Pending = new Probe(pulse, partition));

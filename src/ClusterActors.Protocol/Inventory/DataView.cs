@@ -32,8 +32,18 @@ public sealed record DataView(string Leader)
     /// <summary>When the last backup of the whole fleet was completed; <see langword="null"/> if none was recorded.</summary>
     public DateTimeOffset? LastBackupAt { get; init; }
 
-    /// <summary>The partitions, followed by the local stores.</summary>
-    public IEnumerable<StoreView> Stores => Partitions.Concat(LocalStores);
+    /// <summary>The schema in PostgreSQL that has the fleet store and the rooms; <see langword="null"/> if the workers have them.</summary>
+    public string? Schema { get; init; }
+
+    /// <summary>Why the leader cannot use that database, without a final period; <see langword="null"/> if it can.</summary>
+    public string? DatabaseProblem { get; init; }
+
+    /// <summary>The database as a store without a primary; <see langword="null"/> if the fleet has none.</summary>
+    public StoreView? Database =>
+        Schema is null ? null : new StoreView("PostgreSQL", DatabaseProblem is null ? OriginState.Serving : OriginState.Waiting) { Problem = DatabaseProblem };
+
+    /// <summary>The partitions or the database, followed by the local stores.</summary>
+    public IEnumerable<StoreView> Stores => (Database is { } database ? [database] : Partitions).Concat(LocalStores);
 
     /// <summary>Serializes the view as the JSON object used on the wire.</summary>
     public string ToJson() => JsonArrays.WriteObject(this, DataViewJson.Write);

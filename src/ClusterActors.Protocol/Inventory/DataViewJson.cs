@@ -17,6 +17,8 @@ internal static class DataViewJson
         json.WriteString("leader"u8, view.Leader);
         json.WriteBoolean("settled"u8, view.IsSettled);
         WriteText(json, "storeId"u8, view.StoreId);
+        WriteText(json, "schema"u8, view.Schema);
+        WriteText(json, "databaseProblem"u8, view.DatabaseProblem);
         WriteNumber(json, "lastBackup"u8, view.LastBackupAt?.ToUnixTimeMilliseconds());
         json.WritePropertyName("partitions"u8);
         JsonArrays.Write(json, view.Partitions, WriteStore);
@@ -32,6 +34,8 @@ internal static class DataViewJson
         {
             IsSettled = members.FlagIfAny("settled") ?? false,
             StoreId = members.TextIfAny("storeId"),
+            Schema = members.TextIfAny("schema"),
+            DatabaseProblem = members.TextIfAny("databaseProblem"),
             LastBackupAt = members.OptionalInteger("lastBackup", DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) is { } time
                 ? DateTimeOffset.FromUnixTimeMilliseconds(time)
                 : null,

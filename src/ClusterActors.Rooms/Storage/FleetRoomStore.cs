@@ -5,12 +5,19 @@ using ClusterActors.Rooms;
 
 namespace ClusterActors.Actors.Rooms.Storage;
 
+/// <summary>A store that every worker of a fleet has, so that it needs no identity.</summary>
+internal interface IBuiltInRoomStore : IRoomStore
+{
+    /// <summary>Throws if the store cannot be reached. <paramref name="number"/> counts the probes.</summary>
+    Task ProbeAsync(int number, CancellationToken cancellation);
+}
+
 /// <summary>Stores rooms in the fleet store, under the reserved prefix <c>$rooms/</c>.</summary>
 /// <remarks>
 /// A record has the key <c>$rooms/state/TYPE/ID</c>. An index entry has the key <c>$rooms/alarms/{SHARD}/DUE/TOKEN</c>, with
 /// hexadecimal numbers of a fixed width, and the value <c>TYPE/ID</c>. The tag keeps a shard in one partition.
 /// </remarks>
-internal sealed class FleetRoomStore(IFleetStore store) : IRoomStore
+internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
 {
     // A listing reads whole pages. A short range of time is therefore listed by the prefixes of its buckets, which have
     // 4.096 s each, so that it does not read the alarms of the future.
@@ -19,6 +26,22 @@ internal sealed class FleetRoomStore(IFleetStore store) : IRoomStore
 
     private const int DueDigits = 12;
     private const int TokenDigits = 16;
+
+    /// <summary>Returns the room whose record has a key; null for any other key.</summary>
+    public static RoomKey? RoomOf(string key) => key.Split('/', 4) is ["$rooms", "state", var type, var id] ? new RoomKey(type, Uri.UnescapeDataString(id)) : null;
+
+    /// <summary>Returns the entry of the alarm index that has a key and a value; null if there can be none.</summary>
+    public static AlarmEntry? AlarmOf(string key, string value) =>
+        key.Split('/') is ["$rooms", "alarms", ['{', .. var shardText, '}'], { Length: DueDigits } dueText, { Length: TokenDigits } tokenText]
+        && int.TryParse(shardText, NumberStyles.None, CultureInfo.InvariantCulture, out var shard)
+        && long.TryParse(dueText, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var due)
+        && long.TryParse(tokenText, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var token)
+        && value.Split('/', 2) is [var type, var id]
+            ? new AlarmEntry(shard, due, token, new RoomKey(type, id))
+            : null;
+
+    // Each probe reads another key, so that one partition that is down does not count.
+    public Task ProbeAsync(int number, CancellationToken cancellation) => ReadAsync(new RoomKey("$store", number.ToString(CultureInfo.InvariantCulture)), cancellation);
 
     public async Task<StoredRoom?> ReadAsync(RoomKey room, CancellationToken cancellation) =>
         await store.GetAsync(KeyOf(room), cancellation).ConfigureAwait(false) is { } entry ? new StoredRoom(entry.Value, entry.Version.ToString()) : null;
@@ -46,7 +69,8 @@ internal sealed class FleetRoomStore(IFleetStore store) : IRoomStore
         {
             await foreach (var (key, value) in store.ListAsync(prefix, string.CompareOrdinal(start, prefix) > 0 ? start : "", cancellation).ConfigureAwait(false))
             {
-                var entry = ParseEntry(shard, key, Encoding.UTF8.GetString(value.Value.Span));
+                var entry = AlarmOf(key, Encoding.UTF8.GetString(value.Value.Span))
+                    ?? throw new InvalidDataException($"The key {key} of the fleet store is not an entry of the alarm index. Only rooms may write below $rooms/.");
                 if (entry.Due > until)
                     return entries;
                 entries.Add(entry);
@@ -73,14 +97,6 @@ internal sealed class FleetRoomStore(IFleetStore store) : IRoomStore
             ? [PrefixOf(shard)]
             : Enumerable.Range(0, (int)Math.Max(last - first + 1, 0)).Select(offset => string.Create(CultureInfo.InvariantCulture, $"{PrefixOf(shard)}{first + offset:x9}"));
     }
-
-    private static AlarmEntry ParseEntry(int shard, string key, string value) =>
-        key.Split('/') is [_, _, _, { Length: DueDigits } dueText, { Length: TokenDigits } tokenText]
-        && long.TryParse(dueText, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var due)
-        && long.TryParse(tokenText, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var token)
-        && value.Split('/', 2) is [var type, var id]
-            ? new AlarmEntry(shard, due, token, new RoomKey(type, id))
-            : throw new InvalidDataException($"The key {key} of the fleet store is not an entry of the alarm index. Only rooms may write below $rooms/.");
 
     private static EntryVersion Parse(string version) => EntryVersion.TryParse(Encoding.UTF8.GetBytes(version), out var parsed)
         ? parsed

@@ -87,11 +87,9 @@ internal sealed class StoreProbeActor(RoomRuntime runtime, bool isAlone) : Untyp
         var store = runtime.Node.Store;
         try
         {
-            if (store is not FleetRoomStore)
+            if (store is not IBuiltInRoomStore builtIn)
                 return new Probed(await IdentifyAsync(store, writes, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false), null);
-
-            // Each probe reads another key, so that one partition that is down does not count.
-            await store.ReadAsync(Identity with { Id = FormattableString.Invariant($"{number}") }, timeout.Token).ConfigureAwait(false);
+            await builtIn.ProbeAsync(number, timeout.Token).ConfigureAwait(false);
             return new Probed(FleetStore, null);
         }
         catch (Exception failure)

@@ -46,7 +46,7 @@ internal sealed class DataEndpoint(ManagerPool managers)
         }
 
         var reported = ReportedData.Of(await managers.ViewAsync(events: 0, stop));
-        return DataJson.Of(reported with { Partitions = managers.OwnPartitions() }) with { Partial = true };
+        return DataJson.Of(managers.AddOwnStore(reported)) with { Partial = true };
     }
 }
 
@@ -59,12 +59,18 @@ internal sealed record DataJson(
     WireArray LocalStores,
     WireArray Workers,
     [Description("True from a standalone server or a manager of version 0.6 or older, which know neither lost stores, nor free disk, nor the last backup.")]
-    bool? Partial = null)
+    bool? Partial = null,
+    [Description("The schema in PostgreSQL that has the fleet store and the rooms. Such a fleet has no partitions.")] string? Schema = null,
+    [Description("Why the server that replied cannot use that database.")] string? DatabaseProblem = null)
 {
     public static DataJson Of(DataView view)
     {
         var wire = JsonElement.Parse(view.ToJson());
-        return new(view.Leader, view.IsSettled, view.StoreId, view.LastBackupAt?.ToUnixTimeMilliseconds(), Copy("partitions"), Copy("localStores"), Copy("workers"));
+        return new(view.Leader, view.IsSettled, view.StoreId, view.LastBackupAt?.ToUnixTimeMilliseconds(), Copy("partitions"), Copy("localStores"), Copy("workers"))
+        {
+            Schema = view.Schema,
+            DatabaseProblem = view.DatabaseProblem,
+        };
 
         WireArray Copy(string name) => new(wire.GetProperty(name).GetRawText());
     }

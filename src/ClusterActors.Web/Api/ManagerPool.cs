@@ -43,7 +43,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
             return new ManagerPool([], new ClientSettings(), time)
             {
                 StandaloneView = cancellation => StandaloneViewActor.ViewAsync(server, cancellation),
-                OwnPartitions = () => StandalonePartitions.Of(node),
+                AddOwnStore = view => StandalonePartitions.AddTo(view, node),
             };
         }
 
@@ -67,8 +67,8 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     /// <summary>Returns the view of a standalone server. <see langword="null"/> in a fleet.</summary>
     public Func<CancellationToken, Task<ViewReply>>? StandaloneView { get; init; }
 
-    /// <summary>Returns the partitions of a standalone server. In a fleet it returns none.</summary>
-    public Func<IReadOnlyList<StoreView>> OwnPartitions { get; init; } = () => [];
+    /// <summary>Adds the fleet store of a standalone server to a view. In a fleet it adds nothing.</summary>
+    public Func<DataView, DataView> AddOwnStore { get; init; } = view => view;
 
     /// <summary>
     /// Returns the view of the fleet or of the standalone server, with up to <paramref name="events"/> recent events.

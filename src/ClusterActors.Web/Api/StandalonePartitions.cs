@@ -10,8 +10,13 @@ namespace ClusterActors.Web.Api;
 /// <summary>Describes the partitions of a standalone server, which has no leader to report them to.</summary>
 internal static class StandalonePartitions
 {
+    /// <summary>Adds the server's partitions or its database to a view.</summary>
+    public static DataView AddTo(DataView view, NodeContext node) => node.Find<IDatabaseStore>() is { } database
+        ? view with { Schema = node.Settings.PostgreSql.Schema, DatabaseProblem = database.Problem }
+        : view with { Partitions = Of(node) };
+
     /// <summary>Returns all partitions, or none until the fleet store is first used.</summary>
-    public static IReadOnlyList<StoreView> Of(NodeContext node)
+    private static IReadOnlyList<StoreView> Of(NodeContext node)
     {
         var partitions = node.Get<StoreRouter>().Partitions;
         var (statuses, refusal) = (partitions.Statuses.Current.ToDictionary(status => status.Origin), Readiness.Of(node.System).StoreProblem);

@@ -19,13 +19,15 @@ internal sealed class BackupReport(FleetStatus status, string? node)
 
     /// <summary>Whether every store is known to be served with all its replicas.</summary>
     public bool IsHealthy =>
-        status.DataError is null && _origins.Select(origin => origin.State).Concat(_partitions.Select(partition => partition.State)).All(state => state == OriginState.Serving);
+        status is { DataError: null, Data: null or { DatabaseProblem: null } } && _origins.Select(origin => origin.State).Concat(_partitions.Select(partition => partition.State)).All(state => state == OriginState.Serving);
 
     public IRenderable Render(OperatorConsole console)
     {
         List<IRenderable> parts = [BackupTable.Of(status, _origins, console.Out.Profile.Width, console.Out.Profile.Capabilities.Unicode)];
         if (_partitions.Count > 0)
             parts.AddRange([Text.Empty, PartitionTable.Of(status.Data!, _partitions, console.Time.GetUtcNow())]);
+        if (status.Data is { Schema: not null } data)
+            parts.AddRange([Text.Empty, PartitionTable.OfDatabase(data, console.Time.GetUtcNow())]);
         if (status.DataWarning is { } warning)
             parts.AddRange([Text.Empty, PlainText.Show(warning, new Style(Color.Red))]);
         return new Rows(parts);
@@ -51,7 +53,7 @@ internal static class BackupTable
 
     public static IRenderable Of(FleetStatus status, IReadOnlyList<OriginView> origins, int width, bool unicode)
     {
-        var summary = origins.Count > 0 ? Summary(origins) : status.Data is { PartitionCount: > 0 } ? "no local stores" : "no worker has a store";
+        var summary = origins.Count > 0 ? Summary(origins) : status.Data is { PartitionCount: > 0 } or { Schema: not null } ? "no local stores" : "no worker has a store";
         var parts = new List<IRenderable> { PlainText.Show($"manager {status.View.Manager}  {summary}", new Style(decoration: Decoration.Bold)) };
         if (origins.Count > 0)
             parts.Add(Table(origins.SelectMany(BackupRow.Of), Math.Max(MinNameWidth, width / 5), unicode));

@@ -29,7 +29,9 @@ internal static class LocateCommand
             var (text, data) = (parsed.GetRequiredValue(key), await client.DataAsync(cancellation));
             if (data.PartitionCount == 0)
             {
-                console.WriteError("The fleet store has no partitions yet. They are created at its first use.");
+                console.WriteError(data.Schema is { } schema
+                    ? $"The fleet store has no partitions. Every key is in PostgreSQL, in the schema {schema}."
+                    : "The fleet store has no partitions yet. They are created at its first use.");
                 return ExitCodes.Failed;
             }
 

@@ -35,8 +35,7 @@ internal static class PartitionTable
     public static IRenderable Of(DataView data, IReadOnlyList<StoreView> partitions, DateTimeOffset now)
     {
         var states = partitions.CountBy(partition => partition.State).OrderBy(state => state.Key).Select(state => $"{state.Value} {state.Key.ToWord()}");
-        var backup = data.LastBackupAt is { } at ? $"last backup {HumanUnits.Duration(now > at ? now - at : TimeSpan.Zero)} ago" : "no backup recorded";
-        var summary = $"fleet store  {CommandLines.Counted(partitions.Count, "partition")}: {string.Join(", ", states)}  ({backup})";
+        var summary = $"fleet store  {CommandLines.Counted(partitions.Count, "partition")}: {string.Join(", ", states)}  ({LastBackup(data, now)})";
         var notes = StoreNotes.Of(partitions, partition => partition.IsServed ? FleetData.NoteOf(partition) : StoreNotes.WhyUnserved(partition)).ToList();
         return new Rows(
         [
@@ -45,6 +44,14 @@ internal static class PartitionTable
             .. notes.Count == 0 ? [] : notes.Select(note => PlainText.Show(note)).Prepend(Text.Empty),
         ]);
     }
+
+    /// <summary>Renders a fleet store that is in PostgreSQL.</summary>
+    public static IRenderable OfDatabase(DataView data, DateTimeOffset now) => PlainText.Show(
+        $"fleet store  PostgreSQL, schema {data.Schema}: {(data.DatabaseProblem is { } problem ? $"unavailable: {problem}" : "serving")}  ({LastBackup(data, now)})",
+        new Style(data.DatabaseProblem is null ? null : Color.Red, decoration: Decoration.Bold));
+
+    private static string LastBackup(DataView data, DateTimeOffset now) =>
+        data.LastBackupAt is { } at ? $"last backup {HumanUnits.Duration(now > at ? now - at : TimeSpan.Zero)} ago" : "no backup recorded";
 
     private static Table Table(DataView data, IReadOnlyList<StoreView> partitions)
     {

@@ -68,7 +68,9 @@ internal static class RolloutRules
                 yield return $"{node.Name} {problem}";
         }
 
-        if (stores.Except(HealthyStores(view, data)).Any())
+        if (data?.DatabaseProblem is { } outage)
+            yield return $"PostgreSQL is unavailable: {outage}";
+        else if (stores.Except(HealthyStores(view, data)).Any())
             yield return "stores are moving or short of replicas (see 'backup status')";
     }
 

@@ -42,6 +42,7 @@ export function useData(isAllowed) {
 
 export function Data({ data, why, isStandalone }) {
   const [open, setOpen] = useState();
+  if (data?.schema) return html`<${Database} data=${data} why=${why}/>`;
   if (!data || allStores(data).length === 0) return null;
   const served = stores => html`${number.format(stores.filter(store => store.served).length)} <small>of ${number.format(stores.length)} served</small>`;
   return html`<section class="card data ${why ? "stale" : ""}">
@@ -67,6 +68,16 @@ export function Data({ data, why, isStandalone }) {
     ${data.partitions.length > 0 && html`<p class="marks legend" aria-hidden="true"><i class="primary"></i>primary<i></i>replica<i class="primary moving"></i>moving</p>`}
   </section>`;
 }
+
+const Database = ({ data, why }) => html`<section class="card data ${why ? "stale" : ""}">
+  <header><h2>Data</h2><span class="quiet">${why ? "This view is stale." : "The fleet store and the rooms are in PostgreSQL."}</span></header>
+  <dl class="totals">
+    <div><dt>PostgreSQL</dt><dd>${why ? "unknown" : data.databaseProblem ? "unavailable" : "available"}</dd></div>
+    <div><dt>Schema</dt><dd>${data.schema}</dd></div>
+    <div><dt>Last backup</dt><dd>${backupAge(data, Date.now())}</dd></div>
+  </dl>
+  <${Lines} kind="problems" lines=${data.databaseProblem ? [html`<${Problem} level=${Level.trouble} text="PostgreSQL is unavailable" why=${data.databaseProblem}/>`] : []}/>
+</section>`;
 
 function Lines({ kind, lines }) {
   const [showsAll, setShowsAll] = useState(false);

@@ -102,6 +102,7 @@ export const moves = data => groups(allStores(data).filter(store => store.move),
 export function dataTroubles({ data, why }, reported = []) {
   const found = why ? [{ level: Level.warning, text: `The state of the data is unknown: ${why.replace(/\.$/, "")}` }] : [];
   if (!data) return found;
+  if (data.databaseProblem) found.push({ level: Level.trouble, text: "PostgreSQL is unavailable" });
   const troubled = allStores(data).filter(store => store.state !== "serving"
     && !reported.some(trouble => trouble.store === store.name && trouble.level >= levelOf(store, data)));
   for (const stores of groups(troubled, store => [isPartition(store), store.state])) {

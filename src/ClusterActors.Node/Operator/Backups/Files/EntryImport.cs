@@ -55,6 +55,8 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
         }
     }
 
+    private static bool IsAlarm(FileEntry entry) => entry.Utf8Key.Span.StartsWith("$rooms/alarms/"u8);
+
     private void Count(Presence presence) => _ = presence switch
     {
         Presence.Absent => Counts.New++,
@@ -70,9 +72,15 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
         var (batch, bytes) = (new List<(FileEntry Entry, string Store)>(), 0);
         (FileEntry Entry, string Store)? last = null;
 
-        // Partitions never share a key, so they need no merge.
-        await foreach (var (entry, store) in sources.All(source => source.IsPartition) ? ConcatAsync(cancellation) : MergeAsync(cancellation))
+        await foreach (var (entry, store) in AlarmsLastAsync(cancellation))
         {
+            // The requests of a batch run concurrently, so the rooms must be in an earlier one than their alarms.
+            if (IsAlarm(entry) && batch is [.., var previous] && !IsAlarm(previous.Entry))
+            {
+                yield return batch;
+                (batch, bytes) = ([], 0);
+            }
+
             if (entry.RemainingMs(time) <= 0)
             {
                 Counts.Expired++;
@@ -100,6 +108,27 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
 
         if (batch.Count > 0)
             yield return batch;
+    }
+
+    /// <summary>An alarm that is due wakes its room immediately. Without its state, the room would start empty and drop the alarm.</summary>
+    private async IAsyncEnumerable<(FileEntry Entry, string Store)> AlarmsLastAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var hasAlarms = false;
+        await foreach (var item in ReadAll())
+        {
+            if (IsAlarm(item.Entry))
+                hasAlarms = true;
+            else
+                yield return item;
+        }
+
+        if (!hasAlarms)
+            yield break;
+        await foreach (var item in ReadAll().Where(item => IsAlarm(item.Entry)))
+            yield return item;
+
+        // Partitions never share a key, so they need no merge.
+        IAsyncEnumerable<(FileEntry Entry, string Store)> ReadAll() => sources.All(source => source.IsPartition) ? ConcatAsync(cancellation) : MergeAsync(cancellation);
     }
 
     private async IAsyncEnumerable<(FileEntry Entry, string Store)> ConcatAsync([EnumeratorCancellation] CancellationToken cancellation)

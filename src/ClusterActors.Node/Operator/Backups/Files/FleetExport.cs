@@ -1,5 +1,6 @@
 using ClusterActors.Client;
 using ClusterActors.Protocol.Inventory;
+using ClusterActors.Protocol.Partitions;
 
 namespace ClusterActors.Node.Operator.Backups.Files;
 
@@ -25,11 +26,13 @@ internal sealed class FleetExport(TransferFleet fleet)
     public async Task<FleetBackup> RunAsync(string path, IReadOnlyCollection<string> skip, Action<long, long> progress, CancellationToken cancellation)
     {
         _view = await fleet.DataAsync(cancellation);
-        string[] names = [.. _view.Stores.Select(store => store.Name)];
+
+        // In the file, a database is a fleet store with one partition.
+        string[] names = [.. _view.Stores.Select(store => store == _view.Database ? FleetPartitions.NameOf(0) : store.Name)];
         if (skip.Except(names).FirstOrDefault() is { } unknown)
             throw new TransferException($"--skip {unknown}: the fleet has no such partition or local store. See 'clusteractors backup status'.");
 
-        var (header, isOld) = (new FleetFileHeader(_view.PartitionCount, names.Length, Time.GetUtcNow()), fleet.IsOld);
+        var (header, isOld) = (new FleetFileHeader(names.Length - _view.LocalStores.Count, names.Length, Time.GetUtcNow()), fleet.IsOld);
         var stores = new List<FileTransfer>();
         await using var file = EntryFileWriter.Create(path);
         await file.BeginAsync(header, cancellation);
@@ -82,7 +85,7 @@ internal sealed class FleetExport(TransferFleet fleet)
 
                     // A former primary also answers reads, but may lack acknowledged writes.
                     _view = await fleet.DataAsync(cancellation);
-                    if (PrimaryOf(name).Node == primary)
+                    if (_view.Schema is not null || PrimaryOf(name).Node == primary)
                     {
                         await file.EndStoreAsync(cancellation);
                         return new FileTransfer(path, name, primary!, file.Count) { Point = header.Point };
@@ -109,7 +112,10 @@ internal sealed class FleetExport(TransferFleet fleet)
     /// <summary>Returns the primary of a store if it is sure to have the data, otherwise the problem.</summary>
     private (string? Node, ServerAddress? Address, string? Problem) PrimaryOf(string name)
     {
-        if (_view.Stores.FirstOrDefault(store => store.Name == name) is not { } store)
+        // Any worker can read the database, and the leader has just done so.
+        var workers = _view.Workers.Where(worker => worker.IsLive).OrderBy(worker => worker.Node != _view.Leader);
+        var database = _view.Database is { } known ? known with { Primary = workers.FirstOrDefault()?.Node } : null;
+        if ((database ?? _view.Stores.FirstOrDefault(store => store.Name == name)) is not { } store)
             return (null, null, $"{_view.Leader} no longer lists it");
         if ((store.IsServed || store.IsInCustody)
             && _view.Workers.FirstOrDefault(worker => worker.Node == store.Primary) is { IsLive: true, Address: { } text }

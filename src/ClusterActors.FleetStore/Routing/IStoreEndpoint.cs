@@ -1,0 +1,28 @@
+using ClusterActors.Protocol.Partitions;
+
+namespace ClusterActors.Actors.FleetStore;
+
+/// <summary>Executes requests within this process. It sends its owner <see cref="PartitionEndpoint.Responded"/> when there are responses.</summary>
+internal interface IStoreEndpoint : IDisposable
+{
+    /// <summary>Accepts a request. It may not start before <see cref="Submit"/>.</summary>
+    void Execute(StoreRequest request);
+
+    /// <summary>Accepts a request of <c>backup import</c>.</summary>
+    void Import(StoreRequest request) => Execute(request);
+
+    /// <summary>Starts the accepted requests.</summary>
+    void Submit()
+    {
+    }
+
+    /// <summary>Takes the queued responses. Later ones wake the owner again.</summary>
+    IEnumerable<StoreResponse> Take();
+}
+
+/// <summary>A database that has the whole fleet store, in place of the partitions. Its owner is the <see cref="StoreRouterActor"/>.</summary>
+internal interface IDatabaseStore : IStoreEndpoint
+{
+    /// <summary>Why it cannot be used now; null if it can.</summary>
+    string? Problem { get; }
+}

@@ -1,0 +1,76 @@
+using System.Text;
+using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Protocol.Data;
+using ClusterActors.Protocol.Partitions;
+using ClusterActors.Rooms;
+using ClusterActors.Rooms.PostgreSql;
+using Microsoft.Extensions.Logging;
+using Npgsql;
+
+namespace ClusterActors.PostgreSql;
+
+/// <summary>The rooms in the fleet's schema. While they are idle, it answers from the poll and sends no statement of its own.</summary>
+internal sealed class DatabaseRoomStore(FleetDatabase database, StorePoller poller, ILogger log)
+    : PostgreSqlRoomStore(database.Data, ownsSource: false, schema: null, log), IBuiltInRoomStore
+{
+    private readonly RoomTables _tables = new(database.Schema);
+
+    public Task ProbeAsync(int number, CancellationToken cancellation) => poller.Problem is { } problem ? Task.FromException(Unavailable(problem)) : Task.CompletedTask;
+
+    /// <remarks>It can miss an entry that was added in the last second. The scanners' passes overlap by more than that.</remarks>
+    public override Task<IReadOnlyList<AlarmEntry>> ListAlarmsAsync(int shard, (long Due, long Token) after, long until, int limit, CancellationToken cancellation) =>
+        poller.FirstAlarmOf(shard) > until ? Task.FromResult<IReadOnlyList<AlarmEntry>>([]) : base.ListAlarmsAsync(shard, after, until, limit, cancellation);
+
+    /// <summary>Serves a get or a put of <c>backup import</c> for a key with which an export file names a room or an alarm.</summary>
+    /// <returns>Null for any other request.</returns>
+    public Task<StoreResponse>? ImportAsync(StoreRequest request)
+    {
+        if (request is not { Operation: StoreOperation.Get or StoreOperation.Put, Condition.Version: null })
+            return null;
+        var key = Encoding.UTF8.GetString(request.Key.Span);
+        return FleetRoomStore.RoomOf(key) is { } room ? ImportAsync(request, room)
+            : FleetRoomStore.AlarmOf(key, request.Operation == StoreOperation.Put ? Encoding.UTF8.GetString(request.Value.Span) : "/") is { } alarm ? ImportAsync(request, alarm)
+            : null;
+    }
+
+    protected override async Task<RoomTables> OpenAsync(CancellationToken cancellation)
+    {
+        await database.OpenAsync(cancellation).ConfigureAwait(false);
+        return _tables;
+    }
+
+    private static IOException Unavailable(string problem) => new($"PostgreSQL is unavailable: {problem}");
+
+    // An import does not use the versions.
+    private static StoreResponse Done(ReadOnlyMemory<byte> value = default) => new(0, StoreStatus.Done) { Value = value, Version = default(EntryVersion) };
+
+    private async Task<StoreResponse> ImportAsync(StoreRequest request, RoomKey room)
+    {
+        var stored = request.Condition.IsAbsent ? null : await ReadAsync(room, CancellationToken.None).ConfigureAwait(false);
+        if (request.Operation == StoreOperation.Get)
+            return stored is null ? new StoreResponse(0, StoreStatus.NotFound) : Done(stored.Json);
+        try
+        {
+            var lifetime = request.LifetimeMs == 0 ? (TimeSpan?)null : TimeSpan.FromMilliseconds(request.LifetimeMs);
+            return await TryWriteAsync(room, request.Value, stored?.Version, lifetime, CancellationToken.None).ConfigureAwait(false) is not null ? Done()
+                : request.Condition.IsAbsent ? new StoreResponse(0, StoreStatus.Conflict)
+                : StoreResponse.Failed(0, StoreStatus.Retry, $"the room {room} keeps saving its state");
+        }
+        catch (PostgresException failure) when (failure.SqlState is PostgresErrorCodes.InvalidTextRepresentation or PostgresErrorCodes.CharacterNotInRepertoire)
+        {
+            return StoreResponse.Failed(0, StoreStatus.Invalid, $"it is not the record of a room: {failure.MessageText}");
+        }
+    }
+
+    private async Task<StoreResponse> ImportAsync(StoreRequest request, AlarmEntry alarm)
+    {
+        var next = await base.ListAlarmsAsync(alarm.Shard, (alarm.Due, alarm.Token - 1), alarm.Due, 1, CancellationToken.None).ConfigureAwait(false);
+        var room = next is [var found] && found.Token == alarm.Token ? found.Room.ToString() : null;
+        if (request.Operation == StoreOperation.Get)
+            return room is null ? new StoreResponse(0, StoreStatus.NotFound) : Done(Encoding.UTF8.GetBytes(room));
+        if (room is not null && request.Condition.IsAbsent)
+            return new StoreResponse(0, StoreStatus.Conflict);
+        await AddAlarmAsync(alarm, CancellationToken.None).ConfigureAwait(false);
+        return Done();
+    }
+}

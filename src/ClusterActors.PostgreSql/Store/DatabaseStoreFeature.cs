@@ -1,0 +1,47 @@
+using ClusterActors.Actors.FleetStore;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Links;
+using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Protocol.Backup;
+using ClusterActors.Protocol.Partitions;
+
+namespace ClusterActors.PostgreSql;
+
+/// <summary>Keeps the fleet store and the rooms in the <see cref="FleetDatabase"/>, if the node has one.</summary>
+internal sealed class DatabaseStoreFeature : INodeFeature
+{
+    public void Start(StartStage stage, NodeContext node)
+    {
+        if (node.Find<FleetDatabase>() is not { } database)
+            return;
+        if (stage == StartStage.Probes)
+            Open(node, database);
+        if (stage != StartStage.Services)
+            return;
+        var exports = node.System.ActorOf(ExportActor.Props(database, node.Settings.Node), "store-export");
+        node.Get<RequestRoutes>().Add<BackupStreamRequest>((stream, source) =>
+            stream.Use == StreamUse.Read && FleetPartitions.NumberOf(stream.Origin) == 0 ? LocalStoreFeature.StreamTo(exports, stream, source) : null);
+    }
+
+    private static void Open(NodeContext node, FleetDatabase database)
+    {
+        using var logs = new NodeLoggerProvider(node.System, typeof(DatabaseRoomStore));
+        var store = new DatabaseStore(database, node.Get<StoreRouter>().Actor, PartLogger.Of(node.System, typeof(DatabaseStore)), logs.CreateLogger(nameof(DatabaseRoomStore)));
+        node.Add<IDatabaseStore>(store);
+        node.Add<IBuiltInRoomStore>(store.Rooms);
+        node.System.RegisterOnTermination(store.Dispose);
+
+        // A later outage does not count, because it affects all instances, and their clients can stay.
+        var readiness = Readiness.Of(node.System);
+        Report(store.Problem);
+        _ = store.Poller.RunAsync(problem =>
+        {
+            if (readiness.StoreProblem is not null)
+                Report(problem);
+        });
+
+        void Report(string? problem) => readiness.StoreProblem = problem is null ? null : $"this server is waiting for PostgreSQL: {problem}";
+    }
+}

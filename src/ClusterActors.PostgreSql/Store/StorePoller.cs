@@ -1,0 +1,234 @@
+using System.Collections.Concurrent;
+using System.Threading.Channels;
+using Akka.Event;
+using ClusterActors.Actors.Data;
+using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Protocol.Partitions;
+using Npgsql;
+using static ClusterActors.PostgreSql.StoreRows;
+
+namespace ClusterActors.PostgreSql;
+
+/// <summary>
+/// Runs the only statement that an idle instance repeats for its data. It shows that the database works, and finds the changes for the
+/// watches, the entries that have expired and the next alarms. Thread-safe.
+/// </summary>
+/// <param name="database">The database.</param>
+/// <param name="respond">Receives the notifications and responses of watches.</param>
+/// <param name="log">Receives the beginning and the end of an outage.</param>
+internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> respond, ILoggingAdapter log) : IDisposable
+{
+    /// <summary>A row of <c>clusteractors_store_changes</c>, with the size of its value in place of the value.</summary>
+    private sealed record Change(long Version, long Previous, byte[] Key, int Bytes);
+
+    /// <param name="Version">The last version of the store.</param>
+    /// <param name="IsLogged">Whether the changes of the next half minute will be logged.</param>
+    /// <param name="HasGarbage">Whether there are expired entries or old changes.</param>
+    /// <param name="Alarms">When the first alarm of each shard is due.</param>
+    /// <param name="Changes">The first changes after the position.</param>
+    private sealed record Polled(long Version, bool IsLogged, bool HasGarbage, long[] Alarms, List<Change> Changes);
+
+    private const int MaxChanges = 1000;
+    private const int MaxChangeBytes = 8 << 20;
+
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
+
+    private readonly Channel<bool> _wakeUps = Channel.CreateBounded<bool>(1);
+    private readonly WatchedNames<byte[]> _watched = new();
+
+    // The ids of the requests that the next poll answers. The router sends each subscription and probe once.
+    private readonly ConcurrentQueue<long> _unconfirmed = new();
+
+    private readonly string _poll = $"""
+        SELECT clock.version, watched_until > now() + interval '30 s',
+            coalesce((SELECT min(expires_at) FROM {database.Schema}.clusteractors_store) <= now()
+                OR (SELECT min(version) FROM {database.Schema}.clusteractors_store_changes) < (extract(epoch FROM now()) - 120) * 1000000, false),
+            ARRAY(SELECT coalesce((SELECT min(due) FROM {database.Schema}.clusteractors_room_alarms WHERE shard = number), {long.MaxValue})
+                FROM generate_series(0, {AlarmIndex.Shards - 1}) AS number),
+            current_setting('transaction_read_only')::boolean, changes.*
+        FROM {database.Schema}.clusteractors_store_clock AS clock,
+            (SELECT array_agg(version), array_agg(previous), array_agg(key), array_agg(bytes) FROM
+                (SELECT version, previous, key, coalesce(length(value), 0) AS bytes FROM {database.Schema}.clusteractors_store_changes
+                WHERE version > $1 ORDER BY version LIMIT {MaxChanges}) AS page) AS changes
+        WHERE id = 1
+        """;
+
+    private volatile string? _problem = "it has not answered yet";
+    private volatile long[] _alarms = new long[AlarmIndex.Shards];
+    private volatile bool _isDisposed;
+    private int _watches;
+
+    // The version through which changes have been reported; null while nothing is watched. Only the loop uses it.
+    private long? _position;
+
+    /// <summary>Why the database cannot be used; null if it has answered the last poll.</summary>
+    public string? Problem => _problem;
+
+    public bool IsWatching => Volatile.Read(ref _watches) > 0;
+
+    /// <summary>Returns when the first alarm of a shard is due, as of the last poll.</summary>
+    public long FirstAlarmOf(int shard) => _alarms[shard];
+
+    /// <summary>Adds or removes a watched key or prefix. Calls must not overlap.</summary>
+    public void Watch(byte[] name, bool isWatched)
+    {
+        if (isWatched == _watched.Find(name) is not null)
+            return;
+        _watched.Update(name, _ => isWatched ? name : null);
+        Interlocked.Add(ref _watches, isWatched ? 1 : -1);
+    }
+
+    /// <summary>Answers a request after the next poll. From then on, every change is reported or the watches end.</summary>
+    public void Confirm(StoreRequest request) => _unconfirmed.Enqueue(request.Id);
+
+    /// <summary>Polls as soon as possible.</summary>
+    public void WakeUp() => _wakeUps.Writer.TryWrite(true);
+
+    /// <summary>Polls until it is disposed.</summary>
+    /// <param name="polled">Called after each poll, with <see cref="Problem"/>.</param>
+    public async Task RunAsync(Action<string?> polled)
+    {
+        var (pause, hasWarned) = (MaxPause, false);
+        while (!_isDisposed)
+        {
+            var ids = new List<long>();
+            while (_unconfirmed.TryDequeue(out var id))
+                ids.Add(id);
+            var hadFailed = _problem is not null;
+            try
+            {
+                // More changes usually follow, so the pauses grow only gradually.
+                pause = await PollAsync().ConfigureAwait(false) ? MinPause : 1.5 * pause < MaxPause ? 1.5 * pause : MaxPause;
+                _problem = null;
+            }
+            catch (Exception failure)
+            {
+                (_problem, pause) = (Describe(failure), RetryPause);
+            }
+
+            // A single failure may be just a connection that the server has closed.
+            if (_problem is not null && hadFailed && !hasWarned && !_isDisposed)
+                log.Warning("PostgreSQL is unavailable, so calls to the fleet store and to rooms wait: {Problem}", _problem);
+            else if (_problem is null && hasWarned)
+                log.Info("PostgreSQL is available again");
+            hasWarned = _problem is not null && hadFailed;
+            polled(_problem);
+            ids.ForEach(id => respond(_problem is { } problem ? StoreResponse.Failed(id, StoreStatus.Retry, problem) : new StoreResponse(id, StoreStatus.Done)));
+            await PauseAsync(pause).ConfigureAwait(false);
+        }
+    }
+
+    public void Dispose()
+    {
+        _isDisposed = true;
+        WakeUp();
+    }
+
+    private async Task PauseAsync(TimeSpan pause)
+    {
+        await Task.Delay(MinPause).ConfigureAwait(false);
+        using var elapsed = new CancellationTokenSource(pause - MinPause);
+        using var wakeUp = elapsed.Token.Register(WakeUp);
+        await _wakeUps.Reader.ReadAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Returns whether anything has happened.</summary>
+    private async Task<bool> PollAsync()
+    {
+        var isWatching = IsWatching;
+        _position = isWatching ? _position : null;
+        await database.OpenAsync(CancellationToken.None).WaitAsync(Limit).ConfigureAwait(false);
+        var polled = await ReadAsync(_position ?? long.MaxValue).WaitAsync(Limit).ConfigureAwait(false);
+        _alarms = polled.Alarms;
+        if (polled.HasGarbage)
+            await ExecuteAsync(StoreWriter.CommandOf(database, [])).WaitAsync(2 * Limit).ConfigureAwait(false);
+        if (!isWatching)
+            return polled.HasGarbage;
+
+        // If a write gets in before this takes effect, the next poll finds a gap.
+        if (!polled.IsLogged)
+            await ExecuteAsync(new NpgsqlCommand($"UPDATE {database.Schema}.clusteractors_store_clock SET watched_until = now() + interval '2 min' WHERE id = 1")).WaitAsync(Limit).ConfigureAwait(false);
+        if (_position is null && !polled.IsLogged)
+            polled = await ReadAsync(long.MaxValue).WaitAsync(Limit).ConfigureAwait(false);
+        var before = _position ??= polled.Version;
+        if (before == polled.Version)
+            return polled.HasGarbage;
+        if (await ReportAsync(before, polled.Changes).ConfigureAwait(false) is { } reported)
+        {
+            _position = reported;
+            return true;
+        }
+
+        _position = null;
+        respond(new StoreResponse(0, StoreStatus.WatchesEnded));
+        return true;
+    }
+
+    /// <summary>Reports the watched ones among the next changes. Returns the new position, or null if changes are missing.</summary>
+    private async Task<long?> ReportAsync(long position, List<Change> changes)
+    {
+        var (reached, wanted, bytes) = (position, new List<long>(), 0);
+        foreach (var change in changes.TakeWhile(change => change.Previous == reached && bytes < MaxChangeBytes))
+        {
+            reached = change.Version;
+            if (_watched.Matching(change.Key) is null)
+                continue;
+            wanted.Add(change.Version);
+            bytes += change.Bytes;
+        }
+
+        var notices = wanted.Count == 0 ? [] : await FetchAsync(wanted).WaitAsync(2 * Limit).ConfigureAwait(false);
+        if (reached == position || notices.Count < wanted.Count)
+            return null;
+        notices.ForEach(respond);
+        return reached;
+    }
+
+    private async Task<Polled> ReadAsync(long after)
+    {
+        await using var command = database.Data.CreateCommand(_poll);
+        command.Parameters.Add(Value(after));
+        await using var row = await command.ExecuteReaderAsync().ConfigureAwait(false);
+        if (!await row.ReadAsync().ConfigureAwait(false))
+            throw new InvalidOperationException($"the table {database.Schema}.clusteractors_store_clock is empty; run schema.sql again");
+        if (row.GetBoolean(4))
+        {
+            // After a failover the address leads to the new primary, but the pool's connections do not.
+            database.Data.Clear();
+            throw new InvalidOperationException("the server is read-only");
+        }
+
+        var (versions, previous, keys, bytes) = (Column<long>(5), Column<long>(6), Column<byte[]>(7), Column<int>(8));
+        var changes = versions.Select((version, index) => new Change(version, previous[index], keys[index], bytes[index]));
+        return new Polled(row.GetInt64(0), row.GetBoolean(1), row.GetBoolean(2), Column<long>(3), [.. changes]);
+
+        T[] Column<T>(int ordinal) => row.IsDBNull(ordinal) ? [] : row.GetFieldValue<T[]>(ordinal);
+    }
+
+    private async Task<List<StoreResponse>> FetchAsync(List<long> versions)
+    {
+        await using var command = database.Data.CreateCommand(
+            $"SELECT kind, version, key, coalesce(value, '') FROM {database.Schema}.clusteractors_store_changes WHERE version = ANY ($1) ORDER BY version");
+        command.Parameters.Add(Value(versions));
+        await using var rows = await command.ExecuteReaderAsync().ConfigureAwait(false);
+        var notices = new List<StoreResponse>();
+        while (await rows.ReadAsync().ConfigureAwait(false))
+        {
+            var status = rows.GetString(0) switch { "remove" => StoreStatus.WasRemoved, "expire" => StoreStatus.HasExpired, _ => StoreStatus.WasPut };
+            notices.Add(new StoreResponse(0, status) { Version = ToVersion(rows.GetInt64(1)), Key = rows.GetFieldValue<byte[]>(2), Value = rows.GetFieldValue<byte[]>(3) });
+        }
+
+        return notices;
+    }
+
+    private async Task ExecuteAsync(NpgsqlCommand command)
+    {
+        await using var owned = command;
+        await using var connection = await database.Data.OpenConnectionAsync().ConfigureAwait(false);
+        command.Connection = connection;
+        await command.ExecuteNonQueryAsync().ConfigureAwait(false);
+    }
+}
