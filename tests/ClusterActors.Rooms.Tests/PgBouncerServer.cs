@@ -9,12 +9,14 @@ internal sealed class PgBouncerServer(Process process, string folder, string con
 {
     private const string Program = "/usr/sbin/pgbouncer";
 
+    public static bool IsInstalled => File.Exists(Program);
+
     public string ConnectionString => connectionString;
 
     /// <summary>Starts it. Skips the test if it is not installed.</summary>
     public static async Task<PgBouncerServer> StartAsync(NpgsqlConnectionStringBuilder server)
     {
-        Skip.IfNot(File.Exists(Program), $"needs the Debian package pgbouncer, as {Program}");
+        Skip.IfNot(IsInstalled, $"needs the Debian package pgbouncer, as {Program}");
         var (folder, port) = (Directory.CreateDirectory(Path.Combine(Path.GetTempPath(), $"clusteractors-pgbouncer-{Guid.NewGuid():N}")).FullName, FreePort.Next());
         await File.WriteAllTextAsync(Path.Combine(folder, "pgbouncer.ini"), $"""
             [databases]

@@ -45,6 +45,11 @@ public sealed class PostgreSqlServer : IAsyncLifetime
     /// <summary>Ends the server as a crash would, and starts it again.</summary>
     public Task CrashAsync() => RunAsync("pg_ctl", "restart", "-D", _folder, "-m", "immediate", "-w", "-l", Path.Combine(_folder, "log"));
 
+    public Task StopAsync() => RunAsync("pg_ctl", "stop", "-D", _folder, "-m", "fast", "-w");
+
+    /// <summary>Starts the server after <see cref="StopAsync"/>.</summary>
+    public Task ResumeAsync() => RunAsync("pg_ctl", "restart", "-D", _folder, "-w", "-l", Path.Combine(_folder, "log"));
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
