@@ -3,6 +3,7 @@ using ClusterActors.Benchmarks.Commands;
 using ClusterActors.Benchmarks.Kestrel;
 using ClusterActors.Benchmarks.Links;
 using ClusterActors.Benchmarks.Micro;
+using ClusterActors.Benchmarks.PostgreSql;
 using ClusterActors.Benchmarks.Rollout;
 using ClusterActors.Benchmarks.Threads;
 
@@ -16,6 +17,7 @@ return args switch
     ["threads", .. var options] when ThreadsOptions.TryParse(options, out var threads) => await ThreadsScenario.RunAsync(threads),
     ["authority", .. var options] when AuthorityOptions.TryParse(options, out var authority) => await AuthorityScenario.RunAsync(authority),
     ["rollout", var clients, "--", .. var program] when int.TryParse(clients, out var count) && count > 0 && program.Length > 0 => await RolloutScenario.RunAsync(count, program),
+    ["postgresql", var database, var pairs, var seconds] => await PutsScenario.RunAsync(database, int.Parse(pairs), int.Parse(seconds)),
     _ => Usage(),
 };
 
@@ -30,6 +32,7 @@ static int Usage()
                ClusterActors.Benchmarks threads --port N [--rounds N] [--seconds N] [--clients N]
                ClusterActors.Benchmarks authority [EVENT...] [--rounds N] [--pause N] [--load N] -- NODE run [OPTION...]
                ClusterActors.Benchmarks rollout CLIENTS -- NODE
+               ClusterActors.Benchmarks postgresql CONNECTION_STRING PAIRS SECONDS
         The measurements of whole servers are run by run.sh; see docs/contribute/benchmarking.md.
         """);
     return 2;

@@ -1,4 +1,4 @@
-# Part of run.sh: rooms beside Orleans. The servers are in tests/ClusterActors.Benchmarks.Rooms.
+# Part of run.sh: rooms beside Orleans, whose servers are in tests/ClusterActors.Benchmarks.Rooms, and the fleet store on PostgreSQL.
 # shellcheck shell=bash disable=SC2034,SC2154
 
 ROOMS_PARTS=${ROOMS_PARTS:-calls saves kill moves memory alarms} # parts of rooms
@@ -9,7 +9,7 @@ start_postgres() { # sets ROOMS_POSTGRES to the connection string of a new serve
   local programs folder=$work/postgres
   local -a as=()
   programs=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1)
-  [[ -x $programs/initdb ]] || { say 'the part saves needs the Debian package postgresql'; return 1; }
+  [[ -x $programs/initdb ]] || { say 'this needs the Debian package postgresql'; return 1; }
   mkdir "$folder" || return 1
   if ((EUID == 0)); then
     # PostgreSQL refuses to run as root.
@@ -30,5 +30,21 @@ rooms() {
     PAIRS=$PAIRS SECONDS_EACH=$SECONDS_EACH dotnet "$project/bin/Release/net10.0/ClusterActors.Benchmarks.Rooms.dll" "$part" >"$work/rooms" || return 1
     while IFS='|' read -r detail result goal outcome; do record rooms "$detail" "$result" "$goal" "$outcome"; done <"$work/rooms"
     stop_all
+  done
+}
+
+postgresql() {
+  local other ratio
+  local -a ratios rates
+  start_postgres || return 1
+  dotnet "$benchmarks" postgresql "$ROOMS_POSTGRES" "$PAIRS" "$SECONDS_EACH" >"$work/puts" || return 1
+  for other in plain prepared; do
+    ratios=() rates=()
+    while read -r line; do
+      ratios+=("$(quotient "$(value ours "$line")" "$(value "$other" "$line")")")
+      rates+=("$(value ours "$line")/$(value "$other" "$line")")
+    done <"$work/puts"
+    ratio=$(median "${ratios[@]}")
+    record postgresql "durable puts per second, 128 callers, ours/one $other upsert each: ${rates[*]}" "${ratio}x" '>= 2x' "$(verdict 2 "$ratio" 0)"
   done
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Measures whole servers and compares them with the goals; docs/contribute/benchmarking.md tells what and why.
 # usage: run.sh [reports] [echo-loop] [echo-threads] [async] [websocket] [uwebsockets] [wss] [idle] [groups] [links] [commands] [threads]
-#               [authority] [rollout] [store-local] [store-one] [store-slow] [store-memory] [store-restore] [fleet-store] [rooms] [hubs] [ready] [baseline]      (none named: all)
+#               [authority] [rollout] [store-local] [store-one] [store-slow] [store-memory] [store-restore] [fleet-store] [rooms] [postgresql] [hubs] [ready] [baseline]      (none named: all)
 # Exit status: 0 every goal was met, 1 one was missed, 2 something could not be measured.
 
 set -u -o pipefail
@@ -383,7 +383,7 @@ print_table() {
 
 main() {
   local scenario
-  local -a all=(reports echo-loop echo-threads async websocket uwebsockets wss idle groups links commands threads authority rollout store-local store-one store-slow store-memory store-restore fleet-store rooms hubs ready baseline) chosen=("$@")
+  local -a all=(reports echo-loop echo-threads async websocket uwebsockets wss idle groups links commands threads authority rollout store-local store-one store-slow store-memory store-restore fleet-store rooms postgresql hubs ready baseline) chosen=("$@")
   ((${#chosen[@]})) || chosen=("${all[@]}")
   for scenario in "${chosen[@]}"; do
     [[ " ${all[*]} " == *" $scenario "* ]] && continue

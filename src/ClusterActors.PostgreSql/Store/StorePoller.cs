@@ -26,7 +26,8 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     /// <param name="HasGarbage">Whether there are expired entries or old changes.</param>
     /// <param name="Alarms">When the first alarm of each shard is due.</param>
     /// <param name="Changes">The first changes after the position.</param>
-    private sealed record Polled(long Version, bool IsLogged, bool HasGarbage, long[] Alarms, List<Change> Changes);
+    /// <param name="Nodes">The number of nodes in the fleet.</param>
+    private sealed record Polled(long Version, bool IsLogged, bool HasGarbage, long[] Alarms, List<Change> Changes, long Nodes);
 
     private const int MaxChanges = 1000;
     private const int MaxChangeBytes = 8 << 20;
@@ -34,6 +35,9 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
+
+    // While nothing happens, the watches of a whole fleet then poll 20 times a second.
+    private static readonly TimeSpan PausePerNode = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
 
     private readonly Channel<bool> _wakeUps = Channel.CreateBounded<bool>(1);
@@ -48,7 +52,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
                 OR (SELECT min(version) FROM {database.Schema}.clusteractors_store_changes) < (extract(epoch FROM now()) - 120) * 1000000, false),
             ARRAY(SELECT coalesce((SELECT min(due) FROM {database.Schema}.clusteractors_room_alarms WHERE shard = number), {long.MaxValue})
                 FROM generate_series(0, {AlarmIndex.Shards - 1}) AS number),
-            current_setting('transaction_read_only')::boolean, changes.*
+            current_setting('transaction_read_only')::boolean, changes.*, (SELECT count(*) FROM {database.Schema}.clusteractors_nodes)
         FROM {database.Schema}.clusteractors_store_clock AS clock,
             (SELECT array_agg(version), array_agg(previous), array_agg(key), array_agg(bytes) FROM
                 (SELECT version, previous, key, coalesce(length(value), 0) AS bytes FROM {database.Schema}.clusteractors_store_changes
@@ -63,6 +67,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
 
     // The version through which changes have been reported; null while nothing is watched. Only the loop uses it.
     private long? _position;
+    private TimeSpan _idlePause = MaxPause;
 
     /// <summary>Why the database cannot be used; null if it has answered the last poll.</summary>
     public string? Problem => _problem;
@@ -101,7 +106,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
             try
             {
                 // More changes usually follow, so the pauses grow only gradually.
-                pause = await PollAsync().ConfigureAwait(false) ? MinPause : 1.5 * pause < MaxPause ? 1.5 * pause : MaxPause;
+                pause = await PollAsync().ConfigureAwait(false) ? MinPause : 1.5 * pause < _idlePause ? 1.5 * pause : _idlePause;
                 _problem = null;
             }
             catch (Exception failure)
@@ -143,6 +148,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         await database.OpenAsync(CancellationToken.None).WaitAsync(Limit).ConfigureAwait(false);
         var polled = await ReadAsync(_position ?? long.MaxValue).WaitAsync(Limit).ConfigureAwait(false);
         _alarms = polled.Alarms;
+        _idlePause = isWatching && PausePerNode * Math.Max(polled.Nodes, 2) is var shared && shared < MaxPause ? shared : MaxPause;
         if (polled.HasGarbage)
             await ExecuteAsync(StoreWriter.CommandOf(database, [])).WaitAsync(2 * Limit).ConfigureAwait(false);
         if (!isWatching)
@@ -203,7 +209,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
 
         var (versions, previous, keys, bytes) = (Column<long>(5), Column<long>(6), Column<byte[]>(7), Column<int>(8));
         var changes = versions.Select((version, index) => new Change(version, previous[index], keys[index], bytes[index]));
-        return new Polled(row.GetInt64(0), row.GetBoolean(1), row.GetBoolean(2), Column<long>(3), [.. changes]);
+        return new Polled(row.GetInt64(0), row.GetBoolean(1), row.GetBoolean(2), Column<long>(3), [.. changes], row.GetInt64(9));
 
         T[] Column<T>(int ordinal) => row.IsDBNull(ordinal) ? [] : row.GetFieldValue<T[]>(ordinal);
     }

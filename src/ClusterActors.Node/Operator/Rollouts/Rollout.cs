@@ -32,6 +32,13 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
     /// <exception cref="FleetException">A manager refused a request or did not reply.</exception>
     public async Task RunAsync(ViewReply view, bool isDryRun, CancellationToken cancellation)
     {
+        if (view is { Voters.Count: 0, HasDataView: true } && !options.IsForced && (await client.DataAsync(cancellation)).Schema is not null)
+        {
+            throw new RolloutException(
+                "this fleet runs on PostgreSQL, where a restarted instance has a new id. Let your platform replace the instances, as with "
+                + "'kubectl rollout restart'. If every instance has a fixed 'node', add --force");
+        }
+
         var pending = await PlanAsync(view, cancellation);
         if (isDryRun)
         {

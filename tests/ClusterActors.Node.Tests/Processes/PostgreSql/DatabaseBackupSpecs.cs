@@ -1,0 +1,94 @@
+using ClusterActors.Node.Tests.Operator;
+using ClusterActors.Protocol.Data;
+using ClusterActors.Rooms.Tests;
+using ClusterActors.TestRooms;
+using static ClusterActors.Node.Tests.Operator.Backups.Files.ExportFiles;
+
+namespace ClusterActors.Node.Tests.Processes.PostgreSql;
+
+[Trait("Category", "Slow")]
+public sealed class DatabaseBackupSpecs(PostgreSqlServer server) : IClassFixture<PostgreSqlServer>
+{
+    // The embedded store escapes these characters in the key of a room.
+    private const string Room = "{a}/100%é";
+
+    private static readonly string[] Counters = ["port=[0]", $"worker.handler=\"{typeof(CounterHandler).FullName}, ClusterActors.TestRooms\""];
+    private static readonly string[] Embedded = ["node=one", "clustersPort=0", "clustersServer=[]", "akkaPort=0", "authority.lease=2s", "store.reserve=1MiB", "fleetStore.partitions=2", .. Counters];
+
+    [SkippableFact]
+    public async Task A_fleet_moves_to_PostgreSQL_and_back_with_its_entries_rooms_and_alarms()
+    {
+        var database = await server.CreateSchemaAsync();
+        using var folder = new ScratchFolder();
+        var (seed, first, second, third) = (FileOf("seed"), FileOf("first"), FileOf("second"), FileOf("third"));
+        var expiry = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds();
+        (string Key, string Value, long Expiry)[] entries =
+        [
+            ($"$rooms/alarms/{{7}}/{expiry:x12}/0000000000000017", "counter/later", 0),
+            ("expires", "later", expiry),
+            .. Enumerable.Range(1000, 1500).Select(i => ($"key-{i}", $"value-{i}", 0L)),
+            ("large", new string('x', DataLimits.MaxValueBytes), 0),
+        ];
+        await WriteStoreAsync(seed, "retired", entries);
+
+        await using (var embedded = await NodeProcess.RunAsync(Embedded))
+        {
+            await RunAsync(embedded, 0, "backup", "import", seed, "--into", "fleet");
+            Assert.Equal("1 ok 5", await AddAsync(embedded, 5));
+            await RunAsync(embedded, 0, "backup", "export", first);
+        }
+
+        await using (var instance = await NodeProcess.RunAsync([$"postgreSql.connectionString=\"{database}\"", "postgreSql.schema=moved", .. Counters]))
+        {
+            await RunAsync(instance, 0, "backup", "import", first);
+
+            // Nothing calls the room, so only its imported alarm can wake it.
+            await Fleet.HoldsAsync(async () => await AlarmsFiredAsync() == "1", () => $"the alarm has fired\n{instance.Output}");
+            Assert.Equal(1L, await PostgreSqlServer.ExecuteAsync(database, "SELECT count(*) FROM moved.clusteractors_room_alarms WHERE id = 'later'"));
+            Assert.Contains("1,503 already present", await RunAsync(instance, 0, "backup", "import", seed, "--into", "fleet"), StringComparison.Ordinal);
+            Assert.Equal("1 ok 7", await AddAsync(instance, 2));
+            await RunAsync(instance, 0, "backup", "export", second);
+
+            Assert.Contains("PostgreSQL, schema moved: serving  (last backup", await RunAsync(instance, 0, "backup", "status"), StringComparison.Ordinal);
+            Assert.Contains("Every key is in PostgreSQL", await RunAsync(instance, 1, "backup", "locate", "a"), StringComparison.Ordinal);
+            Assert.Contains("kubectl rollout restart", await RunAsync(instance, 1, "rollout", "--", "echo", "{node}"), StringComparison.Ordinal);
+        }
+
+        await using var back = await NodeProcess.RunAsync(Embedded);
+        await RunAsync(back, 0, "backup", "import", second);
+        List<(string Store, string Key, string Value, long Expiry)> restored = [];
+        await Fleet.HoldsAsync(
+            async () =>
+            {
+                File.Delete(third);
+                await RunAsync(back, 0, "backup", "export", third);
+                restored = [.. await EntriesOfAsync(third)];
+                return restored.Exists(entry => entry.Value.Contains("\"alarmsFired\":2", StringComparison.Ordinal));
+            },
+            () => $"the second alarm has fired\n{back.Output}");
+
+        Assert.Equal("1 ok 7", await AddAsync(back, 0));
+        Assert.Empty(entries.Select(entry => (entry.Key, entry.Value)).Except(restored.Select(entry => (entry.Key, entry.Value))));
+        Assert.InRange(restored.Single(entry => entry.Key == "expires").Expiry, expiry - 1000, expiry + 120_000);
+
+        string FileOf(string name) => Path.Combine(folder.Path, name);
+
+        async Task<string?> AlarmsFiredAsync() => await PostgreSqlServer.ExecuteAsync(
+            database, $"SELECT substring(record::text FROM '\"alarmsFired\":([0-9]+)') FROM moved.clusteractors_rooms WHERE id = '{Room}'") as string;
+    }
+
+    private static async Task<string> AddAsync(NodeProcess node, int amount)
+    {
+        await using var client = await TextClient.ConnectAsync(node);
+        return await client.AskAsync($"1 {Room} {amount}");
+    }
+
+    private static async Task<string> RunAsync(NodeProcess node, int expectedCode, params string[] arguments)
+    {
+        var console = CapturedConsole.WithRealTime(width: 200);
+        var end = Array.IndexOf(arguments, "--") is >= 0 and var dashes ? dashes : arguments.Length;
+        var code = await console.RunAsync([.. arguments[..end], "--manager", node.Manager.ToString(), .. arguments[end..]]);
+        Assert.True(code == expectedCode, $"{string.Join(' ', arguments)} ended with {code}: {console.Output}{console.Errors}\n{node.Output}");
+        return console.Output + console.Errors;
+    }
+}
