@@ -39,7 +39,8 @@ CREATE INDEX IF NOT EXISTS clusteractors_store_expiry ON clusteractors_store (ex
 CREATE TABLE IF NOT EXISTS clusteractors_store_clock (
     id integer PRIMARY KEY,
     version bigint NOT NULL,
-    watched_until timestamptz NOT NULL);
+    watched_until timestamptz NOT NULL,
+    backed_up_at timestamptz);
 
 INSERT INTO clusteractors_store_clock VALUES (1, 0, now()) ON CONFLICT DO NOTHING;
 

@@ -9,7 +9,7 @@ start_postgres() { # sets ROOMS_POSTGRES to the connection string of a new serve
   local programs folder=$work/postgres
   local -a as=()
   programs=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1)
-  [[ -x $programs/initdb ]] || { say 'this needs the Debian package postgresql'; return 1; }
+  [[ -x $programs/initdb ]] || { say 'the part saves needs the Debian package postgresql'; return 1; }
   mkdir "$folder" || return 1
   if ((EUID == 0)); then
     # PostgreSQL refuses to run as root.

@@ -16,9 +16,9 @@ internal static class DataViews
             StoreId = fleet.Placement?.Store?.Id,
             Partitions = fleet.Placement is { } placement ? [.. placement.Partitions.Select(partition => Of(partition, placement))] : [],
             LocalStores = [.. fleet.LocalStores().Select(store => LocalStoreViews.Of(store, fleet)).OfType<StoreView>()],
-            Schema = fleet.Schema,
-            DatabaseProblem = fleet.DatabaseProblem,
-            LastBackupAt = LastBackup(fleet),
+            Schema = fleet.Database?.Schema,
+            DatabaseProblem = fleet.Database?.Problem,
+            LastBackupAt = fleet.Database?.LastBackup ?? LastBackup(fleet),
         };
         var holders = (fleet.Placement?.Workers ?? []).ToDictionary(holder => holder.Node, StringComparer.Ordinal);
         var inUse = view.Partitions.SelectMany(partition => partition.Holders).ToHashSet();

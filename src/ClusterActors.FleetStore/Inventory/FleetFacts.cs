@@ -27,11 +27,8 @@ internal sealed record FleetFacts(string Leader, ImmutableSortedDictionary<strin
     /// <summary>The planner's view of the fleet store; null until it has read the registers.</summary>
     public PlacementStatus? Placement { get; init; }
 
-    /// <summary>The schema in PostgreSQL that has the fleet store; null if the workers have it.</summary>
-    public string? Schema { get; init; }
-
-    /// <summary>Why the leader cannot use that database; null if it can.</summary>
-    public string? DatabaseProblem { get; init; }
+    /// <summary>The database that has the fleet store; null if the workers have it.</summary>
+    public DatabaseFacts? Database { get; init; }
 
     /// <summary>Whether the fleet store exists, but the planner has not described it yet.</summary>
     public bool LacksPlacement => Placement is null && Registers.ContainsKey(FleetPartitions.Origin);
@@ -80,6 +77,9 @@ internal sealed record FleetFacts(string Leader, ImmutableSortedDictionary<strin
         }
     }
 }
+
+/// <summary>A fleet's schema in PostgreSQL, why this node cannot use it, and when it was last exported.</summary>
+internal sealed record DatabaseFacts(string Schema, string? Problem, DateTimeOffset? LastBackup);
 
 /// <summary>A worker as the leader's manager knows it.</summary>
 /// <param name="Node">Its node id.</param>

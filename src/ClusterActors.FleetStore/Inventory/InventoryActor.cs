@@ -7,6 +7,7 @@ using ClusterActors.Actors.Backup.Planner;
 using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.FleetStore;
 using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Leadership.Registers;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Protocol;
@@ -26,6 +27,8 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
 
     /// <summary>A register change in flight. <c>Audit</c> is logged when it succeeds.</summary>
     private sealed record PendingChange(IActorRef ReplyTo, string? Audit);
+
+    private sealed record BackupRecorded(PendingChange Change, string? Problem) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record StopNotice(string? Run, TimeSpan Since);
 
@@ -66,6 +69,9 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
             case LeadershipQueries.RegisterAnswer answer when _changes.Remove(answer.Reply.Seq ?? "", out var change):
                 Complete(change, answer.Reply);
                 break;
+            case BackupRecorded recorded:
+                Complete(recorded.Change, recorded.Problem is { } problem ? Reply.Failed(FailureCode.Unreachable, $"PostgreSQL is unavailable: {problem}") : Reply.Done());
+                break;
             case ManagerQueries.CommandAnswer:
                 // The manager and the worker log a refusal. The order is repeated while its reason remains.
                 break;
@@ -77,7 +83,7 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
 
     private void Decide()
     {
-        var fleet = Gather();
+        var fleet = _options.Database is not null && Gate.Epoch is null ? null : Gather();
         _options.Metrics.Publish(fleet is null or { LacksPlacement: true } ? null : DataViews.Of(fleet));
         if (fleet is null)
         {
@@ -98,7 +104,8 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
     /// <summary>Returns the reply, or null if it follows when a register has changed.</summary>
     private Reply? Handle(InventoryRequest request)
     {
-        if (Gate.Epoch is null)
+        // There can be no leader while the database is away, so any manager reports that.
+        if (Gate.Epoch is null && (request is not InventoryRequest.View || _options.Database?.Store.Problem is null))
             return LeadershipReplies.NotAuthority(Gate);
         if (request is InventoryRequest.Stopping notice && _manager.Servers.FirstOrDefault(server => server.Node == notice.Node) is { } worker)
             _stopping.TryAdd(notice.Node, new StopNotice(worker.Report.Run, Gate.Now));
@@ -108,13 +115,23 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
         {
             InventoryRequest.Stopping stopping => CustodyRules.LastCopies(fleet, stopping.Node).ToReply(),
             InventoryRequest.Retire retire => Retire(fleet, retire),
+            InventoryRequest.RecordBackup backup when _options.Database is var (_, database) => RecordBackup(database, backup),
             InventoryRequest.RecordBackup backup => Change(
                 fleet,
                 FleetFacts.BackupRegister,
                 _options.Time.GetUtcNow().ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture),
-                new PendingChange(Sender, $"backup of the fleet completed by {Wording.Name(backup.By ?? "unknown")}")),
+                PendingBackup(backup)),
             _ => DataViews.Of(fleet).ToReply(),
         };
+    }
+
+    private PendingChange PendingBackup(InventoryRequest.RecordBackup backup) => new(Sender, $"backup of the fleet completed by {Wording.Name(backup.By ?? "unknown")}");
+
+    private Reply? RecordBackup(IDatabaseStore database, InventoryRequest.RecordBackup backup)
+    {
+        var change = PendingBackup(backup);
+        database.RecordBackupAsync().PipeTo(Self, success: problem => new BackupRecorded(change, problem));
+        return null;
     }
 
     private Reply? Retire(FleetFacts fleet, InventoryRequest.Retire request)
@@ -152,12 +169,14 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
         }));
     }
 
-    /// <summary>Returns what is known now; null unless this node is the leader and has read the registers.</summary>
+    /// <summary>Returns what is known now; null while the registers are unknown, as on any node but the leader.</summary>
     private FleetFacts? Gather()
     {
         var now = Gate.Now;
         _managerSince ??= _manager.IsManager ? now : null;
-        if (Gate.Registers is not { } registers)
+
+        // A fleet with a database has no registers.
+        if ((_options.Database is null ? Gate.Registers : ImmutableSortedDictionary<string, Register>.Empty) is not { } registers)
             return null;
         var addressOf = LiveWorkers.Addresses(Gate);
         var workers = _manager.Servers.Where(server => (server.Role & 1) != 0).ToImmutableDictionary(server => server.Node, server => new WorkerFacts(server.Node)
@@ -183,8 +202,7 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
             IsSettled = now - _managerSince >= LiveWorkers.SettledAfter,
             Copies = _options.Copies,
             Placement = _options.Board.Current,
-            Schema = _options.Database?.Schema,
-            DatabaseProblem = _options.Database?.Store.Problem,
+            Database = _options.Database is var (schema, store) ? new DatabaseFacts(schema, store.Problem, store.LastBackup) : null,
         };
     }
 }

@@ -25,4 +25,10 @@ internal interface IDatabaseStore : IStoreEndpoint
 {
     /// <summary>Why it cannot be used now; null if it can.</summary>
     string? Problem { get; }
+
+    /// <summary>When the last backup was recorded, as of about a second ago.</summary>
+    DateTimeOffset? LastBackup { get; }
+
+    /// <summary>Records that a backup is complete. Returns why that has failed, or null.</summary>
+    Task<string?> RecordBackupAsync();
 }

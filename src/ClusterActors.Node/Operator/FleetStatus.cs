@@ -45,7 +45,7 @@ internal sealed class FleetReader : IAsyncDisposable
         if (!status.View.HasDataView)
             return status;
         if (string.IsNullOrEmpty(status.View.Authority))
-            return status with { DataError = "there is no leader" };
+            return status with { DataError = status.View is { Voters.Count: 0, Why: { } why } ? $"there is no leader: {why}" : "there is no leader" };
         try
         {
             return status with { Data = await _leader.DataAsync(cancellation) };

@@ -21,6 +21,7 @@ internal sealed class DatabaseStore : IDatabaseStore
     private const int MaxPageBytes = 1 << 20;
 
     private readonly WakeUpQueue<StoreResponse> _responses = new();
+    private readonly FleetDatabase _database;
     private readonly IActorRef _router;
     private readonly StoreWriter _writer;
     private readonly StatementQueue _reads;
@@ -29,7 +30,7 @@ internal sealed class DatabaseStore : IDatabaseStore
 
     public DatabaseStore(FleetDatabase database, IActorRef router, ILoggingAdapter log, ILogger roomLog)
     {
-        _router = router;
+        (_database, _router) = (database, router);
         Poller = new StorePoller(database, Respond, log);
         Rooms = new DatabaseRoomStore(database, Poller, roomLog);
         _reads = new StatementQueue(database.Data, connections: 2);
@@ -55,6 +56,23 @@ internal sealed class DatabaseStore : IDatabaseStore
     public DatabaseRoomStore Rooms { get; }
 
     public string? Problem => Poller.Problem;
+
+    public DateTimeOffset? LastBackup => Poller.LastBackup;
+
+    public async Task<string?> RecordBackupAsync()
+    {
+        try
+        {
+            await using var command = _database.Data.CreateCommand($"UPDATE {_database.Schema}.clusteractors_store_clock SET backed_up_at = now() WHERE id = 1");
+            await command.ExecuteNonQueryAsync().ConfigureAwait(false);
+            Poller.WakeUp();
+            return null;
+        }
+        catch (NpgsqlException failure)
+        {
+            return Describe(failure);
+        }
+    }
 
     public void Execute(StoreRequest request)
     {

@@ -27,7 +27,8 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     /// <param name="Alarms">When the first alarm of each shard is due.</param>
     /// <param name="Changes">The first changes after the position.</param>
     /// <param name="Nodes">The number of nodes in the fleet.</param>
-    private sealed record Polled(long Version, bool IsLogged, bool HasGarbage, long[] Alarms, List<Change> Changes, long Nodes);
+    /// <param name="LastBackup">When the last export was completed.</param>
+    private sealed record Polled(long Version, bool IsLogged, bool HasGarbage, long[] Alarms, List<Change> Changes, long Nodes, DateTimeOffset? LastBackup);
 
     private const int MaxChanges = 1000;
     private const int MaxChangeBytes = 8 << 20;
@@ -52,7 +53,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
                 OR (SELECT min(version) FROM {database.Schema}.clusteractors_store_changes) < (extract(epoch FROM now()) - 120) * 1000000, false),
             ARRAY(SELECT coalesce((SELECT min(due) FROM {database.Schema}.clusteractors_room_alarms WHERE shard = number), {long.MaxValue})
                 FROM generate_series(0, {AlarmIndex.Shards - 1}) AS number),
-            current_setting('transaction_read_only')::boolean, changes.*, (SELECT count(*) FROM {database.Schema}.clusteractors_nodes)
+            current_setting('transaction_read_only')::boolean, changes.*, (SELECT count(*) FROM {database.Schema}.clusteractors_nodes), backed_up_at
         FROM {database.Schema}.clusteractors_store_clock AS clock,
             (SELECT array_agg(version), array_agg(previous), array_agg(key), array_agg(bytes) FROM
                 (SELECT version, previous, key, coalesce(length(value), 0) AS bytes FROM {database.Schema}.clusteractors_store_changes
@@ -61,7 +62,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         """;
 
     private volatile string? _problem = "it has not answered yet";
-    private volatile long[] _alarms = new long[AlarmIndex.Shards];
+    private volatile Polled? _last;
     private volatile bool _isDisposed;
     private int _watches;
 
@@ -72,10 +73,12 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     /// <summary>Why the database cannot be used; null if it has answered the last poll.</summary>
     public string? Problem => _problem;
 
+    public DateTimeOffset? LastBackup => _last?.LastBackup;
+
     public bool IsWatching => Volatile.Read(ref _watches) > 0;
 
     /// <summary>Returns when the first alarm of a shard is due, as of the last poll.</summary>
-    public long FirstAlarmOf(int shard) => _alarms[shard];
+    public long FirstAlarmOf(int shard) => _last?.Alarms[shard] ?? long.MaxValue;
 
     /// <summary>Adds or removes a watched key or prefix. Calls must not overlap.</summary>
     public void Watch(byte[] name, bool isWatched)
@@ -147,7 +150,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         _position = isWatching ? _position : null;
         await database.OpenAsync(CancellationToken.None).WaitAsync(Limit).ConfigureAwait(false);
         var polled = await ReadAsync(_position ?? long.MaxValue).WaitAsync(Limit).ConfigureAwait(false);
-        _alarms = polled.Alarms;
+        _last = polled;
         _idlePause = isWatching && PausePerNode * Math.Max(polled.Nodes, 2) is var shared && shared < MaxPause ? shared : MaxPause;
         if (polled.HasGarbage)
             await ExecuteAsync(StoreWriter.CommandOf(database, [])).WaitAsync(2 * Limit).ConfigureAwait(false);
@@ -209,7 +212,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
 
         var (versions, previous, keys, bytes) = (Column<long>(5), Column<long>(6), Column<byte[]>(7), Column<int>(8));
         var changes = versions.Select((version, index) => new Change(version, previous[index], keys[index], bytes[index]));
-        return new Polled(row.GetInt64(0), row.GetBoolean(1), row.GetBoolean(2), Column<long>(3), [.. changes], row.GetInt64(9));
+        return new Polled(row.GetInt64(0), row.GetBoolean(1), row.GetBoolean(2), Column<long>(3), [.. changes], row.GetInt64(9), row.GetFieldValue<DateTimeOffset?>(10));
 
         T[] Column<T>(int ordinal) => row.IsDBNull(ordinal) ? [] : row.GetFieldValue<T[]>(ordinal);
     }

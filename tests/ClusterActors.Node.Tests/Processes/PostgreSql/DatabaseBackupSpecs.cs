@@ -49,8 +49,10 @@ public sealed class DatabaseBackupSpecs(PostgreSqlServer server) : IClassFixture
             Assert.Equal("1 ok 7", await AddAsync(instance, 2));
             await RunAsync(instance, 0, "backup", "export", second);
 
-            Assert.Contains("PostgreSQL, schema moved: serving  (last backup", await RunAsync(instance, 0, "backup", "status"), StringComparison.Ordinal);
-            Assert.Contains("Every key is in PostgreSQL", await RunAsync(instance, 1, "backup", "locate", "a"), StringComparison.Ordinal);
+            await Fleet.HoldsAsync(
+                async () => (await RunAsync(instance, 0, "backup", "status")).Contains("PostgreSQL, schema moved: serving  (last backup", StringComparison.Ordinal),
+                () => "the status shows the backup");
+            Assert.Contains("Every key is in PostgreSQL", await RunAsync(instance, 1, "locate", "a"), StringComparison.Ordinal);
             Assert.Contains("kubectl rollout restart", await RunAsync(instance, 1, "rollout", "--", "echo", "{node}"), StringComparison.Ordinal);
         }
 

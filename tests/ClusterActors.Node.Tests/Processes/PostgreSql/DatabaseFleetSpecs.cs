@@ -76,6 +76,8 @@ public sealed class DatabaseFleetSpecs(PostgreSqlServer server) : IClassFixture<
         }
 
         Assert.Equal([HttpStatusCode.OK, HttpStatusCode.OK], await Task.WhenAll(ports.Select(ReadinessAsync)));
+        Assert.Contains("database cannot be used", await RunAsync(1, nodes[0], "backup", "status"), StringComparison.Ordinal);
+        Assert.Contains("\"databaseProblem\":", await http.GetStringAsync(new Uri($"http://127.0.0.1:{ports[0]}/api/v1/data")), StringComparison.Ordinal);
         Assert.Matches(@"clusteractors_database_reachable\S* 0", await http.GetStringAsync(new Uri($"http://127.0.0.1:{ports[0]}/metrics")));
 
         await PostgreSqlServer.ExecuteAsync(admin, "ALTER DATABASE away ALLOW_CONNECTIONS true");
