@@ -12,6 +12,7 @@ internal static class ProjectReferenceRule
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
         ["ClusterActors.Protocol"] = [],
+        ["ClusterActors.Analyzers"] = [],
         ["ClusterActors.Store"] = [],
         ["ClusterActors.Transport"] = [],
         ["ClusterActors.Client"] = Names("Protocol"),
@@ -24,7 +25,7 @@ internal static class ProjectReferenceRule
         ["ClusterActors.FleetStore"] = Names("Backup"),
         ["ClusterActors.Membership"] = Names("Manager"),
         ["ClusterActors.Rooms"] = Names("Membership"),
-        ["ClusterActors.Actors"] = [.. Names("Protocol Store Transport"), .. Duties],
+        ["ClusterActors.Actors"] = [.. Names("Analyzers Protocol Store Transport"), .. Duties],
         ["ClusterActors.Rooms.PostgreSql"] = Names("Actors"),
         ["ClusterActors.PostgreSql"] = Names("Actors Rooms.PostgreSql"),
         ["ClusterActors.SignalR"] = Names("Actors"),

@@ -96,6 +96,31 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
     }
 
     [Fact]
+    public async Task A_call_to_the_wrong_room_is_a_build_error_with_only_the_package_for_hubs()
+    {
+        var folder = Directory.CreateDirectory(_packages.Within("wrong-room")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(folder, "Wrong.csproj"), """
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+              <ItemGroup><PackageReference Include="ClusterActors.SignalR" Version="VERSION" /></ItemGroup>
+            </Project>
+            """.Replace("VERSION", typeof(PackageSpecs).Assembly.GetName().Version!.ToString(3), StringComparison.Ordinal));
+        await File.WriteAllTextAsync(Path.Combine(folder, "Lot.cs"), """
+            using ClusterActors.Rooms;
+            record Bid : IRoomCall;
+            class Lot : Room<int>
+            {
+                protected override int Initial() => 0;
+                public static void Call(IRooms rooms) => rooms.Get<Lot>("a").CallAsync(new Bid());
+            }
+            """);
+
+        var (_, output) = await Tools.RunAsync(TimeSpan.FromMinutes(15), "dotnet", folder, "build");
+
+        Assert.Contains("error CLA001: The room Lot does not handle Bid.", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_package_that_contains_other_software_carries_its_notices()
     {
         var withOthers = new List<string>();

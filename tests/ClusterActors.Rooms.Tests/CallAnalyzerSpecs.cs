@@ -1,0 +1,128 @@
+using System.Globalization;
+using ClusterActors.Analyzers;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.Diagnostics;
+
+namespace ClusterActors.Rooms.Tests;
+
+public class CallAnalyzerSpecs
+{
+    private const string Usings = "global using System.Threading; global using System.Threading.Tasks; global using ClusterActors.Rooms; global using ClusterActors.Testing;";
+
+    private const string Rooms = """
+        public sealed record Bid : IRoomCall<int>;
+        public sealed record Close : IRoomCall;
+        public sealed record Name : IRoomCall<(string? First, int Age)>;
+        public sealed record Mistyped : IRoomCall<int>;
+        public sealed record Hidden : IRoomCall;
+        public sealed record Other : IRoomCall<string>;
+        public sealed record Wrapped<T> : IRoomCall;
+        public record Base : IRoomCall;
+        public sealed record Derived : Base;
+        public abstract class Shared : Room<int>
+        {
+            public Task HandleAsync(Close call, CancellationToken cancel) => Task.CompletedTask;
+            protected override int Initial() => 0;
+        }
+        public sealed class Lot : Shared, IHandle<Bid, int>
+        {
+            ValueTask<int> IHandle<Bid, int>.HandleAsync(Bid call, CancellationToken cancel) => default;
+            public (string, int) Handle(Name call) => default;
+            public string Handle(Mistyped call) => "";
+            public void Handle(Derived call) { }
+            public void Handle(Wrapped<int> call) { }
+            internal void Handle(Hidden call) { }
+        }
+        public sealed class Shop : Shared
+        {
+            public string Handle(Other call) => "";
+        }
+        public static class Finders
+        {
+            public static IRoomRef LotOf(this IRooms rooms, string id) { return rooms.Get<Lot>(id); }
+        }
+        """;
+
+    // A line that ends with "// error" must be reported, and no other.
+    private const string Callers = """
+        public class Caller(IRooms rooms) : Shared
+        {
+            private readonly IRoomRef _field = rooms.Get<Lot>("a");
+            private readonly IRoomRef _assigned = rooms.Get<Lot>("a");
+            private IRoomRef _mutable = rooms.Get<Lot>("a");
+
+            public Caller(IRooms rooms, IRoomRef any) : this(rooms) => this._assigned = any;
+
+            private IRoomRef Property => rooms.Get<Lot>("a");
+            protected virtual IRoomRef Virtual => rooms.Get<Lot>("a");
+            private IRoomRef Method(string id) => rooms.Get<Lot>(id);
+            private IRoomRef Either(bool flag) { if (flag) return rooms.Get<Shop>("a"); return rooms.Get<Lot>("a"); }
+            private IRoomRef Recursive() => Recursive();
+
+            public void Run<TRoom, T>(IRoomRef unknown, IRoomCall<string> any, Base variable) where TRoom : Room
+            {
+                rooms.Get<Lot>("a").CallAsync(new Other()); // error
+                rooms.Get<Lot>("a").CallAsync(new Mistyped()); // error
+                rooms.Get<Lot>("a").CallAsync(cancellation: default, call: new Hidden()); // error
+                rooms.Get<Lot>("a").CallAsync(new Base()); // error
+                rooms.Get<Lot>("a").CallAsync(new Wrapped<string>()); // error
+                rooms.LotOf("a").CallAsync(new Other()); // error
+                _field.CallAsync(new Other()); // error
+                Property.CallAsync(new Other()); // error
+                Method("a").CallAsync(new Other()); // error
+                Send<Shop>("a", new Derived()); // error
+                var local = rooms.Get<Lot>("a");
+                local.CallAsync(new Other()); // error
+                var test = TestRoom.Start<Shop>();
+                test.CallAsync(new Bid()); // error
+
+                local.CallAsync(new Bid());
+                local.CallAsync(new Close());
+                local.CallAsync(new Name());
+                local.CallAsync(new Wrapped<T>());
+                local.CallAsync(any);
+                local.CallAsync(variable);
+                Send<Lot>("a", new Close());
+                test.CallAsync(new Other());
+                rooms.Get<TRoom>("a").CallAsync(new Other());
+                unknown.CallAsync(new Other());
+                _assigned.CallAsync(new Other());
+                _mutable.CallAsync(new Other());
+                Virtual.CallAsync(new Other());
+                Either(true).CallAsync(new Other());
+                Recursive().CallAsync(new Other());
+                var changed = rooms.Get<Lot>("a");
+                changed = rooms.Get<Shop>("a");
+                changed.CallAsync(new Other());
+                var swapped = rooms.Get<Lot>("a");
+                (swapped, unknown) = (unknown, swapped);
+                swapped.CallAsync(new Other());
+                var exchanged = rooms.Get<Lot>("a");
+                Interlocked.Exchange(ref exchanged, unknown);
+                exchanged.CallAsync(new Other());
+            }
+        }
+        """;
+
+    [Fact]
+    public async Task Exactly_the_calls_that_certainly_go_to_the_wrong_room_are_build_errors()
+    {
+        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(path => MetadataReference.CreateFromFile(path));
+        var compilation = CSharpCompilation.Create(
+            "Program",
+            new[] { Usings, Rooms, Callers }.Select(source => CSharpSyntaxTree.ParseText(source)),
+            references,
+            new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, nullableContextOptions: NullableContextOptions.Enable));
+
+        var all = await compilation.WithAnalyzers([new RoomCallAnalyzer()]).GetAllDiagnosticsAsync();
+
+        var lines = Callers.ReplaceLineEndings("\n").Split('\n');
+        var errors = all.Where(each => each.Severity == DiagnosticSeverity.Error || each.Id == "AD0001").OrderBy(each => each.Location.SourceSpan.Start).ToList();
+        Assert.All(errors, error => Assert.Equal("CLA001", error.Id));
+        Assert.Equal(lines.Where(line => line.EndsWith("// error", StringComparison.Ordinal)), errors.Select(error => lines[error.Location.GetLineSpan().StartLinePosition.Line]));
+        Assert.Equal(
+            "The room Lot does not handle Other. Send the call to another room, or add the method 'public string Handle(Other call)'.",
+            errors[0].GetMessage(CultureInfo.InvariantCulture));
+    }
+}
