@@ -23,6 +23,9 @@ internal interface IRoomAudience
     /// <summary>Removes a client of any worker from a room's group, in order with the messages from this worker.</summary>
     void Remove(RoomKey room, string connectionId);
 
+    /// <summary>Waits until the other workers have the messages that were sent so far.</summary>
+    Task FlushAsync() => Task.CompletedTask;
+
     /// <summary>Returns the subscriptions whose client is certainly not in the room's group, and whether all their workers have replied.</summary>
     Task<(IReadOnlyList<Subscription> Gone, bool IsComplete)> FindGoneAsync(RoomKey room, IReadOnlyList<Subscription> subscriptions);
 
@@ -67,6 +70,8 @@ internal sealed class RoomAudience(IBusinessHost host, ISubscriberGroups? groups
     public async Task AddAsync(RoomKey room, string connectionId) => await host.Groups.AddAsync(connectionId, GroupOf(room)).ConfigureAwait(false);
 
     public void Remove(RoomKey room, string connectionId) => _ = host.Groups.RemoveAsync(connectionId, GroupOf(room));
+
+    public Task FlushAsync() => Groups.FlushAsync();
 
     public async Task<(IReadOnlyList<Subscription> Gone, bool IsComplete)> FindGoneAsync(RoomKey room, IReadOnlyList<Subscription> subscriptions)
     {

@@ -20,6 +20,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     // How long the index waits for a room that is busy with an alarm. After a crash, that alarm is late by up to this much.
     private const long RecheckDelay = 15_000;
 
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
     private static readonly ImmutableDictionary<string, RoomTimer> NoTimers = ImmutableDictionary.Create<string, RoomTimer>(StringComparer.Ordinal);
 
     private readonly RoomStorage _storage = loaded.Storage;
@@ -177,6 +178,8 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     {
         switch (request.Kind)
         {
+            case RoomRequestKind.OneWay or RoomRequestKind.EndOfStream when request.OneWay == default:
+                return RoomReply.Of(request, RoomStatus.Retry, "A worker of version 0.7 has forwarded the call, and has dropped its position.");
             case RoomRequestKind.OneWay when Relations.HasReceived(request) is not false and var hasReceived:
                 return hasReceived is null
                     ? RoomReply.Of(request, RoomStatus.Failed, "The attempt is too old to tell whether it is a repetition.")
@@ -214,6 +217,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     /// <remarks>Further turns may run meanwhile, so no field that they change is used after the first await.</remarks>
     public async ValueTask CommitAsync(RoomBatch batch)
     {
+        var handsOver = IsMoving && !Relations.Subscriptions.IsEmpty;
         if (batch.NeedsWrite)
         {
             var before = _record.Indexed;
@@ -247,6 +251,10 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             // The worker of a client that could not be added notices that from the reply, and reports it.
             if (joins is not null)
                 await Task.WhenAll(joins).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // The messages of the next instance take another route, and must not overtake these.
+            if (handsOver)
+                await runtime.Node.Audience.FlushAsync().WaitAsync(FlushTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         catch (Exception failure)
         {

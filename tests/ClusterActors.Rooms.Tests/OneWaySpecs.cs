@@ -151,6 +151,20 @@ public sealed class OneWaySpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_call_whose_position_an_older_worker_has_dropped_is_sent_again()
+    {
+        var attempts = 0;
+        await using var rooms = new RoomHarness(script: _script, route: router => new Relay(request =>
+            router.Send(request.Kind == RoomRequestKind.OneWay && Interlocked.Increment(ref attempts) == 1 ? request with { OneWay = default } : request)));
+
+        await rooms.RunAsync(room => room.Send("b", Append("once")));
+
+        await Eventually.HoldsAsync(() => !rooms.Runtime.IsSending, "the call is delivered");
+        Assert.Equal("once", await TextOfAsync(rooms["b"]));
+        Assert.False(RelationsOf((MemoryRoomStore)rooms.Store.Inner, "b").IsInUse);
+    }
+
+    [Fact]
     public void A_late_attempt_is_recognized_while_its_stream_is_known_and_refused_afterwards()
     {
         var call = new RoomRequest(RoomHarness.Key, RoomRequestKind.OneWay, "call", default, [], SentAt: 1000, Deadline: 31_000) { OneWay = (7, 1) };

@@ -58,6 +58,9 @@ internal interface ISubscriberGroups
     /// <returns>False if the node has stopped.</returns>
     ValueTask<bool> SendToMemberAsync(string name, string connectionId, MessageKind kind, byte[] payload);
 
+    /// <summary>Waits until the other workers have confirmed the messages that were sent so far, or have stalled. The task never fails.</summary>
+    Task FlushAsync();
+
     /// <summary>Lists a group's members on some workers. A worker that has left the fleet, or that the leader has lost, has none.</summary>
     Task<GroupMembers> MembersOnAsync(string name, IReadOnlyList<string> nodes);
 

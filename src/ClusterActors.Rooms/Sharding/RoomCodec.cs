@@ -189,7 +189,7 @@ internal static class RoomCodec
             IsResend = (flags & IsResend) != 0,
             TraceParent = trace,
             Callers = callers,
-            OneWay = kind is RoomRequestKind.OneWay or RoomRequestKind.EndOfStream ? (item.Int64(), item.Int64()) : default,
+            OneWay = item.IsAtEnd || kind is not (RoomRequestKind.OneWay or RoomRequestKind.EndOfStream) ? default : (item.Int64(), item.Int64()),
         };
         return new RoutedRequest(request, (flags & WantsReply) != 0 ? sender : null);
     }
