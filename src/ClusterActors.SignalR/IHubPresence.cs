@@ -33,10 +33,7 @@ public interface IHubPresence<THub>
     /// Reports who joins and leaves a group, until the node stops. The first change has the current members as joined, even if there
     /// are none. A hub method can return the result to stream it to its caller.
     /// </summary>
-    /// <remarks>
-    /// The members of a worker that has died leave within a few seconds, and within about 15 seconds if it only stops replying. They
-    /// join again if it returns.
-    /// </remarks>
+    /// <remarks>The members of a worker that has died or has stopped replying leave within about 15 seconds. They join again if it returns.</remarks>
     /// <param name="groupName">The name of the group.</param>
     /// <param name="cancellation">Ends the watch.</param>
     /// <exception cref="InvalidOperationException">

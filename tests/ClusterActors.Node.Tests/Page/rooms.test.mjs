@@ -7,7 +7,7 @@ test("a running room that has saved nothing is listed after the last page", () =
   const notes = pages => roomRows(pages).map(row => `${row.id} ${row.note}`);
 
   assert.deepEqual(notes([first]), ["a on w1", "b unreadable"]);
-  assert.deepEqual(notes([first, { saved: ["constructor"], unreadable: [], running: first.running }]), ["a on w1", "b unreadable", "constructor ", "aa on w2"]);
+  assert.deepEqual(notes([first, { saved: ["constructor"], unreadable: [], running: first.running }]), ["a on w1", "b unreadable", "constructor ", "aa nothing saved, on w2"]);
 });
 
 test("an indented state keeps its numbers and texts", () => {

@@ -140,6 +140,17 @@ public sealed class PushSpecs(PushFleet fleet) : IClassFixture<PushFleet>
     }
 
     [Theory]
+    [InlineData("list?type=cart")]
+    [InlineData("show?type=cart&id=ann")]
+    public async Task Neither_viewers_nor_backends_may_see_the_ids_or_states_of_rooms(string route)
+    {
+        using var viewer = await fleet.Manager.SendAsync("GET", $"/api/v1/rooms/{route}", null, $"Authorization: Bearer {PushFleet.ViewerSecret}");
+        using var backend = await fleet.Manager.SendAsync("GET", $"/api/v1/rooms/{route}", null, Bearer);
+
+        Assert.Equal((HttpStatusCode.Forbidden, HttpStatusCode.Forbidden), (viewer.StatusCode, backend.StatusCode));
+    }
+
+    [Theory]
     [InlineData(null)]
     [InlineData(PushFleet.ViewerSecret)]
     [InlineData("secret-of-somebody-else")]

@@ -37,7 +37,7 @@ export function RoomBrowser({ type }) {
   };
   return html`<div class="browser">
     <form onSubmit=${submit}>
-      <input type="search" placeholder="Beginning of the id. Enter opens the exact id." aria-label="Find rooms by the beginning of their id"
+      <input type="search" placeholder="Id, or its beginning" aria-label="Find rooms by the beginning of their id"
         value=${prefix} onInput=${event => setSearch({ prefix: event.target.value, earlier: [] })}/>
       ${rows.length > 0 && html`<ul>${rows.map(({ id, note, isUnreadable }) => html`<li key=${id}>
         <button type="button" aria-pressed=${id === chosen} onClick=${() => choose(id)}><span>${id}</span><span class=${isUnreadable ? "level-2" : "quiet"}>${note}</span></button>

@@ -45,7 +45,10 @@ export function roomRows(pages) {
   const [saved, unreadable] = ["saved", "unreadable"].map(field => new Set(pages.flatMap(page => page[field])));
   const running = new Map(Object.entries(last?.running ?? {}));
   const ids = new Set([...saved, ...last?.next ? [] : running.keys()]);
-  return [...ids].map(id => ({ id, isUnreadable: unreadable.has(id), note: unreadable.has(id) ? "unreadable" : running.has(id) ? `on ${running.get(id)}` : "" }));
+  const noteOf = id => unreadable.has(id) ? "unreadable"
+    : !running.has(id) ? ""
+    : `${saved.has(id) || last.problem ? "" : "nothing saved, "}on ${running.get(id)}`;
+  return [...ids].map(id => ({ id, isUnreadable: unreadable.has(id), note: noteOf(id) }));
 }
 
 /** Indents JSON. Numbers keep their digits, even those that JavaScript would round. */
