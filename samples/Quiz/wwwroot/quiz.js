@@ -1,0 +1,104 @@
+// The page shows the lobby, or with ?game=NAME one game. A player leaves a game by closing the connection.
+const gameId = new URLSearchParams(location.search).get("game");
+const me = localStorage.getItem("player");
+const $ = id => document.getElementById(id);
+const hub = new signalR.HubConnectionBuilder().withUrl("quiz").build();
+let shownRound;
+
+/** Creates an element. Strings become text, never markup. */
+function element(tag, properties, ...children) {
+  const created = Object.assign(document.createElement(tag), properties);
+  created.append(...children);
+  return created;
+}
+
+function notify(text) {
+  $("notice").textContent = text ?? "";
+  $("notice").hidden = !text;
+}
+
+const showError = error => notify(error.message);
+const scoreRow = (player, points, note = "") =>
+  element("li", { className: player === me ? "mine" : "" }, element("span", {}, player), element("small", {}, note), element("b", {}, points));
+
+async function showLobby() {
+  const [games, best] = await Promise.all([hub.invoke("Lobby"), hub.invoke("Leaderboard")]);
+  $("games").replaceChildren(...games.map(({ id, state }) => element("li", {}, element("a", { href: `?${new URLSearchParams({ game: id })}` },
+    element("span", {}, id, element("small", {}, state.players.join(", "))),
+    element("b", {}, state.round === 0 ? "Join" : state.question ? `Question ${state.round}` : "Finished")))));
+  $("best").replaceChildren(...best.map(score => scoreRow(score.key, score.value)));
+  $("lobby").hidden = false;
+}
+
+function showGame({ round, question, players, answered, points }) {
+  const scores = new Map([...players.map(player => [player, 0]), ...Object.entries(points)]);
+  const ranking = [...scores].sort(([, one], [, other]) => other - one);
+  const winners = ranking.filter(([, score]) => score === ranking[0][1]).map(([player]) => player);
+  $("players").replaceChildren(...ranking.map(([player, score]) =>
+    scoreRow(player, score, !players.includes(player) ? "left" : answered.includes(player) ? "answered" : "")));
+  $("round").textContent = question ? `${gameId} · Question ${round}` : gameId;
+  $("title").textContent = question?.text ?? (round === 0 ? "Waiting for players" : winners.length > 1 ? "It is a draw!" : `${winners[0]} wins!`);
+  $("start").hidden = round > 0;
+  $("game").hidden = false;
+  if (round !== shownRound) {
+    shownRound = round;
+    notify();
+    $("clock").replaceChildren(...question ? [element("i", {})] : []);
+    $("choices").replaceChildren(...(question?.choices ?? []).map(choice => element("button", { onclick: event => guess(event.target, round, choice) }, choice)));
+  }
+
+  for (const button of $("choices").children) button.disabled = answered.includes(me);
+}
+
+async function guess(button, round, choice) {
+  try {
+    const won = await hub.invoke("Guess", gameId, round, choice);
+    button.className = won > 0 ? "right" : "wrong";
+    button.append(element("small", {}, won > 0 ? `✓ +${won}` : "✗ wrong"));
+    notify();
+  } catch (error) {
+    showError(error);
+  }
+}
+
+/** Connects, and joins again after every loss of the connection. The room then sends its current state. */
+async function connect() {
+  try {
+    await hub.start();
+  } catch (error) {
+    if (error.message.includes("401")) return showLogin();
+    return reconnect();
+  }
+
+  notify();
+  $("me").textContent = me;
+  await (gameId ? hub.invoke("Join", gameId) : showLobby()).catch(showError);
+}
+
+function reconnect() {
+  notify("Reconnecting …");
+  setTimeout(connect, 1000);
+}
+
+function showLogin() {
+  for (const view of document.querySelectorAll("main")) view.hidden = view.id !== "login";
+  notify();
+}
+
+$("sign-in").onsubmit = async event => {
+  event.preventDefault();
+  const name = event.target.player.value.trim();
+  const response = await fetch(`login?${new URLSearchParams({ name })}`, { method: "POST" }).catch(() => undefined);
+  if (!response?.ok) return notify("You could not be signed in. Try again.");
+  localStorage.setItem("player", name);
+  location.reload();
+};
+$("start").onclick = () => hub.invoke("Start", gameId).catch(showError);
+hub.on("game", showGame);
+hub.onclose(reconnect);
+
+// A browser may keep the page and its connection for the back button.
+addEventListener("pagehide", () => hub.stop());
+if (!gameId) setInterval(() => hub.state === "Connected" && showLobby().then(() => notify(), showError), 2000);
+if (me) connect();
+else showLogin();

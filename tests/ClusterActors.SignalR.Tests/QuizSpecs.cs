@@ -1,0 +1,77 @@
+using System.Net;
+using System.Threading.Channels;
+using ClusterActors.Rooms;
+using ClusterActors.SignalR.Tests.Harness;
+using ClusterActors.TestSupport;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http.Connections;
+using Microsoft.AspNetCore.Mvc.Testing;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Quiz;
+
+namespace ClusterActors.SignalR.Tests;
+
+/// <summary>The sample Quiz, as its page uses it.</summary>
+public sealed class QuizSpecs
+{
+    private sealed class QuizApp : WebApplicationFactory<QuizHub>
+    {
+        protected override void ConfigureWebHost(IWebHostBuilder builder) => builder.ConfigureLogging(logging => logging.ClearProviders());
+    }
+
+    [Fact]
+    public async Task Two_players_meet_in_the_lobby_and_reach_the_leaderboard_in_100_lines()
+    {
+        await using var app = new QuizApp();
+        using var http = app.CreateClient(new() { HandleCookies = false });
+        var sources = Directory.GetFiles(app.Services.GetRequiredService<IWebHostEnvironment>().ContentRootPath, "*.cs");
+        Assert.InRange(sources.Sum(file => File.ReadLines(file).Count()), 1, 100);
+        Assert.Equal(HttpStatusCode.Unauthorized, (await http.PostAsync("/quiz/negotiate", null)).StatusCode);
+        Assert.Equal(HttpStatusCode.BadRequest, (await http.PostAsync($"/login?name={new string('x', 21)}", null)).StatusCode);
+        await using var ann = await SignInAsync("ann");
+        await using var bo = await SignInAsync("bo");
+        var shown = Channel.CreateUnbounded<Game>();
+        ann.Connection.On("game", (Game game, string _) => { shown.Writer.TryWrite(game); });
+
+        await ann.CallAsync("Join", "friday");
+        var listed = Assert.Single(await bo.CallAsync<ListedRoom<Game>[]>("Lobby"));
+        await bo.CallAsync("Join", listed.Id);
+        await bo.CallAsync("Start", listed.Id);
+        foreach (var (index, question) in app.Services.GetRequiredService<Question[]>().Index())
+        {
+            var asked = (await WaitForRoundAsync(index + 1)).Question!;
+            Assert.Equal((question.Text, null), (asked.Text, asked.Answer));
+            Assert.InRange(await ann.CallAsync<int>("Guess", "friday", index + 1, asked.Choices.Single(choice => choice == question.Answer)), 100, 250);
+            var refusal = await Assert.ThrowsAsync<HubException>(() => ann.CallAsync<int>("Guess", "friday", index + 1, question.Answer));
+            Assert.Equal("You cannot answer this question. (closed)", refusal.Message);
+            Assert.Equal(0, await bo.CallAsync<int>("Guess", "friday", index + 1, "no idea"));
+        }
+
+        var result = await WaitForRoundAsync(6);
+        await Task.WhenAll(ann.Connection.StopAsync(), bo.Connection.StopAsync());
+
+        await using var visitor = await SignInAsync("cy");
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        var rooms = app.Services.GetRequiredService<IRooms>();
+        while ((await rooms.ListAsync<GameRoom, Game>()).Rooms.Count > 0 || await LeaderboardAsync() is [])
+            await Task.Delay(10, limit.Token);
+        Assert.Equal([new("ann", result.Points["ann"]), new("bo", 0)], await LeaderboardAsync());
+
+        Task<KeyValuePair<string, int>[]> LeaderboardAsync() => visitor.CallAsync<KeyValuePair<string, int>[]>("Leaderboard");
+
+        Task<Game> WaitForRoundAsync(int round) => shown.Reader.ReadAllAsync().FirstAsync(game => game.Round == round).AsTask().WaitAsync(Eventually.Limit);
+
+        async Task<HubClient> SignInAsync(string name)
+        {
+            using var login = await http.PostAsync($"/login?name={name}", null);
+            return await HubClient.ConnectAsync("http://localhost/quiz", configure: options =>
+            {
+                (options.Transports, options.HttpMessageHandlerFactory) = (HttpTransportType.LongPolling, _ => app.Server.CreateHandler());
+                options.Headers["Cookie"] = login.Headers.GetValues("Set-Cookie").Single().Split(';')[0];
+            });
+        }
+    }
+}
