@@ -39,7 +39,9 @@ public class ReconnectSpecs
         var lost = await silent.CallAsync("Id");
         var call = fleet.ContextOf(1).Clients.Client(lost).InvokeAsync<int>("any", default);
         await silent.ReceiveAsync();
-        await silent.CallAsync("Id");
+
+        // This reply follows the one that tells the caller that the connection exists. Without that one, the call fails with IOException.
+        await fleet.ContextOf(1).Groups.RemoveFromGroupAsync(lost, "red");
         await fleet.Fleet.Workers[0].KillAsync();
         var unknown = Assert.ThrowsAsync<IOException>(() => fleet.ContextOf(1).Clients.Client("worker-9~AAAAAAAAAAAAAAAAAAAAAA").InvokeAsync<int>("any", default));
         await IsOnAsync(client, "worker-2");
