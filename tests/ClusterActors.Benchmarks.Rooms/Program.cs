@@ -2,7 +2,7 @@ using System.Diagnostics;
 using ClusterActors.Benchmarks.Rooms;
 using static ClusterActors.Benchmarks.Rooms.Servers;
 
-if (args is ["worker" or "silo", ..])
+if (args is ["worker" or "silo" or "instance", ..])
 {
     await Server.RunAsync(args);
     return 0;
@@ -17,6 +17,7 @@ Dictionary<string, Func<Task>> parts = new()
     ["moves"] = MovesAsync,
     ["memory"] = MemoryAsync,
     ["alarms"] = AlarmsAsync,
+    ["disposable"] = DisposableAsync,
 };
 foreach (var name in args.Length > 0 ? args : [.. parts.Keys])
 {
@@ -34,6 +35,8 @@ foreach (var name in args.Length > 0 ? args : [.. parts.Keys])
 return 0;
 
 static int Setting(string name, int usual) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? int.Parse(text, null) : usual;
+
+static string Postgres() => Environment.GetEnvironmentVariable("ROOMS_POSTGRES") ?? throw new InvalidOperationException("Set ROOMS_POSTGRES to a connection string.");
 
 // The columns are those of the table of run.sh.
 static void Report(string detail, double figure, double limit, string unit, bool isMinimum = false) => Console.WriteLine(
@@ -73,7 +76,7 @@ async Task CallsAsync()
 
 async Task SavesAsync()
 {
-    var postgres = Environment.GetEnvironmentVariable("ROOMS_POSTGRES") ?? throw new InvalidOperationException("Set ROOMS_POSTGRES to a connection string.");
+    var postgres = Postgres();
     using Servers ours = new(postgres), orleans = new(postgres);
     Process[] workers = [ours.Worker(0, voters: 1), ours.Worker(1, voters: 1)], silos = [await orleans.SiloAsync(0), await orleans.SiloAsync(1)];
     await PostgreSqlGrainStorage.CreateTableAsync(postgres);
@@ -147,4 +150,16 @@ async Task AlarmsAsync()
     var figures = await AskAsync(worker, "stored", count);
     Report($"heap per room, {count} stored with alarms", figures[0], 50, " B");
     Report("longest delay of 1000 alarms", figures[1], 2, " s");
+}
+
+async Task DisposableAsync()
+{
+    var fleet = new DisposableFleet(Postgres());
+    var (single, first, further) = await fleet.StartsAsync(pairCount);
+    Report($"start of the first instance on PostgreSQL, beyond {single:0.0} s without a fleet", first - single, 3, " s");
+    Report("the same for a further instance", further - single, 3, " s");
+    Report("kill -9 of an instance to the first reply", await fleet.KillAsync(isLeader: false), 15, " s");
+    Report("kill -9 of the leader to the first reply", await fleet.KillAsync(isLeader: true), 15, " s");
+    if (Setting("IDLE_INSTANCES", 20) is > 0 and var count)
+        Report($"statements a second from {count} idle instances", await fleet.IdleStatementsAsync(count), 50, "");
 }

@@ -3,13 +3,14 @@ using ClusterActors.Actors;
 using ClusterActors.Rooms;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterActors.Benchmarks.Rooms;
 
 /// <summary>A worker or an Orleans silo that makes calls on command. It answers each line of input with a line of numbers.</summary>
-internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IRooms? rooms, int inFlight)
+internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IServiceProvider services, int inFlight)
 {
     private Func<ValueTask<int>>[] _targets = [];
 
@@ -26,6 +27,13 @@ internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IRooms? 
             builder.Services.AddSingleton<Orleans.Runtime.PlacementStrategy, Orleans.Runtime.RandomPlacement>();
             builder.Services.AddKeyedSingleton<Orleans.Storage.IGrainStorage>(PostgreSqlGrainStorage.Name, (_, _) => new PostgreSqlGrainStorage(postgres!));
         }
+        else if (args[0] == "instance")
+        {
+            builder.Services.AddClusterActors().AddRoom<CounterRoom>().AddHealthChecks().AddClusterActors();
+            builder.Logging.AddFilter("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None);
+            if (builder.Configuration["fleet"] is { } fleet)
+                builder.Services.AddClusterActorsPostgreSql(fleet);
+        }
         else
         {
             builder.Services.AddClusterActors<IdleHandler>(builder.Configuration).AddRoom<CounterRoom>();
@@ -37,7 +45,7 @@ internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IRooms? 
         using var host = builder.Build();
         await host.StartAsync();
         var (rooms, grains) = (host.Services.GetService<IRooms>(), host.Services.GetService<IGrainFactory>());
-        var server = postgres is null ? new Server(PingOf, rooms, inFlight: 64) : new Server(IncrementOf, rooms, inFlight: 128);
+        var server = postgres is null ? new Server(PingOf, host.Services, inFlight: 64) : new Server(IncrementOf, host.Services, inFlight: 128);
         while (await Console.In.ReadLineAsync() is { } line and not "stop")
             Console.WriteLine($"=> {string.Join(' ', await server.RunAsync(line.Split(' ')[0], int.Parse(line.Split(' ')[1], null)))}");
         await host.StopAsync();
@@ -65,8 +73,24 @@ internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IRooms? 
         "first" => [await Task.WhenAny(_targets.Select(ping => ping().AsTask())).Unwrap()],
         "live" => [await HeapPerRoomAsync(number, index => pingOf($"live-{index}")().AsTask(), TimeSpan.Zero)],
         "stored" => await AlarmsAsync(number),
+        "healthy" => await HealthyAsync(),
+        "watch" => await WatchAsync(),
         _ => [],
     };
+
+    private async Task<double[]> HealthyAsync()
+    {
+        while ((await services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status != HealthStatus.Healthy)
+            await Task.Delay(20);
+        return [];
+    }
+
+    /// <summary>Opens a watch that stays open until the process ends.</summary>
+    private async Task<double[]> WatchAsync()
+    {
+        await services.GetRequiredService<IFleetStore>().WatchAsync("").GetAsyncEnumerator().MoveNextAsync();
+        return [];
+    }
 
     /// <summary>Selects rooms that run in a process, or with 0 in any, for the next commands.</summary>
     private async Task<double> TargetAsync(int process)
@@ -127,6 +151,6 @@ internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IRooms? 
             await Task.Delay(1000);
         return [bytes, CounterRoom.Delays.Count < Firing ? double.PositiveInfinity : CounterRoom.Delays.Max()];
 
-        Task SetAsync(string id, TimeSpan delay) => rooms!.Get<CounterRoom>(id).CallAsync(new SetAlarm(DateTimeOffset.UtcNow + delay));
+        Task SetAsync(string id, TimeSpan delay) => services.GetRequiredService<IRooms>().Get<CounterRoom>(id).CallAsync(new SetAlarm(DateTimeOffset.UtcNow + delay));
     }
 }

@@ -39,6 +39,13 @@ internal sealed class Servers(string? postgres = null) : IDisposable
         return Start(["worker", $"{idleSeconds}", .. settings.Select(setting => $"--ClusterActors:{setting}")]);
     }
 
+    /// <summary>Starts an application without a handler, alone or as an instance of a fleet in PostgreSQL.</summary>
+    public Process Instance(int index, string? fleet = null, string? schema = null) => Start(
+    [
+        "instance", "0", $"--ClusterActors:node=n{index}",
+        .. fleet is null ? new[] { $"--ClusterActors:dataDirectory={_folder}" } : [$"--fleet={fleet}", $"--ClusterActors:postgreSql:schema={schema}"],
+    ]);
+
     public async Task<Process> SiloAsync(int index)
     {
         var silo = Start(["silo", $"{_ports[index]}", $"--primary={_ports[0]}"]);

@@ -1,15 +1,15 @@
 # Part of run.sh: rooms beside Orleans, whose servers are in tests/ClusterActors.Benchmarks.Rooms, and the fleet store on PostgreSQL.
 # shellcheck shell=bash disable=SC2034,SC2154
 
-ROOMS_PARTS=${ROOMS_PARTS:-calls saves kill moves memory alarms} # parts of rooms
+ROOMS_PARTS=${ROOMS_PARTS:-calls saves kill moves memory alarms disposable} # parts of rooms
 export ROOMS_SETTLE=${ROOMS_SETTLE:-30}                          # seconds of load before the first pair that do not count
 export LIVE_ROOMS=${LIVE_ROOMS:-100000} STORED_ROOMS=${STORED_ROOMS:-1000000}
 
-start_postgres() { # sets ROOMS_POSTGRES to the connection string of a new server with default durability
-  local programs folder=$work/postgres
+start_postgres() { # OPTION... : sets ROOMS_POSTGRES to the connection string of a new server with default durability
+  local programs folder=$work/postgres-$last_port
   local -a as=()
   programs=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1)
-  [[ -x $programs/initdb ]] || { say 'the part saves needs the Debian package postgresql'; return 1; }
+  [[ -x $programs/initdb ]] || { say 'this scenario needs the Debian package postgresql'; return 1; }
   mkdir "$folder" || return 1
   if ((EUID == 0)); then
     # PostgreSQL refuses to run as root.
@@ -18,7 +18,7 @@ start_postgres() { # sets ROOMS_POSTGRES to the connection string of a new serve
   fi
   (cd / && "${as[@]}" "$programs/initdb" -D "$folder" -U postgres --auth=trust --no-sync --locale=C -E UTF8 >/dev/null) || return 1
   next_port
-  start postgres "$last_port" "${as[@]}" "$programs/postgres" -D "$folder" -p "$last_port" -h 127.0.0.1 -k '' -c max_connections=300 || return 1
+  start postgres "$last_port" "${as[@]}" "$programs/postgres" -D "$folder" -p "$last_port" -h 127.0.0.1 -k '' -c max_connections=300 "$@" || return 1
   export ROOMS_POSTGRES="Host=127.0.0.1;Port=$last_port;Username=postgres;GSS Encryption Mode=Disable"
 }
 
@@ -27,6 +27,7 @@ rooms() {
   dotnet build "$project" -c Release -v quiet -nologo >&2 || return 1
   for part in $ROOMS_PARTS; do
     [[ $part != saves ]] || start_postgres || return 1
+    [[ $part != disposable ]] || start_postgres -c shared_preload_libraries=pg_stat_statements || return 1
     PAIRS=$PAIRS SECONDS_EACH=$SECONDS_EACH dotnet "$project/bin/Release/net10.0/ClusterActors.Benchmarks.Rooms.dll" "$part" >"$work/rooms" || return 1
     while IFS='|' read -r detail result goal outcome; do record rooms "$detail" "$result" "$goal" "$outcome"; done <"$work/rooms"
     stop_all
