@@ -2,19 +2,29 @@ using ClusterActors.Node.Tests.Processes;
 
 namespace ClusterActors.Node.Tests.Manual;
 
-/// <summary>Checks the code of the tutorial.</summary>
+/// <summary>Compares the code that the first pages show with the main template. <see cref="TutorialRun"/> runs the tutorial.</summary>
 public sealed class TutorialSpecs
 {
+    [Theory]
+    [InlineData("AuctionRoom.cs")]
+    [InlineData("AuctionHub.cs")]
+    public void The_tutorial_shows_the_files_that_the_template_creates(string file) => Assert.Contains(
+        File.ReadAllText(Path.Combine(NodeProcess.Root, "templates/content/web", file)).ReplaceLineEndings("\n").Trim(),
+        TutorialRun.Page.Examples("csharp").Select(example => example.Code));
+
     [Fact]
-    public void The_code_in_the_auction_tutorial_is_that_of_the_sample()
+    public void Both_READMEs_have_the_same_code_and_links()
     {
-        var sample = string.Concat(Directory.GetDirectories(Path.Combine(NodeProcess.Root, "samples/Auction"))
-            .SelectMany(project => Directory.GetFiles(project, "*.cs")).Select(file => WithoutSpace(File.ReadAllText(file))));
-        var excerpts = ManualPage.At("docs/start/tutorial.md").Examples("csharp").ToList();
+        var (english, chinese) = (ManualPage.At("README.md"), ManualPage.At("README.zh.md"));
 
-        Assert.NotEmpty(excerpts);
-        Assert.All(excerpts, excerpt => Assert.Contains(WithoutSpace(excerpt.Code), sample, StringComparison.Ordinal));
+        Assert.NotEmpty(Content(english));
+        Assert.Equal(Content(english), Content(chinese));
 
-        static string WithoutSpace(string code) => string.Concat(code.Where(character => !char.IsWhiteSpace(character)));
+        // Each links to the other.
+        static List<string> Content(ManualPage page) =>
+        [
+            .. page.Examples("sh").Concat(page.Examples("csharp")).Select(example => example.Code),
+            .. page.Links.Where(link => !link.StartsWith("README", StringComparison.Ordinal)),
+        ];
     }
 }

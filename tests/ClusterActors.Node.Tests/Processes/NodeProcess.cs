@@ -111,7 +111,11 @@ public sealed partial class NodeProcess : IAsyncDisposable
     /// <param name="folder">Where it is called.</param>
     /// <param name="arguments">What stands behind its name.</param>
     public static Task<NodeProcess> RunToolAsync(string program, string folder, params string[] arguments) =>
-        ReadyAsync(new NodeProcess(Tools.Start(program, folder, arguments), "127.0.0.1", folder: null));
+        ReadyAsync(StartTool(program, folder, arguments));
+
+    /// <summary>Starts any program in a folder, without waiting for it.</summary>
+    public static NodeProcess StartTool(string program, string folder, params string[] arguments) =>
+        new(Tools.Start(program, folder, arguments), "127.0.0.1", folder: null);
 
     /// <summary>Starts a node with settings and waits until it is ready.</summary>
     /// <param name="settings"><c>key=value</c>, each for one <c>--set</c>.</param>

@@ -1,5 +1,6 @@
 using System.IO.Compression;
-using ClusterActors.Node.Tests.Processes.Auction;
+using ClusterActors.Node.Tests.Manual;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Processes;
 
@@ -48,9 +49,8 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
 
     public PackageSpecs(Packages packages) => _packages = packages;
 
-    // docs/develop/packages.md has these commands, without the names of a test's own folders and ports.
     [SkippableFact]
-    public async Task A_handler_created_from_the_template_serves_a_client_and_a_browser()
+    public async Task The_other_templates_build_and_their_handler_serves_a_client_and_a_browser()
     {
         string[] ofTest = ["--debug:custom-hive", _packages.Within("templates")];
         await DotnetAsync(["new", "install", "ClusterActors.Templates", .. ofTest]);
@@ -61,11 +61,15 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
         await using var node = await NodeProcess.RunToolAsync(
             "dotnet",
             _packages.Root,
-            ["run", "--project", "corner-shop/corner-shop", "--", .. FreePorts.Select(NodeProcess.OfHost)]);
+            ["run", "--no-build", "--project", "corner-shop/corner-shop", "--", .. FreePorts.Select(NodeProcess.OfHost)]);
         Assert.Equal("Hello Bo", await FirstLineAsync("run", "--project", "corner-shop/corner-shop.Client", "--", node.Manager.ToString()));
 
         await DotnetAsync(["new", "clusteractors-client", "-o", "caller", .. ofTest]);
         Assert.Equal("Hello Bo, this is visit 2", await FirstLineAsync("run", "--project", "caller", "--", node.Manager.ToString()));
+
+        // AuctionSpecs runs the same code, as the sample.
+        await DotnetAsync(["new", "clusteractors-auction", "-o", "Auction", .. ofTest]);
+        await DotnetAsync("build", "Auction/Backend");
 
         Skip.IfNot(Browser.IsThere, "needs chromium");
         await using (var browser = Browser.Start())
@@ -137,20 +141,14 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
         Assert.StartsWith("ClusterActors.Node.", Assert.Single(withOthers), StringComparison.Ordinal);
     }
 
-    // The five commands of docs/start/tutorial.md. Its "dotnet run" is split, because the backend needs the fleet's random ports.
     [SkippableFact]
-    public async Task The_auction_created_from_the_template_survives_a_killed_worker()
+    public async Task The_tutorial_runs_from_an_empty_folder_and_its_room_survives_a_killed_instance()
     {
-        RunningAuction.SkipWithoutTools();
-        string[] ofTest = ["--debug:custom-hive", _packages.Within("auction-templates")];
-        await DotnetAsync("tool", "install", "ClusterActors.Node", "--tool-path", _packages.Within("auction-tools"));
-        await DotnetAsync(["new", "install", "ClusterActors.Templates", .. ofTest]);
-        await DotnetAsync(["new", "clusteractors-auction", "-o", "Auction", .. ofTest]);
-        await DotnetAsync("build", "Auction/Backend");
-        await using var auction = new RunningAuction();
-        await auction.StartAsync([_packages.Within("auction-tools/clusteractors")], _packages.Within("Auction"), "Debug");
+        Requires.Linux("sh and named pipes");
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        using var tutorial = new TutorialRun(_packages.Within("packages"), _packages.Within("cache"));
 
-        await AuctionSpecs.BidThroughAKillAsync(auction);
+        await tutorial.RunAsync();
     }
 
     [SkippableFact]

@@ -6,7 +6,7 @@ using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Processes.Auction;
 
-/// <summary>The auction as the tutorial runs it, but on free ports: <c>clusteractors dev</c>, the backend, and a browser.</summary>
+/// <summary>The auction as its README runs it, but on free ports: <c>clusteractors dev</c>, the backend, and a browser.</summary>
 public sealed class RunningAuction : IAsyncDisposable
 {
     private readonly ScratchFolder _folder = new();
