@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.NetworkInformation;
-using System.Net.Sockets;
 using System.Security.Cryptography;
 using ClusterActors.Actors.Configuration.Hocon;
 
@@ -36,7 +35,7 @@ internal static class DisposableNode
     public static IPAddress? Choose(IEnumerable<(IPAddress Address, bool HasGateway)> addresses) => addresses
         .Where(own => !IPAddress.IsLoopback(own.Address) && !own.Address.IsIPv6LinkLocal && own.Address.GetAddressBytes() is not [169, 254, _, _])
         .OrderByDescending(own => own.HasGateway)
-        .ThenByDescending(own => own.Address.AddressFamily == AddressFamily.InterNetwork)
+        .ThenBy(own => HostAndPort.IsIPv6(own.Address.ToString()))
         .Select(own => own.Address)
         .FirstOrDefault();
 
