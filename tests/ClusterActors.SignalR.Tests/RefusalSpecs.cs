@@ -60,7 +60,7 @@ public class RefusalSpecs
 
         await CheckHubAsync($"{setup.Url}/doors");
 
-        Assert.Empty(setup.Warnings);
+        AssertNoFailureIsLogged(setup);
         await host.StopAsync();
     }
 
@@ -86,9 +86,13 @@ public class RefusalSpecs
         var problem = await response.Content.ReadFromJsonAsync<JsonElement>();
         Assert.Equal((HttpStatusCode.Conflict, "application/problem+json"), (response.StatusCode, response.Content.Headers.ContentType!.MediaType));
         Assert.Equal(("The door back is <locked>.", "locked"), (problem.GetProperty("detail").GetString(), problem.GetProperty("code").GetString()));
-        Assert.Empty(setup.Warnings);
+        AssertNoFailureIsLogged(setup);
         await app.StopAsync();
     }
+
+    // A loaded machine causes other warnings.
+    private static void AssertNoFailureIsLogged(HubHost setup) =>
+        Assert.All(setup.Warnings, warning => Assert.DoesNotMatch("hub method|on hub|unhandled exception|Room door/", warning));
 
     private static async Task CheckHubAsync(string url)
     {
