@@ -17,6 +17,15 @@ existingSecret: ""
 
 clusterDomain: cluster.local
 
+# Runs the fleet on PostgreSQL, as one Deployment of identical instances without disks. The section "workers" then describes them,
+# except for its addresses, publicAddress, preStopSeconds and storage. The section "managers" is not used.
+postgreSql:
+  # The Secret with the connection string. If this is empty, the fleet has its own voters and disks. A release cannot switch.
+  existingSecret: ""
+  key: connectionString
+  # Fleets that share a database need a schema each. Default: clusteractors.
+  schema: ""
+
 managers:
   # The managers are the voters. Their number cannot change after the installation.
   replicas: 3

@@ -16,10 +16,10 @@ public class ShippedHoconSpecs
     public void Every_shipped_file_loads_without_errors(string name) => Assert.NotNull(Load(name));
 
     [Fact]
-    public void The_shared_base_has_only_the_four_fleet_settings_at_their_defaults()
+    public void The_shared_base_has_only_fleet_settings_at_their_defaults()
     {
         Assert.Empty(Load("node.hocon").Changed);
-        Assert.Equal(["clustersSwitch", "clustersPort", "clustersRole", "clustersServer"], Keys(Path.Combine(Folder, "node.hocon")));
+        Assert.Equal(["clustersSwitch", "clustersPort", "clustersRole"], Keys(Path.Combine(Folder, "node.hocon")));
     }
 
     // Up to version 0.6, node.hocon repeated all of reference.hocon.

@@ -21,6 +21,11 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{ .Values.existingSecret | default (printf "%s-secrets" (include "clusteractors.name" .)) }}
 {{- end }}
 
+{{/* Not empty if the fleet runs on PostgreSQL. The values of an older release lack the section. */}}
+{{- define "clusteractors.postgreSql" -}}
+{{ (.Values.postgreSql).existingSecret | default "" }}
+{{- end }}
+
 {{/* The DNS domain of the pods. */}}
 {{- define "clusteractors.domain" -}}
 {{ include "clusteractors.name" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
@@ -48,7 +53,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{/* The number of workers that need an address. A worker that is being scaled in keeps it while its clients move. */}}
 {{- define "clusteractors.addresses" -}}
 {{- $wanted := ternary .Values.autoscaling.maxReplicas .Values.workers.replicas .Values.autoscaling.enabled -}}
-{{ max $wanted (.Values.workers.addresses | default 0) (include "clusteractors.runningWorkers" .) }}
+{{ if include "clusteractors.postgreSql" . }}0{{ else }}{{ max $wanted (.Values.workers.addresses | default 0) (include "clusteractors.runningWorkers" .) }}{{ end }}
 {{- end }}
 
 {{/* A quantity such as 1.5Gi in bytes. Kubernetes stores it with another unit than it was given. */}}

@@ -2,14 +2,16 @@
 {{- if gt (int .Values.autoscaling.minReplicas) (int .Values.autoscaling.maxReplicas) }}
 {{- fail "autoscaling.minReplicas must not exceed autoscaling.maxReplicas." }}
 {{- end }}
+{{- $isOnPostgreSql := include "clusteractors.postgreSql" . | empty | not }}
+{{- $target := printf "%s-%s" (include "clusteractors.name" .) (ternary "instance" "worker" $isOnPostgreSql) }}
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
-  name: {{ include "clusteractors.name" . }}-worker
+  name: {{ $target }}
   labels:
     {{- include "clusteractors.labels" . | nindent 4 }}
 spec:
-  scaleTargetRef: { apiVersion: apps/v1, kind: StatefulSet, name: {{ include "clusteractors.name" . }}-worker }
+  scaleTargetRef: { apiVersion: apps/v1, kind: {{ ternary "Deployment" "StatefulSet" $isOnPostgreSql }}, name: {{ $target }} }
   minReplicas: {{ int .Values.autoscaling.minReplicas }}
   maxReplicas: {{ int .Values.autoscaling.maxReplicas }}
   metrics:
@@ -22,5 +24,5 @@ spec:
     scaleDown:
       stabilizationWindowSeconds: 600
       policies:
-        - { type: Pods, value: 1, periodSeconds: {{ min 1800 (add .Values.workers.preStopSeconds 45) }} }
+        - { type: Pods, value: 1, periodSeconds: {{ ternary 60 (min 1800 (add .Values.workers.preStopSeconds 45)) $isOnPostgreSql }} }
 {{- end }}

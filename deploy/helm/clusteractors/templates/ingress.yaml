@@ -1,7 +1,8 @@
 {{- if .Values.ingress.enabled }}
 {{- $name := include "clusteractors.name" . }}
 {{- $host := include "clusteractors.ingressHost" . }}
-{{- $services := dict $host (printf "%s-manager" $name) }}
+{{- $isOnPostgreSql := include "clusteractors.postgreSql" . | empty | not }}
+{{- $services := dict $host (printf "%s-%s" $name (ternary "instance" "manager" $isOnPostgreSql)) }}
 {{- range $ordinal := until (include "clusteractors.addresses" . | int) }}
 {{- $pod := printf "%s-worker-%d" $name $ordinal }}
 {{- $_ := set $services (printf "%s.%s" $pod $host) $pod }}
@@ -19,7 +20,7 @@ spec:
   {{- end }}
   {{- with .Values.ingress.tlsSecret }}
   tls:
-    - hosts: {{ list $host (printf "*.%s" $host) | toJson }}
+    - hosts: {{ ternary (list $host) (list $host (printf "*.%s" $host)) $isOnPostgreSql | toJson }}
       secretName: {{ quote . }}
   {{- end }}
   rules:

@@ -1,3 +1,4 @@
+{{- if not (include "clusteractors.postgreSql" .) }}
 {{- $name := printf "%s-worker" (include "clusteractors.name" .) }}
 # The pre-stop hook reads the number of workers, to distinguish a scale-in from a restart.
 apiVersion: v1
@@ -28,3 +29,4 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
 subjects:
   - { kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote .Release.Namespace }} }
+{{- end }}

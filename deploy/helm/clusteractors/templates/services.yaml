@@ -16,21 +16,24 @@ spec:
     - { name: cluster, port: 9292, targetPort: cluster }
     - { name: akka, port: 9393, targetPort: akka }
     - { name: http, port: 9280, targetPort: http }
+{{- $isOnPostgreSql := include "clusteractors.postgreSql" . | empty | not }}
+{{- $entry := ternary "instance" "manager" $isOnPostgreSql }}
+{{- $service := ternary .Values.workers.service .Values.managers.service $isOnPostgreSql }}
 ---
-# Clients ask for a worker here.
+# Clients ask for a worker here. On PostgreSQL, they stay on the instance that they reach.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-manager
+  name: {{ $name }}-{{ $entry }}
   labels:
     {{- include "clusteractors.labels" . | nindent 4 }}
-    app.kubernetes.io/component: manager
-  annotations: {{ toJson .Values.managers.service.annotations }}
+    app.kubernetes.io/component: {{ $entry }}
+  annotations: {{ toJson $service.annotations }}
 spec:
-  type: {{ .Values.managers.service.type }}
+  type: {{ $service.type }}
   selector:
     {{- include "clusteractors.selector" . | nindent 4 }}
-    app.kubernetes.io/component: manager
+    app.kubernetes.io/component: {{ $entry }}
   ports:
     - { name: clients, port: 9090, targetPort: clients }
 {{- range $ordinal := until (include "clusteractors.addresses" . | int) }}

@@ -5,7 +5,8 @@ metadata:
   labels:
     {{- include "clusteractors.labels" . | nindent 4 }}
 data:
-  {{- range $role, $values := dict "manager" .Values.managers "worker" .Values.workers }}
+  {{- $isOnPostgreSql := include "clusteractors.postgreSql" . | empty | not }}
+  {{- range $role, $values := ternary (dict "instance" .Values.workers) (dict "manager" .Values.managers "worker" .Values.workers) $isOnPostgreSql }}
   {{ $role }}.hocon: |
     clusterActors.security.anonymousView = off
     {{- $.Values.settings | nindent 4 }}
@@ -16,7 +17,9 @@ data:
       port = [9090]
       clustersPort = 9292
       akkaPort = 9393
+      {{- if not $isOnPostgreSql }}
       dataDirectory = /data
+      {{- end }}
       http { enabled = on, host = "::", port = 9280 }
       security {
         secretFile = /etc/clusteractors/secrets/fleet

@@ -1,3 +1,4 @@
+{{- if not (include "clusteractors.postgreSql" .) }}
 {{- $name := include "clusteractors.name" . }}
 {{- range $role, $values := dict "manager" .Values.managers "worker" .Values.workers }}
 {{- $isWorker := eq $role "worker" }}
@@ -72,42 +73,10 @@ spec:
       automountServiceAccountToken: false
       {{- end }}
       terminationGracePeriodSeconds: {{ add $preStopSeconds 45 }}
-      enableServiceLinks: false
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1654
-        runAsGroup: 1654
-        fsGroup: 1654
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
-      {{- with $.Values.image.pullSecrets }}
-      imagePullSecrets: {{ toJson . }}
-      {{- end }}
-      {{- with $values.nodeSelector }}
-      nodeSelector: {{ toJson . }}
-      {{- end }}
-      {{- with $values.tolerations }}
-      tolerations: {{ toJson . }}
-      {{- end }}
-      affinity:
-        {{- if $values.affinity }}
-        {{- toYaml $values.affinity | nindent 8 }}
-        {{- else }}
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    {{- include "clusteractors.selector" $ | nindent 20 }}
-                    app.kubernetes.io/component: {{ $role }}
-        {{- end }}
+      {{- include "clusteractors.pod" (dict "root" $ "role" $role "values" $values) | nindent 6 }}
       containers:
         - name: node
-          image: {{ include "clusteractors.image" $ | quote }}
-          imagePullPolicy: {{ $.Values.image.pullPolicy }}
-          args: [run, --config, /etc/clusteractors/settings/{{ $role }}.hocon, --env]
+          {{- include "clusteractors.container" (dict "root" $ "role" $role "values" $values) | nindent 10 }}
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -125,25 +94,6 @@ spec:
             {{- with $values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
-          ports:
-            - { name: clients, containerPort: 9090 }
-            - { name: cluster, containerPort: 9292 }
-            - { name: akka, containerPort: 9393 }
-            - { name: http, containerPort: 9280 }
-          startupProbe:
-            httpGet: { path: /livez, port: http }
-            periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 90
-          livenessProbe:
-            httpGet: { path: /livez, port: http }
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: { path: /readyz, port: http }
-            periodSeconds: 2
-            timeoutSeconds: 5
           lifecycle:
             {{- if $isWorker }}
             postStart:
@@ -157,11 +107,6 @@ spec:
               exec:
                 command: {{ include "clusteractors.hook" (dict "root" $ "hook" "pre-stop --voter" "seconds" $preStopSeconds "managers" "127.0.0.1:9292") }}
             {{- end }}
-          resources: {{ toJson $values.resources }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
@@ -172,11 +117,7 @@ spec:
             {{- end }}
       volumes:
         - { name: tmp, emptyDir: {} }
-        - { name: settings, configMap: { name: {{ $name }}-settings } }
-        - { name: secrets, secret: { secretName: {{ include "clusteractors.secret" $ | quote }}, defaultMode: 288 } } # 0440
-        {{- with $values.volumes }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "clusteractors.volumes" (dict "root" $ "values" $values) | nindent 8 }}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -189,16 +130,6 @@ spec:
           requests:
             storage: {{ quote $values.storage.size }}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}-{{ $role }}
-  labels:
-    {{- include "clusteractors.labels" $ | nindent 4 }}
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels:
-      {{- include "clusteractors.selector" $ | nindent 6 }}
-      app.kubernetes.io/component: {{ $role }}
+{{ include "clusteractors.budget" (dict "root" $ "role" $role) }}
+{{- end }}
 {{- end }}
