@@ -152,6 +152,24 @@ public sealed class PostgreSqlFleetStoreSpecs(SharedDatabase shared) : FleetStor
     }
 
     [Fact]
+    public async Task A_node_replaces_connections_that_have_become_silent()
+    {
+        var direct = new NpgsqlConnectionStringBuilder(await Server.CreateSchemaAsync());
+        using var relay = new BlackHole(direct.Port);
+        await using var node = await DatabaseNode.StartAsync($"{direct};Port={relay.Port};Command Timeout=6");
+        await using var changes = node.Store.WatchAsync("after").GetAsyncEnumerator();
+        await NextAsync(changes);
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(number => node.Store.GetAsync($"{number}")));
+
+        relay.Swallow();
+
+        var (put, bid) = (node.Store.PutAsync("after", "1"), node.Rooms.Get<AuctionRoom>("a").CallAsync(new Bid("ann", 5)));
+        Assert.Null(await node.Store.GetAsync("missing"));
+        Assert.Equal(await put, (await NextAsync(changes)).Version);
+        Assert.True(await bid);
+    }
+
+    [Fact]
     public async Task A_write_that_waits_for_a_lock_beyond_its_timeout_has_an_unknown_outcome()
     {
         var schema = await Server.CreateSchemaAsync();

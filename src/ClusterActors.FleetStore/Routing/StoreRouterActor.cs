@@ -108,7 +108,8 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
                 (_node, _placed) = (begin, _placed with { Problem = null });
                 break;
             case RouterCommands.UseDatabase use:
-                (_local, _placed) = (use.Database, _placed with { Problem = null });
+                _local = use.Database;
+                _placed = _placed with { Problem = null };
                 _primaries = [_peers[_router.Partitions.Node] = new StorePeer(_router.NameOf(0), _local)];
                 RetryWaiting();
                 break;

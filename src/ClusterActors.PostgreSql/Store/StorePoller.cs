@@ -115,6 +115,9 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
             catch (Exception failure)
             {
                 (_problem, pause) = (Describe(failure), RetryPause);
+
+                // After a failover the address leads to the new primary, but the pool's connections do not.
+                database.Data.Clear();
             }
 
             // A single failure may be just a connection that the server has closed.
@@ -204,11 +207,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         if (!await row.ReadAsync().ConfigureAwait(false))
             throw new InvalidOperationException($"the table {database.Schema}.clusteractors_store_clock is empty; run schema.sql again");
         if (row.GetBoolean(4))
-        {
-            // After a failover the address leads to the new primary, but the pool's connections do not.
-            database.Data.Clear();
             throw new InvalidOperationException("the server is read-only");
-        }
 
         var (versions, previous, keys, bytes) = (Column<long>(5), Column<long>(6), Column<byte[]>(7), Column<int>(8));
         var changes = versions.Select((version, index) => new Change(version, previous[index], keys[index], bytes[index]));

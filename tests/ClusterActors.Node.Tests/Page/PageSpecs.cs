@@ -114,6 +114,24 @@ public class PageSpecs
         Assert.Equal("counter/<b>x&y</b>", await page.RunAsync("document.querySelector('.room h2').textContent"));
     }
 
+    [SkippableFact]
+    [Trait("Category", "Slow")]
+    public async Task A_database_that_is_away_is_shown_with_its_cause_and_the_node_is_not_ready()
+    {
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        var http = FreePort.Next();
+        await using var node = await NodeProcess.RunAsync(
+            "clustersSwitch=0", "port=[0]", "http.enabled=on", $"http.port={http}", $"postgreSql.connectionString=\"Host=127.0.0.1;Port={FreePort.Next()};Password=hunter2\"");
+        await using var browser = Browser.Start();
+        using var page = await browser.OpenAsync($"http://127.0.0.1:{http}/");
+
+        await page.HoldsAsync("document.querySelector('.data .problems')?.textContent.includes('PostgreSQL is unavailable: Failed to connect')");
+
+        await page.RunAsync("fetch('readyz').then(response => response.text()).then(text => window.readiness = text)");
+        await page.HoldsAsync("window.readiness?.includes('waiting for PostgreSQL')");
+        Assert.DoesNotContain("hunter2", await page.RunAsync("document.body.textContent") + node.Output, StringComparison.Ordinal);
+    }
+
     private static async Task RebalanceAndFindAsync(BrowserTab page, NodeProcess manager)
     {
         await using var client = new ManagerClient([manager.Manager]);
