@@ -176,7 +176,7 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
         _managerSince ??= _manager.IsManager ? now : null;
 
         // A fleet with a database has no registers.
-        if ((_options.Database is null ? Gate.Registers : ImmutableSortedDictionary<string, Register>.Empty) is not { } registers)
+        if ((_options.Database is null ? Gate.Registers : ImmutableSortedDictionary.Create<string, Register>(StringComparer.Ordinal)) is not { } registers)
             return null;
         var addressOf = LiveWorkers.Addresses(Gate);
         var workers = _manager.Servers.Where(server => (server.Role & 1) != 0).ToImmutableDictionary(server => server.Node, server => new WorkerFacts(server.Node)
