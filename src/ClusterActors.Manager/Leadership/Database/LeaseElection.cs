@@ -74,7 +74,7 @@ internal class LeaseElection : ILeaderElection
     /// <summary>Whether the lease shows every change that was ever acknowledged (D4).</summary>
     protected virtual bool IsCurrent(DatabaseView view) => view.IsLeaseCurrent;
 
-    /// <summary>Whether two replies show that nobody has written the lease in between (D3).</summary>
+    /// <summary>Whether two replies show that the lease was not written in between (D3).</summary>
     protected virtual bool IsUnchanged(DatabaseView before, DatabaseView after) => before.Server == after.Server && before.Lease?.Token == after.Lease?.Token;
 
     /// <summary>Until when a write lets its sender act. It counts from before the request, which may have been delayed (D2).</summary>
@@ -104,7 +104,7 @@ internal class LeaseElection : ILeaderElection
 
     private static bool IsListed(DatabaseView view, string address) => view.Others.Any(other => other.Run.Node == address);
 
-    /// <summary>Whether this node has given up an epoch that the lease still shows, so that nobody needs to wait for it (D5).</summary>
+    /// <summary>Whether this node has given up an epoch that the lease still shows, so that no other node needs to wait for it (D5).</summary>
     private bool MustRelease(LeadershipState state) =>
         state is { LeaderState: null, Database.View: { } view } && (state.Leaving || state.Release is not null) && view.Lease?.Holder == state.Self && IsCurrent(view);
 
