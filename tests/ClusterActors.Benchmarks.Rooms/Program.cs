@@ -57,7 +57,7 @@ async Task CallsAsync()
 {
     using Servers ours = new(), orleans = new();
     Process[] workers = [ours.Worker(0, voters: 1), ours.Worker(1, voters: 1)], silos = [await orleans.SiloAsync(0), await orleans.SiloAsync(1)];
-    foreach (var (where, host, limit) in new[] { ("another worker", 1, 1.5), ("the same worker", 0, 1.0) })
+    foreach (var (where, host, limit) in new[] { ("another worker", 1, 1.2), ("the same worker", 0, 1.0) })
     {
         await AskAsync(workers[0], "target", workers[host].Id);
         await AskAsync(silos[0], "target", silos[host].Id);

@@ -6,7 +6,7 @@ HUBS_PARTS=${HUBS_PARTS:-} # modes (application worker) and parts (calls memory 
 hubs() {
   local project="$root/tests/ClusterActors.Benchmarks.Hubs" measured result goal verdict status=0
   command -v redis-server >/dev/null || { say 'hubs: needs redis-server'; return 1; }
-  dotnet build -c Release -v quiet -nologo "$project" >&2 || return 1
+  build_project "$project" || return 1
   # shellcheck disable=SC2086
   PAIRS=$PAIRS SECONDS_EACH=$SECONDS_EACH IDLE_CLIENTS=$IDLE_CLIENTS \
     dotnet "$project/bin/Release/net10.0/ClusterActors.Benchmarks.Hubs.dll" $HUBS_PARTS >"$work/hubs" || status=1

@@ -2,10 +2,10 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 
 stop() { # PID... : SIGTERM, SIGKILL after 5 s; only processes this script started
-  local pid tries
+  local pid tries=0
+  kill -TERM "$@" 2>/dev/null
   for pid in "$@"; do
-    kill -TERM "$pid" 2>/dev/null || continue
-    for ((tries = 0; tries < 50; tries++)); do
+    for (( ; tries < 50; tries++)); do
       kill -0 "$pid" 2>/dev/null || break
       sleep 0.1
     done
@@ -16,6 +16,11 @@ stop() { # PID... : SIGTERM, SIGKILL after 5 s; only processes this script start
 
 stop_all() {
   stop ${running[@]+"${running[@]}"}
+  running=()
+}
+
+kill_all() { # for servers whose data is of no more use, and that would otherwise hand it to each other
+  ((${#running[@]})) && { kill -KILL "${running[@]}"; wait "${running[@]}"; } 2>/dev/null
   running=()
 }
 
@@ -67,6 +72,12 @@ start_node() { # WAIT_FOR=business|cluster SETTING... : sets server_pid, busines
   local port=$business_port
   [[ $wait_for == cluster ]] && port=$cluster_port
   start "node-$port" "$port" "${node[@]}" "${arguments[@]}"
+}
+
+start_manager() { # CLUSTER_PORT SETTING... : on a port that was chosen before
+  local arguments
+  mapfile -t arguments < <(node_arguments 0 "$1" clustersRole=2 "${@:2}")
+  start "node-$1" "$1" "${node[@]}" "${arguments[@]}"
 }
 
 start_refserver() { # as many threads as the node has reader-writers by default: half of the cores

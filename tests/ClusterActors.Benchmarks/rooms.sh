@@ -24,7 +24,7 @@ start_postgres() { # OPTION... : sets ROOMS_POSTGRES to the connection string of
 
 rooms() {
   local project=$root/tests/ClusterActors.Benchmarks.Rooms part detail result goal outcome
-  dotnet build "$project" -c Release -v quiet -nologo >&2 || return 1
+  build_project "$project" || return 1
   for part in $ROOMS_PARTS; do
     [[ $part != saves ]] || start_postgres || return 1
     [[ $part != disposable ]] || start_postgres -c shared_preload_libraries=pg_stat_statements || return 1

@@ -10,6 +10,7 @@ export LC_ALL=C
 STORE_PAIRS=${STORE_PAIRS:-${PAIRS:-10}} # pairs in store-local and store-one: a disk is less even than a processor
 PAIRS=${PAIRS:-3}                # pairs A B per figure, or rounds of threads; the median of their ratios counts
 SECONDS_EACH=${SECONDS_EACH:-4}  # seconds measured for each side of a pair, and per number of threads
+WARM_SLICES=${WARM_SLICES:-40}   # turns of each side before the first pair of messages that do not count
 IDLE_CLIENTS=${IDLE_CLIENTS:-10000}
 STORE_ENTRIES=${STORE_ENTRIES:-1000000}
 LINKS=${LINKS:-9900}
@@ -23,6 +24,7 @@ NODE_COMMAND=${NODE_COMMAND:-}   # the node to measure, without "run"; empty: th
 BASELINE=${BASELINE:-}           # an earlier version, likewise, that baseline and store-slow compare with; empty: both are skipped
 UWEBSOCKETS=${UWEBSOCKETS:-}     # an echo server of uWebSockets, which takes its port as argument; empty: scenario uwebsockets is skipped
 PROCESSORS=${PROCESSORS:-none}   # awake in store-local and store-one: none; both, all the time; node, while it works (worker.processors), and not for Redis
+NO_BUILD=${NO_BUILD:-}           # any value: use the .NET projects as they were last built in Release
 FIRST_PORT=${FIRST_PORT:-$((20000 + RANDOM % 8000))} # of those that servers are started on
 NODE_SETTINGS=${NODE_SETTINGS:-} # more "key=value" for the node, separated by spaces
 
@@ -37,7 +39,7 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/clusteractors-bench.XXXXXX")
 declare -a running=() table=()
 declare -a node=()
 missed=0 broken=0 last_port=$((FIRST_PORT - 1))
-server_pid=0 line='' secure_ports=''
+server_pid=0 compared_us=0 line='' secure_ports=''
 
 say() { printf '%s\n' "$*" >&2; }
 
@@ -45,7 +47,7 @@ source "$here/processes.sh"
 source "$here/authority.sh"
 source "$here/rollout.sh"
 source "$here/store.sh"
-source "$here/fleet-store.sh"
+source "$here/fleet-store/parts.sh"
 source "$here/rooms.sh"
 source "$here/hubs.sh"
 source "$here/baseline.sh"
@@ -74,11 +76,15 @@ verdict() { # FIGURE LIMIT ERRORS : prints met, missed or errors
 record() { # SCENARIO DETAIL RESULT GOAL VERDICT
   table+=("$1|$2|$3|$4|$5")
   case $5 in
-    met) ;;
+    met | skipped) ;;
     missed) missed=1 ;;
     *) broken=1 ;;
   esac
   say "  $1: $2: $3, goal $4: $5"
+}
+
+record_without_goal() { # SCENARIO DETAIL RESULT ERRORS
+  record "$1" "$2" "$3" none "$(verdict 0 0 "$4")"
 }
 
 load() { # NAME OPTION... : sets line to what wireload printed
@@ -91,14 +97,15 @@ load() { # NAME OPTION... : sets line to what wireload printed
   [[ -n $line ]] || { say "wireload printed nothing for $name"; return 1; }
 }
 
-compare() { # SCENARIO LIMIT A_NAME A_PORT A_PID B_NAME B_PORT B_PID DEPTH OPTION... : A B A B, ratio B/A; LIMIT - sets no goal
+compare() { # SCENARIO LIMIT A_NAME A_PORT A_PID B_NAME B_PORT B_PID DEPTH OPTION... : A B A B, ratio B/A; LIMIT - sets no goal; sets compared_us to the median of B
   local scenario=$1 limit=$2 a=$3 a_port=$4 a_pid=$5 b=$6 b_port=$7 b_pid=$8 depth=$9 pair slice a_us b_us errors=0
-  local -a ratios=() shown=() a_slices b_slices
+  local -a ratios=() costs=() shown=() a_slices b_slices
   shift 9
   local -a common=(-c "$CONNECTIONS" -d "$depth" -m 1 "$@")
 
   # First runs that do not count: the just-in-time compiler settles, also for connections that come and go, which takes 2,000 of them.
-  for ((slice = 0; slice < 40; slice++)); do
+  # The second depth needs less, because the servers are the same.
+  for ((slice = 0; slice < (depth == 1 ? WARM_SLICES : WARM_SLICES / 4); slice++)); do
     load "$a" -p "$a_port" -w 0 -t "$SLICE" "${common[@]}" && load "$b" -p "$b_port" -w 0 -t "$SLICE" "${common[@]}" || return 1
   done
   for ((pair = 1; pair <= PAIRS; pair++)); do
@@ -111,12 +118,12 @@ compare() { # SCENARIO LIMIT A_NAME A_PORT A_PID B_NAME B_PORT B_PID DEPTH OPTIO
     done
     a_us=$(mean "${a_slices[@]}") b_us=$(mean "${b_slices[@]}")
     at_most "$a_us" 0 && { say "$a used no CPU that could be measured"; return 1; }
-    ratios+=("$(quotient "$b_us" "$a_us")")
+    ratios+=("$(quotient "$b_us" "$a_us")") costs+=("$b_us")
     shown+=("$(printf '%.2f/%.2f' "$b_us" "$a_us")")
     say "  $scenario depth $depth, pair $pair: $a $a_us us, $b $b_us us, ratio ${ratios[-1]}"
   done
   local ratio
-  ratio=$(median "${ratios[@]}")
+  ratio=$(median "${ratios[@]}") compared_us=$(median "${costs[@]}")
   local goal="<= ${limit}x"
   [[ $limit != - ]] || goal=none limit=$ratio
   record "$scenario" "depth $depth, $b/$a us: ${shown[*]}" "$(printf '%.2fx' "$ratio")" "$goal" "$(verdict "$ratio" "$limit" "$errors")"
@@ -168,6 +175,7 @@ async() { # against the built-in echo, which never blocks, and against the same 
     compare async 1.1 echo "$echo_port" "$echo_pid" at-once "$at_once_port" "$at_once_pid" "$depth" -P 100 || return 1
     compare async - threads "$threads_port" "$threads_pid" yielding "$business_port" "$server_pid" "$depth" -P 100 || return 1
   done
+  record async 'depth 32, CPU of a call that awaits' "$(printf '%.1f us' "$compared_us")" '<= 5 us' "$(verdict "$compared_us" 5 0)"
 }
 
 websocket() {
@@ -356,7 +364,15 @@ ready() {
 
 # ------------------------------------------------------------ run
 
-build() {
+declare -A built=()
+
+build_project() { # FOLDER : at most once per run
+  [[ -z $NO_BUILD && -z ${built[$1]:-} ]] || return 0
+  dotnet build -c Release -v quiet -nologo "$1" >&2 && built[$1]=yes
+}
+
+build() { # SCENARIO...
+  local scenario
   # Without libssl-dev only scenario wss cannot be measured.
   gcc -O2 -DTLS -o "$work/wireload" "$here/wire/wireload.c" -lssl -lcrypto 2>"$work/gcc.log" || gcc -O2 -o "$work/wireload" "$here/wire/wireload.c" || return 1
   gcc -O2 -pthread -o "$work/refserver" "$here/wire/refserver.c" \
@@ -366,10 +382,13 @@ build() {
   if [[ -n $NODE_COMMAND ]]; then
     read -r -a node <<<"$NODE_COMMAND"
   else
-    dotnet build -c Release -v quiet -nologo "$root/src/ClusterActors.Node/ClusterActors.Node.csproj" >&2 || return 1
+    build_project "$root/src/ClusterActors.Node" || return 1
     node=(dotnet "$root/src/ClusterActors.Node/bin/Release/net10.0/ClusterActors.Node.dll")
   fi
-  dotnet build -c Release -v quiet -nologo "$here/ClusterActors.Benchmarks.csproj" >&2
+  for scenario in "$@"; do
+    [[ $scenario =~ ^(async|websocket|wss|groups|links|commands|threads|authority|rollout|postgresql)$ ]] || continue
+    build_project "$here" || return 1
+  done
 }
 
 print_table() {
@@ -391,7 +410,7 @@ main() {
     exit 2
   done
   [[ $PROCESSORS =~ ^(none|both|node)$ ]] || { say "unknown PROCESSORS=$PROCESSORS; allowed are none, both, node"; exit 2; }
-  build || { say 'the build failed'; exit 2; }
+  build "${chosen[@]}" || { say 'the build failed'; exit 2; }
   for scenario in "${chosen[@]}"; do
     say "$scenario"
     "${scenario//-/_}" || { record "$scenario" 'could not be measured' - - failed; }

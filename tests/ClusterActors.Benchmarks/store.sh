@@ -1,9 +1,9 @@
 # Part of run.sh: business data (handler data) on one disk and on two, against redis-server that syncs every write; its memory; a restore.
 # shellcheck shell=bash disable=SC2034,SC2154
 
+STORE_SETTLE=${STORE_SETTLE:-20} # seconds of load before the first width that do not count: the just-in-time compiler settles
+STORE_WARM=${STORE_WARM:-4}      # and before each width
 readonly STORE_WIDTHS='1 16 128' # clients, one request in flight each
-readonly STORE_SETTLE=20         # seconds of load before the first width that do not count: the just-in-time compiler settles
-readonly STORE_WARM=4            # and before each width
 readonly STORE_MEMORY=300        # MB
 readonly STORE_RESTORE=$(((STORE_ENTRIES + 49999) / 50000)) # seconds: 20 for a million
 readonly SLOW_SYNC=5000          # us that each sync takes longer in store-slow

@@ -1,13 +1,13 @@
 /*
- * storeload.c - writes 100-byte values to a store of keys and values, the same way to Redis (RESP: SET) and to handler data of
- * ClusterActors (CshBBrain handshake, then text messages op=put). One thread, one loop, one kind of socket for both. With --copies each SET
- * is followed by a WAIT for so many replicas, and an op=put must be acknowledged by a copy as well.
+ * storeload.c - writes 100-byte values to a store of keys and values, the same way to Redis (RESP: SET), to etcd (gRPC: Put) and to the
+ * handlers data and store of ClusterActors (CshBBrain handshake, then text messages op=put). One thread, one loop, one kind of socket for all.
+ * With --copies each SET is followed by a WAIT for so many replicas, and an op=put must be acknowledged by a copy as well.
  *
  * Build:  gcc -O2 -Wall -Wextra -o storeload storeload.c
  *
  * Each connection sends --depth requests at once and the next ones when all are answered. Every reply is checked; what is not a success
  * is an error. The latency of a request runs from the send to its reply. Keys are random, or one behind the other with --count.
- * The result is one line of key=value pairs on stdout; exit status 0 = no errors.
+ * The result is one line of key=value pairs on stdout; exit status 0 = no errors. SIGUSR1 ends the measurement early.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -15,6 +15,7 @@
 #include <getopt.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,6 +26,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "etcd.h"
+
 #define KEY_BYTES 16
 #define VALUE_BYTES 100
 #define REQUEST_MAX 256
@@ -32,18 +35,22 @@
 #define DEPTH_MAX 256
 #define PIDS_MAX 8
 #define PORTS_MAX 64
-#define PAUSE_ROUND_US 20000
+#define UNFINISHED (-1)
+
+enum protocol { STORE, REDIS, ETCD, ECHO, ROOMS };
 
 static struct {
     const char *label;
-    int n_ports, ports[PORTS_MAX], pauses, conns, depth, redis, get, copies, n_pids, pids[PIDS_MAX];
+    enum protocol protocol;
+    int n_ports, ports[PORTS_MAX], pause_ms, partitions, conns, depth, get, copies, n_pids, pids[PIDS_MAX];
     double seconds, warmup;
     uint64_t keys, count;
 } opt = { .label = "-", .conns = 1, .depth = 1, .seconds = 5, .warmup = 1, .keys = 1000000 };
 
 struct conn {
     int fd, waiting, have;
-    uint64_t sent_at, served_at, longest_pause, asked[DEPTH_MAX];
+    struct etcd etcd;
+    uint64_t own_key, sent_at, served_at, longest_pause, asked[DEPTH_MAX];
     uint8_t in[INPUT_MAX];
 };
 
@@ -53,6 +60,7 @@ static uint32_t *latencies;
 static size_t n_latencies, room;
 static char filler[VALUE_BYTES + 1];
 static int ep, running;
+static volatile sig_atomic_t is_ended;
 
 static void die(const char *what) { perror(what); exit(2); }
 
@@ -81,6 +89,21 @@ static void put_value(char *to, uint64_t key)
     memcpy(to, name, KEY_BYTES);
 }
 
+/* The first key that belongs to a partition of the fleet store (PROTOCOL.md section 4.14). */
+static uint64_t key_in_partition(uint64_t partition)
+{
+    for (uint64_t key = 0;; key++) {
+        char value[VALUE_BYTES];
+        uint32_t crc = UINT32_MAX;
+        put_value(value, key);
+        for (int i = 0; i < KEY_BYTES; i++) {
+            crc ^= (uint8_t)value[i];
+            for (int bit = 0; bit < 8; bit++) crc = crc >> 1 ^ (crc & 1 ? 0x82F63B78u : 0);
+        }
+        if ((uint64_t)(~crc * 2654435761u) * (uint64_t)opt.partitions >> 32 == partition) return key;
+    }
+}
+
 static int frame(char *to, const char *text, int n)
 {
     int h = 0;
@@ -91,11 +114,14 @@ static int frame(char *to, const char *text, int n)
     return h + n;
 }
 
-static int request(char *to, uint64_t key)
+static int request(struct conn *c, char *to, uint64_t key)
 {
     char value[VALUE_BYTES + 1] = { 0 }, text[REQUEST_MAX];
     put_value(value, key);
-    if (opt.redis) {
+    if (opt.protocol == ETCD) return etcd_put(&c->etcd, to, value, KEY_BYTES, value, VALUE_BYTES);
+    if (opt.protocol == ECHO) return frame(to, value, VALUE_BYTES);
+    if (opt.protocol == ROOMS) return frame(to, text, snprintf(text, sizeof text, "room/%llu", (unsigned long long)key));
+    if (opt.protocol == REDIS) {
         int n = snprintf(to, REQUEST_MAX, "*3\r\n$3\r\nSET\r\n$%d\r\n%.*s\r\n$%d\r\n%s\r\n", KEY_BYTES, KEY_BYTES, value, VALUE_BYTES, value);
         return opt.copies ? n + snprintf(to + n, (size_t)(REQUEST_MAX - n), "*3\r\n$4\r\nWAIT\r\n$1\r\n%d\r\n$1\r\n0\r\n", opt.copies) : n;
     }
@@ -104,10 +130,12 @@ static int request(char *to, uint64_t key)
         : snprintf(text, sizeof text, "op=put&key=%.*s&value=%s", KEY_BYTES, value, value));
 }
 
-/* Bytes of the first reply, 0 when it is not whole yet; tells whether it is what was asked for. */
-static int reply(const uint8_t *p, int n, uint64_t key, int *good)
+/* Bytes of the first reply, 0 when it is not whole yet; tells whether it is what was asked for. A reply of etcd has several frames. */
+static int reply(struct conn *c, const uint8_t *p, int n, int *good)
 {
-    if (opt.redis) {
+    *good = UNFINISHED;
+    if (opt.protocol == ETCD) return etcd_read(&c->etcd, p, n, good);
+    if (opt.protocol == REDIS) {
         const uint8_t *end = memchr(p, '\n', (size_t)n);
         if (!end) return 0;
         *good = end - p == 4 && !memcmp(p, "+OK\r\n", 5);
@@ -119,16 +147,19 @@ static int reply(const uint8_t *p, int n, uint64_t key, int *good)
         }
         return (int)(end - p) + 1;
     }
-    if (n < 4) return 0;
+    if (n < 2 || ((p[1] & 127) == 126 && n < 4)) return 0;
     int length = p[1] & 127, head = 2;
     if (length == 126) { length = p[2] << 8 | p[3]; head = 4; }
     if (n < head + length) return 0;
-    *good = p[0] == 0x81 && length > 5 && !memcmp(p + head, "ok=1&", 5)
-        && (!opt.copies || memmem(p + head, (size_t)length, "&acks=one", 9) || memmem(p + head, (size_t)length, "&acks=all", 9));
-    if (opt.get && *good) {
+    *good = p[0] == 0x81 && length > 0;
+    if (opt.protocol == ROOMS) *good = *good && p[head] >= '1' && p[head] <= '9';
+    if (opt.protocol == STORE)
+        *good = *good && length > 5 && !memcmp(p + head, "ok=1&", 5)
+            && (!opt.copies || memmem(p + head, (size_t)length, "&acks=one", 9) || memmem(p + head, (size_t)length, "&acks=all", 9));
+    if ((opt.get || opt.protocol == ECHO) && *good) {
         char value[VALUE_BYTES];
-        put_value(value, key);
-        *good = length > VALUE_BYTES && !memcmp(p + head + length - VALUE_BYTES, value, VALUE_BYTES);
+        put_value(value, c->asked[0]);
+        *good = length >= VALUE_BYTES && !memcmp(p + head + length - VALUE_BYTES, value, VALUE_BYTES);
     }
     return head + length;
 }
@@ -140,8 +171,8 @@ static void ask(struct conn *c)
     static char out[DEPTH_MAX * REQUEST_MAX];
     int n = 0;
     for (c->waiting = 0; c->waiting < opt.depth && (!opt.count || issued < opt.count); c->waiting++, issued++) {
-        c->asked[c->waiting] = opt.count ? issued : opt.pauses ? (uint64_t)(c - conns) : rng() % opt.keys;
-        n += request(out + n, c->asked[c->waiting]);
+        c->asked[c->waiting] = opt.count ? issued : opt.pause_ms ? c->own_key : rng() % opt.keys;
+        n += request(c, out + n, c->asked[c->waiting]);
     }
     if (!c->waiting) { running--; return; }
     c->sent_at = now_ns();
@@ -169,7 +200,8 @@ static void hear(struct conn *c)
     c->have += (int)got;
     uint64_t t = now_ns();
     int at = 0;
-    for (int used, good; c->waiting && (used = reply(c->in + at, c->have - at, c->asked[0], &good)) > 0; at += used) {
+    for (int used, good; c->waiting && (used = reply(c, c->in + at, c->have - at, &good)) > 0; at += used) {
+        if (good == UNFINISHED) continue;
         memmove(c->asked, c->asked + 1, sizeof *c->asked * (size_t)(c->waiting - 1));
         c->waiting--;
         if (!good) {
@@ -204,20 +236,24 @@ static void join(struct conn *c)
     c->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (c->fd < 0 || connect(c->fd, (struct sockaddr *)&to, sizeof to) < 0) die("connect");
     setsockopt(c->fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-    if (opt.redis) all(c, "PING\r\n", "+PONG\r\n");
+    c->own_key = opt.partitions ? key_in_partition((uint64_t)((c - conns) % opt.partitions)) : (uint64_t)(c - conns);
+    if (opt.protocol == ETCD) { if (send(c->fd, ETCD_PREFACE, sizeof ETCD_PREFACE - 1, MSG_NOSIGNAL) < 0) die("send"); }
+    else if (opt.protocol == REDIS) all(c, "PING\r\n", "+PONG\r\n");
     else all(c, "CshBBrain\r\nHost:127.0.0.1\r\nKey:4tAjitqO9So2Wu8lkrsq3w==\r\nProtocol:Clusters\r\n",
              "Accept:bEVeGLZrb9fS3Rj8WzExJdCsedg=\r\nProtocol:Clusters\r\n");
     struct epoll_event ev = { .events = EPOLLIN, .data.ptr = c };
     if (epoll_ctl(ep, EPOLL_CTL_ADD, c->fd, &ev) < 0) die("epoll_ctl");
 }
 
+static void end_early(int signal) { is_ended = signal; }
+
 static void pump_until(uint64_t deadline)
 {
     static struct epoll_event ev[256];
-    while (running && now_ns() < deadline) {
+    while (running && !is_ended && now_ns() < deadline) {
         int n = epoll_wait(ep, ev, 256, 100);
         for (int i = 0; i < n; i++) hear(ev[i].data.ptr);
-        if (opt.pauses) usleep(PAUSE_ROUND_US);
+        if (opt.pause_ms) usleep((useconds_t)opt.pause_ms * 1000);
     }
 }
 
@@ -270,18 +306,22 @@ static void print_pauses(void)
     uint64_t end = now_ns();
     for (int i = 0; i < opt.conns; i++) pause_until(&conns[i], end);
     qsort(conns, (size_t)opt.conns, sizeof *conns, by_pause);
-    printf("pause_max_s=%.2f pause_median_s=%.2f ", (double)conns[opt.conns - 1].longest_pause / 1e9, (double)conns[opt.conns / 2].longest_pause / 1e9);
+    printf("pause_max_s=%.3f pause_median_s=%.3f ", (double)conns[opt.conns - 1].longest_pause / 1e9, (double)conns[opt.conns / 2].longest_pause / 1e9);
 }
 
 static void usage(const char *me)
 {
     fprintf(stderr,
         "usage: %s -p PORT [-p PORT]... [options]; the connections are spread over the ports\n"
-        "  --pauses          each connection writes one key, slowly; reports the longest time that a key had no successful write\n"
+        "  --pauses MS       each connection writes one key every MS; reports the longest time that a key had no successful write\n"
+        "  --partitions N    with --pauses: the first N connections have one key in each of N partitions\n"
         "  -c, --conns N     connections (1)              -d, --depth N    requests a connection sends at once (1)\n"
         "  -t, --seconds S   measured time (5)            -w, --warmup S   unmeasured time before (1)\n"
         "  --redis           RESP instead of PROTOCOL.md section 8\n"
-        "  --get             reads instead of writes, and compares the values (not with --redis)\n"
+        "  --etcd            gRPC to etcd; only with depth 1\n"
+        "  --echo            sends only the values, and expects them back\n"
+        "  --rooms           calls the rooms of the benchmarks' CountingHandler\n"
+        "  --get             reads instead of writes, and compares the values (only handlers data and store)\n"
         "  --keys N          how many keys there are (1000000)\n"
         "  --count N         so many requests, the keys one behind the other; no time limit, nothing unmeasured\n"
         "  --copies N        a write counts when it is on so many more disks\n"
@@ -295,7 +335,8 @@ static void parse_options(int argc, char **argv)
     static const struct option longs[] = {
         { "port", 1, 0, 'p' }, { "conns", 1, 0, 'c' }, { "depth", 1, 0, 'd' }, { "seconds", 1, 0, 't' }, { "warmup", 1, 0, 'w' },
         { "redis", 0, 0, 1 }, { "get", 0, 0, 2 }, { "keys", 1, 0, 3 }, { "count", 1, 0, 4 }, { "pid", 1, 0, 5 }, { "label", 1, 0, 6 },
-        { "copies", 1, 0, 7 }, { "pauses", 0, 0, 8 }, { 0 } };
+        { "copies", 1, 0, 7 }, { "pauses", 1, 0, 8 }, { "partitions", 1, 0, 9 }, { "etcd", 0, 0, 10 }, { "echo", 0, 0, 11 },
+        { "rooms", 0, 0, 12 }, { 0 } };
     int o;
     while ((o = getopt_long(argc, argv, "p:c:d:t:w:", longs, NULL)) != -1)
         switch (o) {
@@ -307,7 +348,7 @@ static void parse_options(int argc, char **argv)
         case 'd': opt.depth = atoi(optarg); break;
         case 't': opt.seconds = atof(optarg); break;
         case 'w': opt.warmup = atof(optarg); break;
-        case 1: opt.redis = 1; break;
+        case 1: opt.protocol = REDIS; break;
         case 2: opt.get = 1; break;
         case 3: opt.keys = strtoull(optarg, NULL, 10); break;
         case 4: opt.count = strtoull(optarg, NULL, 10); break;
@@ -317,10 +358,15 @@ static void parse_options(int argc, char **argv)
             break;
         case 6: opt.label = optarg; break;
         case 7: opt.copies = atoi(optarg); break;
-        case 8: opt.pauses = 1; break;
+        case 8: opt.pause_ms = atoi(optarg); break;
+        case 9: opt.partitions = atoi(optarg); break;
+        case 10: opt.protocol = ETCD; break;
+        case 11: opt.protocol = ECHO; break;
+        case 12: opt.protocol = ROOMS; break;
         default: usage(argv[0]);
         }
-    if (opt.n_ports < 1 || opt.conns < 1 || opt.depth < 1 || opt.depth > DEPTH_MAX || opt.keys < 1 || opt.copies < 0 || opt.copies > 9 || (opt.redis && opt.get) || optind != argc)
+    if (opt.n_ports < 1 || opt.conns < 1 || opt.depth < 1 || opt.depth > DEPTH_MAX || opt.keys < 1 || opt.copies < 0 || opt.copies > 9
+        || opt.pause_ms < 0 || opt.partitions < 0 || (opt.get && opt.protocol != STORE) || (opt.protocol == ETCD && opt.depth > 1) || optind != argc)
         usage(argv[0]);
     if (opt.count) opt.warmup = 0;
 }
@@ -329,6 +375,7 @@ int main(int argc, char **argv)
 {
     static const char LETTERS[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     parse_options(argc, argv);
+    signal(SIGUSR1, end_early);
     for (int i = 0; i < VALUE_BYTES; i++) filler[i] = LETTERS[rng() >> 58];
     rng_state ^= now_ns();
     ep = epoll_create1(EPOLL_CLOEXEC);
@@ -347,7 +394,7 @@ int main(int argc, char **argv)
     pump_until(opt.count ? UINT64_MAX : measured_from + (uint64_t)(opt.seconds * 1e9));
     double seconds = (double)(now_ns() - measured_from) / 1e9;
     cpu = cpu_seconds() - cpu; own = own_cpu_seconds() - own;
-    if (opt.pauses) print_pauses();
+    if (opt.pause_ms) print_pauses();
     qsort(latencies, n_latencies, sizeof *latencies, by_size);
     printf("label=%s conns=%d depth=%d seconds=%.2f done=%llu per_s=%.0f p50_us=%.0f p99_us=%.0f max_us=%.0f srv_cpu_us_each=%.3f "
            "srv_cpu_pct=%.0f gen_cpu_pct=%.0f errors=%llu\n", opt.label, opt.conns, opt.depth, seconds, (unsigned long long)replies,
