@@ -69,8 +69,8 @@ quotient() { awk -v a="$1" -v b="$2" 'BEGIN { printf "%.3f", a / b }'; }
 
 at_most() { awk -v a="$1" -v b="$2" 'BEGIN { exit !(a <= b) }'; }
 
-verdict() { # FIGURE LIMIT ERRORS : prints met, missed or errors
-  if [[ $3 != 0 ]]; then printf 'errors'; elif at_most "$1" "$2"; then printf 'met'; else printf 'missed'; fi
+verdict() { # FIGURE LIMIT ERRORS : prints met, missed or errors; a figure that is no number is an error
+  if [[ $3 != 0 || $1 != ?(-)[0-9]* || $2 != ?(-)[0-9]* ]]; then printf 'errors'; elif at_most "$1" "$2"; then printf 'met'; else printf 'missed'; fi
 }
 
 record() { # SCENARIO DETAIL RESULT GOAL VERDICT
