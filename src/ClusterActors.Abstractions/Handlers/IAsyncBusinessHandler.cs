@@ -16,10 +16,10 @@ namespace ClusterActors.Actors.Worker;
 ///         client.Send($"Hello {message.Text}");
 /// }
 /// </code>
-/// Each call starts on the client's event loop and continues on the thread pool after its first incomplete <c>await</c>. Until then it
+/// A call starts on the client's event loop and continues on the thread pool after its first incomplete <c>await</c>. Until then it
 /// holds up the other clients of that loop, so move blocking or long computations after an <c>await</c>, or set
-/// <c>worker.execution = threads</c>. While a call awaits, pings are answered and later messages wait. An exception closes the client
-/// with code 1011 (RFC 6455 section 7.4.1), and is logged and counted.
+/// <c>worker.execution = threads</c>. While a call awaits, pings are answered and later messages wait. The call for a message that has
+/// waited may start on the thread pool. An exception closes the client with code 1011 (RFC 6455 section 7.4.1), and is logged and counted.
 /// </remarks>
 public interface IAsyncBusinessHandler : IBusinessHandler
 {

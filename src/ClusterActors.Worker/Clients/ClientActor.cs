@@ -237,6 +237,7 @@ internal sealed class ClientActor : AcceptedActor
     protected override void OnCloseDelayed()
     {
         Connection.PauseReading();
+        _dispatcher.BeginClose();
 
         // Shutdown and a closing port bring their own limits. A client that closes by itself waits for a blocking handler.
         if (OwnCode is { } code ? code != CloseCode.GoingAway : _dispatcher.CanCancel)

@@ -89,7 +89,7 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
     /// <summary>Whether so many pushed frames are unsent that the client's next message should wait. Thread-safe.</summary>
     internal bool HasBacklog => _isFull || Volatile.Read(ref _pushedBytes) > context.OutputHighWater;
 
-    /// <summary>Whether so much output is unsent that the client's next message should wait. On the event loop only.</summary>
+    /// <summary>Whether so much output is unsent that the client's next message should wait. Off the event loop it is an estimate.</summary>
     internal bool IsOutputHigh => connection.PendingOutput + Volatile.Read(ref _pushedBytes) > context.OutputHighWater;
 
     /// <summary>Whether the running call has used <see cref="Services"/>.</summary>

@@ -13,7 +13,9 @@ internal abstract class AsyncDispatcher : ClientDispatcher
     private ConcurrentQueue<(AsyncCall Call, int Bytes)>? _waiting;
     private int _waitingBytes;
     private volatile bool _isRunning;
-    private volatile bool _isExpelled;
+    private volatile bool _isClosing;
+    private bool _isExpelled;
+    private long _offLoopSince;
     private Exception? _failure;
     private Stage _stage;
 
@@ -49,6 +51,12 @@ internal abstract class AsyncDispatcher : ClientDispatcher
 
     protected int WaitingCount => _waiting?.Count ?? 0;
 
+    /// <summary>Whether a waiting call may start on the thread pool when the call before it has completed there.</summary>
+    protected virtual bool StartsOnPool => false;
+
+    /// <summary>Whether only the event loop can decide about the next call. Thread-safe.</summary>
+    private bool NeedsLoop => _isClosing || Client.IsGone || Client.HasBacklog || Client.IsOutputHigh;
+
     private bool HasCapacity => Volatile.Read(ref _waitingBytes) < ReadAheadBytes;
 
     /// <inheritdoc/>
@@ -72,6 +80,9 @@ internal abstract class AsyncDispatcher : ClientDispatcher
         if (!IsIdle)
             Resume();
     }
+
+    /// <inheritdoc/>
+    public override void BeginClose() => _isClosing = true;
 
     /// <inheritdoc/>
     public override void Disconnect(bool wasExpelled)
@@ -106,30 +117,46 @@ internal abstract class AsyncDispatcher : ClientDispatcher
     /// <summary>Has <see cref="RunWaitingCalls"/> called on the thread where calls start.</summary>
     protected abstract void StartWaitingCalls();
 
-    /// <summary>Returns when the current run of calls began. The call that awaits then records the duration of the run.</summary>
-    protected abstract long TakeStartTime();
-
     /// <summary>Called on the event loop when no call is running or waiting.</summary>
     /// <param name="isEnded">Whether the last call has completed.</param>
     protected virtual void OnIdle(bool isEnded)
     {
     }
 
-    /// <summary>Makes waiting calls until one of them has to await, or too many replies are buffered.</summary>
+    /// <summary>Makes waiting calls until one of them has to await, too many replies are buffered, or the connection closes.</summary>
     /// <returns>True when no call is left running. Otherwise that call wakes the dispatcher when it completes.</returns>
     protected bool RunWaitingCalls(HandlerScope scope, int limit)
     {
         for (; limit > 0 && _waiting!.TryDequeue(out var next); limit--)
         {
-            Interlocked.Add(ref _waitingBytes, -next.Bytes);
+            // A full queue has paused the socket. The event loop must read on now, so that it sees pings and close frames.
+            var bytes = Interlocked.Add(ref _waitingBytes, -next.Bytes);
+            if (scope.Client is null && bytes < ReadAheadBytes && bytes + next.Bytes >= ReadAheadBytes)
+                Wake();
             if (!TryCall(scope, next.Call))
                 return false;
-            if (_isExpelled || (scope.Client is null ? Client.HasBacklog : Client.IsOutputHigh))
+            if (scope.Client is null ? NeedsLoop : Client.IsOutputHigh)
                 break;
         }
 
         _isRunning = false;
         return true;
+    }
+
+    /// <summary>Like <see cref="RunWaitingCalls"/>, on another thread than the event loop.</summary>
+    protected bool RunOffLoop(int limit)
+    {
+        var begun = _offLoopSince = Context.Metrics.HandlerDuration.Begin();
+
+        // Replies are pushed rather than buffered, because the call may continue on another thread at any moment.
+        var scope = HandlerScope.OfThisThread;
+        scope.Enter(client: null, replies: null, BeginFanOut);
+        OnScopeEntered(scope);
+        var isDone = RunWaitingCalls(scope, limit);
+        scope.Leave();
+        if (isDone)
+            Context.Metrics.HandlerDuration.End(begun);
+        return isDone;
     }
 
     /// <summary>Starts one call.</summary>
@@ -145,7 +172,9 @@ internal abstract class AsyncDispatcher : ClientDispatcher
         }
 
         IsStarted = _isRunning = true;
-        _ = WakeAfterAsync(completion, TakeStartTime());
+
+        // The call that awaits records the duration of its run.
+        _ = ContinueAfterAsync(completion, scope.Client is null ? _offLoopSince : Client.LaneClients.TakeHandlingSince());
         return false;
     }
 
@@ -156,10 +185,22 @@ internal abstract class AsyncDispatcher : ClientDispatcher
         _isRunning = false;
     }
 
-    private async Task WakeAfterAsync(Task<Exception?> completion, long begun)
+    private async Task ContinueAfterAsync(Task<Exception?> completion, long begun)
     {
         _failure = await completion.ConfigureAwait(false);
         Context.Metrics.HandlerDuration.End(begun);
+        if (StartsOnPool && _failure is null && _waiting is { IsEmpty: false })
+        {
+            // Any thread may have completed the call, even under a lock. The pool's shared queue also gives other clients a turn.
+            await Task.Yield();
+            if (!NeedsLoop)
+            {
+                if (RunOffLoop(WaitingCount))
+                    Wake();
+                return;
+            }
+        }
+
         _isRunning = false;
         Wake();
     }

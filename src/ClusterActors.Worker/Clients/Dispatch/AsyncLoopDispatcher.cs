@@ -3,8 +3,8 @@ using ClusterActors.Actors.Worker;
 namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
 
 /// <summary>
-/// Starts each call of an asynchronous handler on the event loop. After its first incomplete <c>await</c> the call continues
-/// on the thread pool.
+/// Starts a call of an asynchronous handler on the event loop. After its first incomplete <c>await</c> the call continues on
+/// the thread pool, and the calls that have waited for it start there, which saves two thread switches for each.
 /// </summary>
 internal sealed class AsyncLoopDispatcher(ClientHandle client, IAsyncBusinessHandler handler) : AsyncDispatcher(client, handler)
 {
@@ -15,6 +15,9 @@ internal sealed class AsyncLoopDispatcher(ClientHandle client, IAsyncBusinessHan
     private sealed class ThreadPoolContext : SynchronizationContext;
 
     private readonly ThreadPoolContext _continuations = new();
+
+    /// <inheritdoc/>
+    protected override bool StartsOnPool => true;
 
     /// <inheritdoc/>
     public override bool Receive(MessageKind kind, ReadOnlySpan<byte> payload)
@@ -38,12 +41,9 @@ internal sealed class AsyncLoopDispatcher(ClientHandle client, IAsyncBusinessHan
     }
 
     /// <inheritdoc/>
-    protected override void OnLoopScopeEntered(HandlerScope scope)
+    protected override void OnScopeEntered(HandlerScope scope)
     {
         scope.CollectsBroadcasts = false;
         SynchronizationContext.SetSynchronizationContext(_continuations);
     }
-
-    /// <inheritdoc/>
-    protected override long TakeStartTime() => Client.LaneClients.TakeHandlingSince();
 }

@@ -9,7 +9,6 @@ internal sealed class AsyncThreadDispatcher(ClientHandle client, IAsyncBusinessH
 {
     private ThreadAffinity _affinity = new(client.Context.Threads);
     private long _queuedAt;
-    private long _startedAt;
     private int _calls;
 
     /// <inheritdoc/>
@@ -19,17 +18,7 @@ internal sealed class AsyncThreadDispatcher(ClientHandle client, IAsyncBusinessH
     public bool Handle()
     {
         Context.Metrics.TimeInQueue.End(_queuedAt);
-        _startedAt = Context.Metrics.HandlerDuration.Begin();
-        var begun = _startedAt;
-
-        // Replies are pushed rather than buffered, because the call may continue on another thread at any moment.
-        var scope = HandlerScope.OfThisThread;
-        scope.Enter(client: null, replies: null, BeginFanOut);
-        var isDone = RunWaitingCalls(scope, _calls);
-        scope.Leave();
-        if (isDone)
-            Context.Metrics.HandlerDuration.End(begun);
-        return isDone;
+        return RunOffLoop(_calls);
     }
 
     /// <inheritdoc/>
@@ -63,7 +52,4 @@ internal sealed class AsyncThreadDispatcher(ClientHandle client, IAsyncBusinessH
         else
             LeaveRetiredThread();
     }
-
-    /// <inheritdoc/>
-    protected override long TakeStartTime() => _startedAt;
 }

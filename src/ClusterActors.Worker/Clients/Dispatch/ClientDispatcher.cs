@@ -76,6 +76,11 @@ internal abstract class ClientDispatcher(ClientHandle client) : IRunnable
     /// <summary>Called after the last message of a read.</summary>
     public abstract void EndRead();
 
+    /// <summary>Notes that a close waits for the calls, each of which may then get a grace period of its own.</summary>
+    public virtual void BeginClose()
+    {
+    }
+
     /// <summary>Reports the end of the connection to the handler, after the call that is still running.</summary>
     /// <param name="wasExpelled">Whether the server closed the connection; waiting messages are then not handled.</param>
     public abstract void Disconnect(bool wasExpelled);
@@ -132,8 +137,8 @@ internal abstract class ClientDispatcher(ClientHandle client) : IRunnable
         Client.CountSent();
     }
 
-    /// <summary>Called when a run of calls begins on the event loop.</summary>
-    protected virtual void OnLoopScopeEntered(HandlerScope scope)
+    /// <summary>Called when a run of calls begins, on the thread of that run.</summary>
+    protected virtual void OnScopeEntered(HandlerScope scope)
     {
     }
 
@@ -151,7 +156,7 @@ internal abstract class ClientDispatcher(ClientHandle client) : IRunnable
         _scope = HandlerScope.OfThisThread;
         _scope.Enter(Client, output, BeginFanOut);
         Client.LaneClients.BeginHandling(Context.Metrics.HandlerDuration.Begin());
-        OnLoopScopeEntered(_scope);
+        OnScopeEntered(_scope);
         return _scope;
     }
 
