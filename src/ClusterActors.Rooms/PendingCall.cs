@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ClusterActors.Actors.Rooms.Json;
 using ClusterActors.Rooms;
 
 namespace ClusterActors.Actors.Rooms;
@@ -6,6 +7,8 @@ namespace ClusterActors.Actors.Rooms;
 /// <summary>A call before it has an id. The members are those of <see cref="RoomRequest"/>.</summary>
 internal readonly record struct OutgoingCall(RoomKey Room, RoomRequestKind Kind, string Call, byte[] Json, long SentAt, long Deadline)
 {
+    public SharedValue? Shared { get; init; }
+
     public RoomKey[] Callers { get; init; } = [];
 
     public string? TraceParent { get; init; }
@@ -66,6 +69,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     {
         _request = new RoomRequest(call.Room, call.Kind, call.Call, id, call.Json, call.SentAt, call.Deadline)
         {
+            Shared = call.Shared,
             Callers = call.Callers,
             TraceParent = call.TraceParent,
             OneWay = call.OneWay,
@@ -124,7 +128,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         Throw(error, problem, mayHaveHappened: unaccounted > 0, exceptionType: null);
     }
 
-    protected abstract void SetResult(byte[] json);
+    protected abstract void SetResult(RoomReply reply);
 
     protected abstract void SetException(RoomException failure);
 
@@ -208,7 +212,7 @@ internal abstract class PendingCall : IRoomReplyTarget
 
         try
         {
-            SetResult(reply.Json);
+            SetResult(reply);
         }
         catch (Exception failure)
         {
@@ -258,10 +262,12 @@ internal sealed class PendingCall<TReply>(RoomRuntime runtime, in OutgoingCall c
             _task.SetResult(_reply);
     }
 
-    protected override void SetResult(byte[] json)
+    protected override void SetResult(RoomReply reply)
     {
-        if (typeof(TReply) != typeof(NoReply))
-            _reply = JsonSerializer.Deserialize<TReply>(json, Runtime.Json.Options)!;
+        if (reply.Shared is { } shared && shared.Type == typeof(TReply))
+            _reply = (TReply)shared.Value!;
+        else if (typeof(TReply) != typeof(NoReply))
+            _reply = JsonSerializer.Deserialize<TReply>(reply.Json, Runtime.Json.Options)!;
         Continue();
     }
 

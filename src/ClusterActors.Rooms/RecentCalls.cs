@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace ClusterActors.Actors.Rooms;
@@ -34,14 +35,15 @@ internal sealed class RecentCalls
     /// <summary>Notes the reply of a call, or with <see langword="null"/> that it is in progress again.</summary>
     public void Set(RoomRequest request, RoomReply? reply)
     {
-        if (Has(request))
-            _bySlot[SlotOf(request)] = new Entry(request.Id.Sequence, request.Deadline, reply);
+        ref var entry = ref CollectionsMarshal.GetValueRefOrNullRef(_bySlot, SlotOf(request));
+        if (!Unsafe.IsNullRef(ref entry) && entry.Sequence == request.Id.Sequence)
+            entry.Reply = reply;
     }
 
     /// <summary>Forgets a call that has not run, so that its next attempt can.</summary>
     public void Remove(RoomRequest request)
     {
-        if (Has(request))
+        if (_bySlot.TryGetValue(SlotOf(request), out var entry) && entry.Sequence == request.Id.Sequence)
             _bySlot.Remove(SlotOf(request));
     }
 
@@ -56,8 +58,6 @@ internal sealed class RecentCalls
     }
 
     private static (long Caller, int Slot) SlotOf(RoomRequest request) => (request.Id.Caller, request.Id.Slot);
-
-    private bool Has(RoomRequest request) => _bySlot.TryGetValue(SlotOf(request), out var entry) && entry.Sequence == request.Id.Sequence;
 
     private void Prune()
     {

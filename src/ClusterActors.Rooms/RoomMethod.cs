@@ -13,18 +13,22 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
         private readonly JsonCarrier _reply = new(json, typeof(TReply), "reply");
         private readonly Func<Room, object, CancellationToken, ValueTask<TReply>> _handle = handler.Compile<ValueTask<TReply>>();
 
-        public override async ValueTask<byte[]> InvokeAsync(Room room, byte[] bytes, CancellationToken cancel) =>
-            _reply.Write(await _handle(room, Parse(bytes), cancel).ConfigureAwait(false));
+        public override async ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, int maxBytes, CancellationToken cancel)
+        {
+            object? result = await _handle(room, CallOf(request), cancel).ConfigureAwait(false);
+            var shared = request.ReplyTo is PendingCall ? _reply.TryShare(result, maxBytes) : null;
+            return new RoomReply(request.Id, RoomStatus.Done, shared is null ? _reply.Write(result) : []) { Shared = shared };
+        }
     }
 
     private sealed class WithoutReply(string name, RoomHandler handler, RoomJson json) : RoomMethod(name, new JsonCarrier(json, handler.Call, "call"))
     {
         private readonly Func<Room, object, CancellationToken, ValueTask> _handle = handler.Compile<ValueTask>();
 
-        public override async ValueTask<byte[]> InvokeAsync(Room room, byte[] bytes, CancellationToken cancel)
+        public override async ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, int maxBytes, CancellationToken cancel)
         {
-            await _handle(room, Parse(bytes), cancel).ConfigureAwait(false);
-            return [];
+            await _handle(room, CallOf(request), cancel).ConfigureAwait(false);
+            return RoomReply.Of(request, RoomStatus.Done);
         }
     }
 
@@ -38,8 +42,10 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
         return (RoomMethod)Activator.CreateInstance(method, BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions, null, [name, handler, json], null)!;
     }
 
-    /// <summary>Runs the handler and returns its reply as JSON.</summary>
-    public abstract ValueTask<byte[]> InvokeAsync(Room room, byte[] bytes, CancellationToken cancel);
+    /// <summary>Runs the handler and returns its reply. One that may exceed <paramref name="maxBytes"/> is always JSON.</summary>
+    public abstract ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, int maxBytes, CancellationToken cancel);
+
+    private object CallOf(RoomRequest request) => request.Shared?.Value ?? Parse(request.Json);
 
     // An unknown argument that is null has no value to lose, so an optional argument can be deployed in one step.
     private object Parse(byte[] bytes)

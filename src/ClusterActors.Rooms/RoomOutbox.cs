@@ -38,7 +38,7 @@ internal sealed class RoomOutbox(RoomRuntime runtime, RoomType type, RoomInstanc
         if (turn.Publications is { } publications)
             Open.Add(publications);
         if (turn.Request is { } request)
-            Answer(request, new RoomReply(request.Id, RoomStatus.Done, turn.Result), changesRecord, turn.Started);
+            Answer(request, turn.Reply ?? RoomReply.Of(request, RoomStatus.Done), changesRecord, turn.Started);
         else if (changesRecord)
             RequestWrite();
     }

@@ -56,7 +56,7 @@ internal sealed class RoomRef : IRoomRef
 
     public Task CallAsync(IRoomCall call, CancellationToken cancellation = default) => Call<NoReply>(call, cancellation);
 
-    public Task DeleteAsync(CancellationToken cancellation = default) => Send<NoReply>(RoomRequestKind.Delete, "", [], cancellation);
+    public Task DeleteAsync(CancellationToken cancellation = default) => Send<NoReply>(RoomRequestKind.Delete, "", [], shared: null, cancellation);
 
     public Task SubscribeAsync(IClient client) => SubscribeAsync(client, client?.Admission.User);
 
@@ -77,15 +77,26 @@ internal sealed class RoomRef : IRoomRef
     /// <exception cref="RoomException">The room does not handle the call, or it cannot be sent.</exception>
     public (string Name, byte[] Json) Serialize(object call)
     {
+        var method = MethodOf(call);
+        return (method.Name, Serialize(method, call));
+    }
+
+    private RoomMethod MethodOf(object call)
+    {
         ArgumentNullException.ThrowIfNull(call);
-        if (!_type.MethodsByCall.TryGetValue(call.GetType(), out var method))
-            throw Failure(RoomError.Unknown, $"The room {_type.Class.Name} does not handle {call.GetType().Name}. Add a public method Handle that takes that call and returns its reply.");
+        return _type.MethodsByCall.TryGetValue(call.GetType(), out var method)
+            ? method
+            : throw Failure(RoomError.Unknown, $"The room {_type.Class.Name} does not handle {call.GetType().Name}. Add a public method Handle that takes that call and returns its reply.");
+    }
+
+    private byte[] Serialize(RoomMethod method, object call)
+    {
         try
         {
             var json = method.Call.Write(call);
             return json.Length > _runtime.Options.MaxCallBytes
                 ? throw Failure(RoomError.TooLarge, $"The call {method.Name} to {Key} has {json.Length} bytes; RoomOptions.MaxCallBytes is {_runtime.Options.MaxCallBytes}.")
-                : (method.Name, json);
+                : json;
         }
         catch (RefusedException refusal)
         {
@@ -97,8 +108,9 @@ internal sealed class RoomRef : IRoomRef
     {
         try
         {
-            var (name, json) = Serialize(call);
-            return Send<TReply>(RoomRequestKind.Call, name, json, cancellation);
+            var method = MethodOf(call);
+            var shared = method.Call.TryShare(call, _runtime.Options.MaxCallBytes);
+            return Send<TReply>(RoomRequestKind.Call, method.Name, shared is null ? Serialize(method, call) : [], shared, cancellation);
         }
         catch (RoomException failure)
         {
@@ -106,10 +118,10 @@ internal sealed class RoomRef : IRoomRef
         }
     }
 
-    private Task<TReply> Send<TReply>(RoomRequestKind kind, string name, byte[] json, CancellationToken cancellation)
+    private Task<TReply> Send<TReply>(RoomRequestKind kind, string name, byte[] json, SharedValue? shared, CancellationToken cancellation)
     {
         var now = RoomRuntime.RealNow;
-        var call = new OutgoingCall(Key, kind, name, json, now, _runtime.DeadlineAfter(now)) { TraceParent = Activity.Current?.Id };
+        var call = new OutgoingCall(Key, kind, name, json, now, _runtime.DeadlineAfter(now)) { Shared = shared, TraceParent = Activity.Current?.Id };
         if (RoomTurn.Current is not { IsOver: false } turn)
             return _runtime.Caller.Start<TReply>(call, cancellation);
 

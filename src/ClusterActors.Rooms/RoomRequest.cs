@@ -1,3 +1,4 @@
+using ClusterActors.Actors.Rooms.Json;
 using ClusterActors.Rooms;
 
 namespace ClusterActors.Actors.Rooms;
@@ -50,6 +51,12 @@ internal enum RoomRequestKind : byte
 /// <param name="Deadline">When the caller stops waiting, in Unix milliseconds.</param>
 internal sealed record RoomRequest(RoomKey Room, RoomRequestKind Kind, string Call, RoomCallId Id, byte[] Json, long SentAt, long Deadline)
 {
+    /// <summary>The call as JSON.</summary>
+    public byte[] Json { get => Shared?.Json ?? field; init => (field, Shared) = (value, null); } = Json;
+
+    /// <summary>The call itself, if a room in this process can use it in place of <see cref="Json"/>.</summary>
+    public SharedValue? Shared { get; init; }
+
     /// <summary>Whether an earlier attempt may have reached the room, or still may.</summary>
     public bool IsResend { get; init; }
 
@@ -122,6 +129,12 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
     public const string RefusalType = "refusal:";
 
     private const int MaxErrorLength = 2000;
+
+    /// <summary>The result as JSON; empty if there is none.</summary>
+    public byte[] Json { get => Shared?.Json ?? field; init => (field, Shared) = (value, null); } = Json;
+
+    /// <summary>The result itself, if a caller in this process can use it in place of <see cref="Json"/>.</summary>
+    public SharedValue? Shared { get; init; }
 
     /// <summary>Whether the outcome is stored with the room's state, so that no other attempt can have another.</summary>
     public bool IsRecorded { get; init; }

@@ -113,8 +113,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         ? [.. Record.Relations.After(Request).Subscriptions.Select(each => each.Subscriber)]
         : throw new InvalidOperationException($"{type.Class.Name} does not know its subscribers. Override OnSubscribedAsync or OnUnsubscribedAsync.");
 
-    /// <summary>The reply as JSON.</summary>
-    public byte[] Result { get; private set; } = [];
+    /// <summary>The reply of a call's handler; <see langword="null"/> if the turn has run other code.</summary>
+    public RoomReply? Reply { get; private set; }
 
     /// <summary>The saved state as JSON; <see langword="null"/> if the turn has not saved.</summary>
     public byte[]? State { get; private set; }
@@ -218,7 +218,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
             try
             {
                 if (Request is { IsCall: true })
-                    Result = await type.MethodsByName[name].InvokeAsync(Room!, Request.Json, _cancel).ConfigureAwait(false);
+                    Reply = await type.MethodsByName[name].InvokeAsync(Room!, Request, runtime.Options.MaxCallBytes, _cancel).ConfigureAwait(false);
                 else if (Request is not null)
                     await ChangeSubscriptionAsync(Subscription.Of(Request), begins: Request.Kind == RoomRequestKind.Subscribe).ConfigureAwait(false);
                 else if (kind == TurnKind.Start)
@@ -307,8 +307,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         var options = runtime.Options;
         if (State?.Length > options.MaxStateBytes)
             throw new RefusedException(RoomStatus.TooLarge, $"The state has {State.Length} bytes; RoomOptions.MaxStateBytes is {options.MaxStateBytes}.");
-        if (Result.Length > options.MaxCallBytes)
-            throw new RefusedException(RoomStatus.TooLarge, $"The reply has {Result.Length} bytes; RoomOptions.MaxCallBytes is {options.MaxCallBytes}.");
+        if (Reply is { Shared: null } && Reply.Json.Length > options.MaxCallBytes)
+            throw new RefusedException(RoomStatus.TooLarge, $"The reply has {Reply.Json.Length} bytes; RoomOptions.MaxCallBytes is {options.MaxCallBytes}.");
         var grows = State is not null || Sent is not null || Request?.Kind is RoomRequestKind.OneWay or RoomRequestKind.Subscribe;
         var bytes = grows && Change(Record.Relations) is { IsInUse: true } relations ? relations.ToJson().Length + (State ?? Record.State ?? []).Length : 0;
         if (bytes > RoomRelations.MaxBytesWithState)

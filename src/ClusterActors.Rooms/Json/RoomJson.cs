@@ -30,6 +30,7 @@ internal sealed class RoomJson
         Strict = new JsonSerializerOptions(Options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
         Strict.MakeReadOnly();
         Comparer = new ValueComparer(Options);
+        Immutable = new ImmutableTypes(configured, Options);
     }
 
     /// <summary>The user's options, with which version 0.7 stored its states.</summary>
@@ -43,6 +44,8 @@ internal sealed class RoomJson
 
     public ValueComparer Comparer { get; }
 
+    public ImmutableTypes Immutable { get; }
+
     public static JsonNode? Parse(byte[] json) => JsonNode.Parse(json, documentOptions: Deep);
 }
 
@@ -53,6 +56,7 @@ internal sealed class JsonCarrier
     private readonly JsonTypeInfo _strict;
     private readonly string _role;
     private readonly bool _isPlain;
+    private readonly Func<object?, long>? _maxBytes;
 
     /// <param name="json">The serializer.</param>
     /// <param name="type">The declared type.</param>
@@ -63,9 +67,13 @@ internal sealed class JsonCarrier
         (_json, _role) = (json, role);
         (Contract, _strict) = (json.Options.GetTypeInfo(type), json.Strict.GetTypeInfo(type));
         _isPlain = !checksEveryValue && json.Comparer.IsPlain(type);
+        _maxBytes = checksEveryValue ? null : json.Immutable.CompileMaxBytes(type);
     }
 
     public JsonTypeInfo Contract { get; }
+
+    /// <summary>Returns a value that may pass by reference and certainly fits a size limit; otherwise <see langword="null"/>.</summary>
+    public SharedValue? TryShare(object? value, int limit) => _maxBytes?.Invoke(value) <= limit ? new SharedValue(value, this) : null;
 
     /// <exception cref="RefusedException">The value cannot be written, or would come back different or unreadable.</exception>
     public byte[] Write(object? value)

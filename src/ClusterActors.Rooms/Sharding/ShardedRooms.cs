@@ -50,6 +50,8 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
     /// <inheritdoc/>
     public void Send(RoomRequest request)
     {
+        // The caller's thread writes the JSON, because all calls of this worker share the link.
+        _ = request.Json;
         if (Volatile.Read(ref _running) is { Lease.IsHeld: true } running)
             running.Link.Tell(request, ActorRefs.NoSender);
         else

@@ -59,7 +59,8 @@ internal sealed class CallReceipts
     /// <summary>Stores the outcome of a request, and returns the reply marked as recorded.</summary>
     public RoomReply Record(RoomRequest request, RoomReply reply)
     {
-        reply = reply with { IsRecorded = true };
+        // A receipt holds the JSON alone, by whose size it is limited.
+        reply = reply with { IsRecorded = true, Json = reply.Json };
         Add(new Receipt(reply, request.SentAt, request.IsResend ? request.SentAt : 0) { Number = ++_recorded });
         return reply;
     }
