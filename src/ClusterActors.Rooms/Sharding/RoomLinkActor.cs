@@ -18,7 +18,8 @@ namespace ClusterActors.Actors.Rooms.Sharding;
 /// </para>
 /// <para>
 /// As in Nagle's algorithm, a batch that closely follows another waits until that worker has sent something, or for a moment.
-/// Batches therefore grow with the load, and a lone call is not delayed.
+/// Replies also wait for those of the same batch of requests, while the thread pool is busy. Batches therefore grow with the
+/// load, and a lone call is not delayed.
 /// </para>
 /// <para>It has no children and one behavior. A supervisor may resume it, because callers resend what was lost.</para>
 /// </remarks>
@@ -42,6 +43,15 @@ internal sealed class RoomLinkActor : UntypedActor
 
         /// <summary>The <see cref="Stopwatch"/> timestamp of the last batch to it; 0 if it has sent a batch since.</summary>
         public long UnansweredSince { get; set; }
+
+        /// <summary>How many requests of its last batch have no reply yet.</summary>
+        public int Running { get; set; }
+
+        /// <summary>The <see cref="Stopwatch"/> timestamp of the first item in <see cref="Batch"/>.</summary>
+        public long OpenedAt { get; set; }
+
+        /// <summary>Whether further replies are about to follow. Calls that await something leave the pool idle, and do not count.</summary>
+        public bool ExpectsReplies => Running > 0 && ThreadPool.PendingWorkItemCount > 0;
 
         public bool IsUp { get; set; }
 
@@ -162,6 +172,8 @@ internal sealed class RoomLinkActor : UntypedActor
         if (_peers.TryGetValue(path.Origin, out var peer))
         {
             RoomCodec.Write(BatchFor(peer, path.Reply!.Json.Length), path.Shard, path.Reply);
+            if (peer.Running-- > 0 && !_isFlushDue && !peer.ExpectsReplies)
+                ScheduleFlush();
         }
         else if (path.Origin.Equals(_cluster.SelfAddress))
         {
@@ -175,12 +187,7 @@ internal sealed class RoomLinkActor : UntypedActor
     {
         var origin = Sender.Path.Address;
         if (_peers.TryGetValue(origin, out var peer))
-        {
-            (peer.Link, peer.UnansweredSince) = (Sender, 0);
-            if (peer.Batch.WrittenCount > 0)
-                ScheduleFlush();
-        }
-
+            (peer.Link, peer.UnansweredSince, peer.Running) = (Sender, 0, 0);
         try
         {
             foreach (var item in RoomCodec.Read(batch.Bytes, origin))
@@ -190,9 +197,12 @@ internal sealed class RoomLinkActor : UntypedActor
                     _homes[shard] = reply.Status != RoomStatus.Retry && peer is { IsUp: true, IsReachable: true } ? peer : null;
                     _replies.OnReply(reply);
                 }
-                else if (item is RoutedRequest routed && (routed.Origin is null || !_tryDeliver(RoomShards.Replyable(routed, Self))))
+                else if (item is RoutedRequest routed)
                 {
-                    Deliver(routed);
+                    if (routed.Origin is not null && _tryDeliver(RoomShards.Replyable(routed, Self)))
+                        peer?.Running += 1;
+                    else
+                        Deliver(routed);
                 }
             }
         }
@@ -200,6 +210,10 @@ internal sealed class RoomLinkActor : UntypedActor
         {
             LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, Name, "Dropped room calls from {Remote}: {Reason}", origin, failure.Message);
         }
+
+        // The callers that have just got their replies run first, so that their next requests join the batch.
+        if (peer is { Batch.WrittenCount: > 0 })
+            ScheduleFlush();
     }
 
     /// <summary>Sharding drops requests during a hand-off and when its buffer is full. Their callers need not wait to resend them.</summary>
@@ -226,6 +240,7 @@ internal sealed class RoomLinkActor : UntypedActor
         if (peer.Batch.WrittenCount == 0)
         {
             _unflushed.Add(peer);
+            peer.OpenedAt = Stopwatch.GetTimestamp();
             ScheduleFlush();
         }
         else if (peer.Batch.WrittenCount + jsonBytes > MaxBatchBytes)
@@ -254,7 +269,8 @@ internal sealed class RoomLinkActor : UntypedActor
         for (var index = _unflushed.Count - 1; index >= 0; index--)
         {
             var peer = _unflushed[index];
-            if (peer.UnansweredSince != 0 && Stopwatch.GetElapsedTime(peer.UnansweredSince) < MaxHold)
+            var heldSince = peer.UnansweredSince == 0 && peer.ExpectsReplies ? peer.OpenedAt : peer.UnansweredSince;
+            if (heldSince != 0 && Stopwatch.GetElapsedTime(heldSince) < MaxHold)
                 continue;
             _unflushed.RemoveAt(index);
             Send(peer);
