@@ -14,9 +14,16 @@ internal static class Managers
     public static async Task AllocateUntilClosed(ScriptedConnection connection, ServerAddress worker)
     {
         await connection.AcceptAsync();
-        while ((await connection.ReadFrameAsync()).First != 0x88)
-            await connection.SendTextAsync(Allocation(worker));
-        await connection.SendAsync([0x88, 0x00]);
+        try
+        {
+            while ((await connection.ReadFrameAsync()).First != 0x88)
+                await connection.SendTextAsync(Allocation(worker));
+            await connection.SendAsync([0x88, 0x00]);
+        }
+        catch (IOException)
+        {
+            // A client that is disposed during an allocation drops the connection without a close frame.
+        }
     }
 
     /// <summary>Answers one request with each of these, and then the close.</summary>
