@@ -29,7 +29,7 @@ internal static class AkkaClusterConfig
     // The gossip and leader-action intervals determine how fast members join and leave.
     private const string Fixed = """
         akka {
-          # The node's loggers write this system's log (LogRelayActor). Timers need not be exact, and each tick wakes a thread.
+          # The node's loggers write this system's log (LogRelayActor). Timers need not be exact, so they may fire together.
           loggers = []
           stdout-loglevel = OFF
           scheduler.tick-duration = 200ms
@@ -39,6 +39,9 @@ internal static class AkkaClusterConfig
             log-remote-lifecycle-events = WARNING
             retry-gate-closed-for = 1s
             dot-netty.tcp.tcp-reuse-addr = off
+
+            # Each connection checks twice per timeout for a system message to acknowledge. The sender repeats one after 2 s.
+            system-message-ack-piggyback-timeout = 1s
 
             # Each member writes only to connections that it dialed. Akka.Remote stops reading its own connection once the
             # peer has dialed too, so replies on it are lost. A member that restarts while it is being dialed would never
