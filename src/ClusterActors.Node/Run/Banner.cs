@@ -31,12 +31,20 @@ internal static class Banner
     public static string OwnCommand()
     {
         var entry = Path.ChangeExtension(Environment.ProcessPath ?? "", null);
-        if (IsOnPath(entry))
+        if (IsOnPath(Environment.ProcessPath ?? "", Environment.GetEnvironmentVariable("PATH") ?? ""))
             return ProgramName;
         var own = Environment.GetCommandLineArgs()[0];
         return entry.EndsWith("dotnet", StringComparison.OrdinalIgnoreCase)
             ? $"dotnet {Quoted(Shortest(own))}"
             : Quoted(Shortest(Environment.ProcessPath ?? own));
+    }
+
+    /// <summary>Whether <see cref="ProgramName"/> in a search path is a program, or a link to it such as the installed tool.</summary>
+    internal static bool IsOnPath(string program, string searchPath)
+    {
+        var name = OperatingSystem.IsWindows() ? $"{ProgramName}.exe" : ProgramName;
+        var found = searchPath.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries).Select(folder => new FileInfo(Path.Combine(folder, name))).FirstOrDefault(file => file.Exists);
+        return found is not null && (found.LinkTarget is { } target ? Path.GetFullPath(target, found.DirectoryName!) : found.FullName) == program;
     }
 
     private static IEnumerable<string> Next(NodeSettings settings, OpenPorts ports, string command)
@@ -80,9 +88,6 @@ internal static class Banner
 
     private static string At(NodeSettings settings, int port) =>
         settings.Host.Contains(':', StringComparison.Ordinal) ? $"[{settings.Host}]:{port}" : $"{settings.Host}:{port}";
-
-    private static bool IsOnPath(string entry) => Path.GetFileName(entry) == ProgramName
-        && (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Contains(Path.GetDirectoryName(entry));
 
     private static string Quoted(string path) =>
         path.All(character => char.IsLetterOrDigit(character) || "/\\:._-+~".Contains(character, StringComparison.Ordinal)) ? path

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Reflection.PortableExecutable;
 using ClusterActors.Node.Tests.Manual;
 using ClusterActors.TestSupport;
 
@@ -138,7 +139,26 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
             Assert.Contains(package.Entries, entry => entry.FullName.EndsWith("/THIRD-PARTY-NOTICES.txt", StringComparison.Ordinal));
         }
 
-        Assert.StartsWith("ClusterActors.Node.", Assert.Single(withOthers), StringComparison.Ordinal);
+        Assert.Equal(2, withOthers.Count);
+        Assert.All(withOthers, name => Assert.StartsWith("ClusterActors.Node.", name, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_tool_is_precompiled_for_this_platform_and_portable_for_all_others()
+    {
+        await DotnetAsync("tool", "install", "ClusterActors.Node", "--tool-path", _packages.Within("precompiled"));
+        await using var portable = await ZipFile.OpenReadAsync(Assert.Single(Directory.GetFiles(_packages.Within("packages"), "ClusterActors.Node.any.*.nupkg")));
+        var unpacked = _packages.Within("portable.dll");
+        await portable.Entries.Single(entry => entry.Name == "Akka.dll").ExtractToFileAsync(unpacked);
+
+        Assert.True(IsPrecompiled(Assert.Single(Directory.GetFiles(_packages.Within("precompiled"), "Akka.dll", SearchOption.AllDirectories))));
+        Assert.False(IsPrecompiled(unpacked));
+
+        static bool IsPrecompiled(string assembly)
+        {
+            using var reader = new PEReader(File.OpenRead(assembly));
+            return reader.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size > 0;
+        }
     }
 
     [SkippableFact]
