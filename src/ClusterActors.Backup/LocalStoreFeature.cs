@@ -32,6 +32,7 @@ internal sealed class LocalStoreFeature(OriginStores stores) : INodeFeature
             Timeout = Route.QueryTimeout,
             ToReply = static answer => answer switch
             {
+                PeerLinkCommands.Accept { IsShared: true } accept => Reply.Done(new Parameter("node", accept.Node), new Parameter("shared", "1")),
                 PeerLinkCommands.Accept accept => Reply.Done(new Parameter("node", accept.Node)),
                 PeerLinkCommands.Refuse refuse => Reply.Failed(refuse.Code, refuse.Msg),
                 _ => null,

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
+using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Backup.Partitions;
 using ClusterActors.Actors.Backup.Planner;
 using ClusterActors.Actors.FleetStore;
@@ -18,9 +19,6 @@ namespace ClusterActors.Actors.Hosting;
 /// <summary>Starts the fleet store: a worker's router and partitions, and the planner and inventory that serve while the node leads.</summary>
 internal sealed class FleetStoreFeature : INodeFeature
 {
-    // A sync blocks its thread, so a fast disk serves several. More threads than this only make the batches smaller.
-    private const int MaxThreads = 8;
-
     private static readonly (StoreStatus Status, string Name)[] Results =
     [
         (StoreStatus.Done, "done"), (StoreStatus.NotFound, "not_found"), (StoreStatus.Conflict, "conflict"),
@@ -47,6 +45,7 @@ internal sealed class FleetStoreFeature : INodeFeature
             router.Partitions.IsUsed = true;
             return store;
         });
+        node.Add(StoreLoopDispatcher.Register(node.System));
         if (node.Setup.Handler is null)
             router.Close("this node runs no worker, and only workers can use the fleet store");
         else
@@ -71,7 +70,9 @@ internal sealed class FleetStoreFeature : INodeFeature
     private static void StartPartitions(NodeContext node)
     {
         var (system, settings, router) = (node.System, node.Settings, node.Get<StoreRouter>());
-        var (readiness, gate, threads) = (Readiness.Of(system), node.Get<LeadershipGate>(), Math.Min(Environment.ProcessorCount, MaxThreads));
+        var (readiness, gate, loop) = (Readiness.Of(system), node.Get<LeadershipGate>(), node.Get<StoreLoopDispatcher>());
+        var links = system.ActorOf(SharedLinksActor.Props(settings.Node, node.GetActor<GatewayActor>(), BootClock.Instance), "store-links");
+        loop.Attach(node.Loops);
         if (router.Partitions.IsUsed && settings.ClustersSwitch)
             readiness.StoreProblem = "this server is waiting for the leader to send the placement of the fleet store";
         var options = new PartitionsOptions
@@ -88,12 +89,14 @@ internal sealed class FleetStoreFeature : INodeFeature
             Address = () => gate.Newest?.State.Self.Node,
             LockDirectory = RuntimeFeature.LocksAtStartup(node) ? () => { } : () => RuntimeFeature.LockFolder(node),
             SetReadiness = problem => readiness.StoreProblem = problem,
-            PrimaryDispatcher = new SharedThreads(system, "partition-primaries", threads).DispatcherOf,
-            ReplicaDispatcher = new SharedThreads(system, "partition-replicas", threads).DispatcherOf,
+            Loop = loop,
+            Links = links,
         };
         var partitions = node.StartActor<WorkerContracts.IPartitions>(PartitionsActor.Props(options), "partitions");
-        router.Actor.Tell(new RouterCommands.Begin(partitions, options.Stores.Gateway), ActorRefs.NoSender);
-        node.Get<RequestRoutes>().Add<BackupStreamRequest>((stream, source) => LocalStoreFeature.IsLocal(stream) ? null : LocalStoreFeature.StreamTo(partitions, stream, source));
+        links.Tell(new SharedLinksActor.Begin(partitions, router.Actor), ActorRefs.NoSender);
+        router.Actor.Tell(new RouterCommands.Begin(partitions, links), ActorRefs.NoSender);
+        node.Get<RequestRoutes>().Add<BackupStreamRequest>(
+            (stream, source) => LocalStoreFeature.IsLocal(stream) ? null : LocalStoreFeature.StreamTo(stream.IsShared ? links : partitions, stream, source));
         system.OnStop(StopStage.HandOver, "hand-over-partitions", () =>
         {
             // The actor keeps the time limit itself, unless its disk is stalled.

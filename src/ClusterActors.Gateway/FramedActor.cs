@@ -175,17 +175,19 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     /// <summary>
     /// Dedicates the connection to replication until <paramref name="owner"/> stops (PROTOCOL.md section 4.10).
     /// </summary>
-    protected void BeginStream(IActorRef owner, string node, bool isDialed = false)
+    protected void BeginStream(IActorRef owner, PeerLinkEvents.Opened opened)
     {
-        _stream = new PeerStream(Connection, Self, owner);
+        _stream = new PeerStream(Connection, Self, owner, opened.IsShared);
         _frames!.Allow(BackupMessage.MaxBytes);
         _idleTimeout = Settings.LinkTimeout;
-        Connection.Settings = PeerStream.Bounds(Connection.Settings, Settings.LinkTimeout);
+        Connection.Settings = PeerStream.Bounds(Connection.Settings, Settings.LinkTimeout, opened.IsShared);
         Connection.EndLast();
         Connection.SetDeadline(null);
         Connection.SetIdleLimit(PingAfter);
         Context.WatchWith(owner, new CloseRequest(CloseCode.GoingAway, "this server no longer uses the link"));
-        owner.Tell(new PeerLinkEvents.Opened(Self, node) { IsDialed = isDialed });
+        if (opened.IsShared)
+            MoveToReservedLoop();
+        owner.Tell(opened);
     }
 
     /// <summary>Closes the connection after a refusal was written.</summary>
@@ -361,7 +363,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
                 ResumeIfReady();
                 break;
             case PeerLinkCommands.Send send when _stream is not null:
-                _stream.Send(send.Message);
+                _stream.Send(send);
                 break;
             case PeerLinkCommands.ResumeReading when _stream is not null:
                 _stream.ResumeReading();

@@ -25,13 +25,23 @@ public static class PeerLinkCommands
     {
         /// <summary>Whether the link belongs on the reserved event loop, where the actor that owns it runs.</summary>
         public bool IsForReserved { get; init; }
+
+        /// <summary>Whether to ask for a shared link (PROTOCOL.md section 4.19).</summary>
+        internal bool IsShared { get; init; }
+
+        /// <summary>Node id of the other worker, whose shared link may carry the stream.</summary>
+        internal string? Peer { get; init; }
     }
 
     /// <summary>Accepts a <see cref="PeerLinkEvents.Offered"/> link.</summary>
     /// <param name="Owner">The actor that will own the link. It receives <see cref="PeerLinkEvents.Opened"/>, unless the
     /// link closed.</param>
     /// <param name="Node">Node id of this worker, which is sent to the peer.</param>
-    public sealed record Accept(IActorRef Owner, string Node) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    public sealed record Accept(IActorRef Owner, string Node) : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        /// <summary>Whether it becomes a shared link, which moves to the reserved event loop.</summary>
+        internal bool IsShared { get; init; }
+    }
 
     /// <summary>Refuses a <see cref="PeerLinkEvents.Offered"/> link.</summary>
     /// <param name="Code">One of <see cref="FailureCode"/>.</param>
@@ -40,7 +50,11 @@ public static class PeerLinkCommands
 
     /// <summary>Sends a message on a link. A closing link drops it.</summary>
     /// <param name="Message">The message. Its records must not be changed afterwards.</param>
-    public sealed record Send(BackupMessage Message) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    public sealed record Send(BackupMessage Message) : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        /// <summary>The channel, on a shared link.</summary>
+        internal long Channel { get; init; }
+    }
 
     /// <summary>Resumes a paused link after its input was processed (<see cref="PeerLinkEvents.Came.Taken"/>).</summary>
     internal sealed record ResumeReading : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -77,6 +91,12 @@ public static class PeerLinkEvents
     {
         /// <summary>Whether this node dialed the link. Otherwise the peer dialed it and sends first.</summary>
         public bool IsDialed { get; init; }
+
+        /// <summary>The address that the gateway has dialed.</summary>
+        internal HostAndPort? Address { get; init; }
+
+        /// <summary>Whether it is a shared link, or a channel of one.</summary>
+        internal bool IsShared { get; init; }
     }
 
     /// <summary>A link could not be opened.</summary>
@@ -95,6 +115,9 @@ public static class PeerLinkEvents
     public sealed record Came(IActorRef Link, BackupMessage Message, int Bytes) : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         internal PeerIntake? Intake { get; init; }
+
+        /// <inheritdoc cref="PeerLinkCommands.Send.Channel"/>
+        internal long Channel { get; init; }
 
         /// <summary>
         /// Marks the message as processed. Call it once, on any thread. With more than 8 MiB unprocessed, the link pauses

@@ -89,6 +89,6 @@ public sealed partial class NothingLeftSpecs
         }
     }).Where(name => OursName().IsMatch(name));
 
-    [GeneratedRegex("^(io-loop|worker-thread|accept)-")]
+    [GeneratedRegex("^(io-loop-|io-reserved|worker-thread-|accept-)")]
     private static partial Regex OursName();
 }

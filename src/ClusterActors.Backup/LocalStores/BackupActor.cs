@@ -261,9 +261,9 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         return Directory.GetDirectories(directory).Select(path => NodeFolder.NodeOf(Path.GetFileName(path))).Where(NodeFolder.IsNode).Order(StringComparer.Ordinal);
     }
 
-    private StoreDiskOptions Disk(string folder, long memory) => new(Path.Combine(_options.Directory, folder), _options.SegmentBytes, Math.Max(MinMemory, memory));
+    private DirectoryPlace Disk(string folder, long memory) => new(Path.Combine(_options.Directory, folder), _options.SegmentBytes, Math.Max(MinMemory, memory));
 
-    private StoreDiskOptions ReplicaDisk(string origin) => Disk(Path.Combine(ReplicasFolder, NodeFolder.NameOf(origin)), _options.MemoryBytes / ReplicaMemoryShare);
+    private DirectoryPlace ReplicaDisk(string origin) => Disk(Path.Combine(ReplicasFolder, NodeFolder.NameOf(origin)), _options.MemoryBytes / ReplicaMemoryShare);
 
     private void StartPrimary(string origin, string folder, OriginStore store, Startup? startup, PrimaryCommands.TakeOver? order = null)
     {

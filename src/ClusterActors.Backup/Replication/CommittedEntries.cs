@@ -22,7 +22,7 @@ internal sealed class CommittedEntries(StoreDisk disk, ExpiryTracker expiryTrack
     // The backlog may grow to this multiple while earlier writes are being applied.
     private const int MaxBacklogFactor = 8;
 
-    private readonly EntryApplier _applier = disk.Applier;
+    private readonly BackgroundWork _applier = disk.Applier;
     private NewestWrites _newest = new();
     private NewestWrites _applying = new();
     private List<RecordGroup> _batches = [];
@@ -73,7 +73,19 @@ internal sealed class CommittedEntries(StoreDisk disk, ExpiryTracker expiryTrack
             _applier.Wait();
         }
 
-        if (_applying.Count > 0)
+        ApplyIfIdle();
+    }
+
+    /// <summary>Starts to apply the committed writes, or frees those that are applied, unless the applier is busy.</summary>
+    /// <inheritdoc cref="Apply"/>
+    public void ApplyIfIdle()
+    {
+        if (_applier.IsBusy)
+            return;
+        _applier.ThrowIfFailed();
+        if (_batches.Count > 0)
+            BeginToApply();
+        else if (_applying.Count > 0)
             Volatile.Write(ref _applying, new NewestWrites());
     }
 
@@ -82,7 +94,8 @@ internal sealed class CommittedEntries(StoreDisk disk, ExpiryTracker expiryTrack
         // In this order, a concurrent reader finds each write in one table or the other.
         Volatile.Write(ref _applying, _newest);
         Volatile.Write(ref _newest, _newest.Next());
-        _applier.Begin(_batches);
+        var batches = _batches;
+        _applier.Begin(() => disk.Entries.Apply(batches));
         _batches = [];
         _bytes = 0;
     }
@@ -92,10 +105,23 @@ internal sealed class CommittedEntries(StoreDisk disk, ExpiryTracker expiryTrack
     /// <exception cref="ObjectDisposedException">The store is closed.</exception>
     public DataEntry? Get(ReadOnlySpan<byte> key)
     {
+        TryGet(key, mayBlock: true, out var entry);
+        return entry;
+    }
+
+    /// <summary>Like <see cref="Get"/>. Returns false if the read needs the disk, but must not block.</summary>
+    public bool TryGet(ReadOnlySpan<byte> key, bool mayBlock, out DataEntry? entry)
+    {
         // In this order, a write that is applied meanwhile is found in RocksDB.
         if ((Volatile.Read(ref _newest).Find(key) ?? Volatile.Read(ref _applying).Find(key)) is { } change)
-            return change.Entry;
-        return disk.Entries.Get(key) is { } entry ? new DataEntry(entry.Value, entry.Version.ToPeer()) { ExpiresAt = entry.Expiry } : null;
+        {
+            entry = change.Entry;
+            return true;
+        }
+
+        var isRead = disk.Entries.TryGet(key, mayBlock, out var stored);
+        entry = stored is null ? null : new DataEntry(stored.Value, stored.Version.ToPeer()) { ExpiresAt = stored.Expiry };
+        return isRead;
     }
 
     /// <summary>Lists keys in byte order, without the entries that have expired at <paramref name="now"/>.</summary>

@@ -7,7 +7,6 @@ using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup;
@@ -26,8 +25,9 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
 
     private const int FetchBytes = 4 * 1024 * 1024;
 
-    // A crash leaves a replica at most one batch ahead. A log that lacks much more is replaced instead.
-    private const int MaxTailBytes = 4 * FetchBytes;
+    // A crash leaves a replica at most one batch ahead. A slow replica lacks a window of its stream.
+    // A log that lacks much more is replaced instead.
+    private const int MaxTailBytes = 2 * ReplicaStream.WindowBytes;
 
     // Replicas are on the first workers in the origin's order, unless the fleet has changed a lot.
     private const int MaxSurveyed = 16;
@@ -50,9 +50,8 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private long _entries;
     private TimeSpan _requestedAt;
 
-    // The request to the replica on this worker, while it is pending.
-    private ReplicaCommands.Checkpoint? _checkpoint;
-    private bool _mayUseCheckpoint = true;
+    // Set in the phase Promoting.
+    private FailoverEffect.Promote? _promotion;
 
     public FailoverActor(PrimaryOptions options, FailoverState state, ImmutableDictionary<string, BackupPeer> peers)
     {
@@ -105,7 +104,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
                 (connection.Link, connection.IsDialing) = (opened.Link, false);
                 Fence(opened.Link);
                 if (_state.Phase == FailoverPhase.Preparing && opened.Node == _from.Node)
-                    FetchEntries();
+                    Prefetch();
                 break;
             case PeerLinkEvents.Failed failed when _connections.FirstOrDefault(connection => connection.Value.IsDialing && _peers[connection.Key].Address == failed.Address) is { Key: { } node }:
                 HandleLinkLost(node, failed.Reason);
@@ -119,9 +118,12 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
                 HandleMessage(node, received);
                 received.Taken();
                 break;
-            case ReplicaEvents.Checkpointed done:
-                if (ReferenceEquals(done.Request, _checkpoint))
-                    HandleCheckpoint(done.Failure);
+            case ReplicaEvents.PromotionEnded { Failure: null }:
+                Step(FailoverInput.Fetched.Instance);
+                break;
+            case ReplicaEvents.PromotionEnded { Failure: { } failure }:
+                if (_state.Phase == FailoverPhase.Promoting)
+                    Reject(failure);
                 break;
             case PrimaryCommands.TakeOver { IsForced: true }:
                 Step(FailoverInput.Forced.Instance);
@@ -183,6 +185,14 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
                 break;
             case FailoverEffect.Fetch fetch:
                 Fetch(fetch.From);
+                break;
+            case FailoverEffect.Promote promote:
+                Drop();
+                (_promotion, _from) = (promote, promote.From?.Id ?? default);
+                if (promote.From is null)
+                    Promote();
+                else
+                    SendRequest(new BackupMessage.FetchLog(promote.After, FetchBytes));
                 break;
             case FailoverEffect.BecomePrimary own:
                 var fetched = own.Source == FailoverSource.Fetched ? _incoming : null;
@@ -271,7 +281,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private void Drop()
     {
         _incoming?.Dispose();
-        (_incoming, _from, _entries, _checkpoint, _tail) = (null, default, 0, null, []);
+        (_incoming, _from, _entries, _promotion, _tail) = (null, default, 0, null, []);
     }
 
     private void Fence(IActorRef link)
@@ -293,6 +303,9 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
             case BackupMessage.Fetched fetched when node == _from.Node && _state.Phase == FailoverPhase.Extending:
                 HandleTail(fetched);
                 break;
+            case BackupMessage.Fetched fetched when node == _from.Node && _promotion?.From is { } source:
+                HandleMissingRecords(fetched, source);
+                break;
             case BackupMessage.Fetched fetched when node == _from.Node:
                 HandleFetched(fetched);
                 break;
@@ -304,6 +317,10 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         (_from, _requestedAt) = (from, Now);
         var connection = _connections[from.Node] = new ReplicaConnection();
         Dial(from.Node, connection);
+
+        // This link would otherwise be opened while the partition pauses.
+        if (_state.Promotable is not null)
+            Ask([_options.Node]);
         if (!connection.IsDialing)
             Reject($"the address of {from.Node} is unknown");
     }
@@ -322,48 +339,20 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         FetchEntries();
     }
 
-    /// <summary>Starts from the replica on this worker if there is one, so that the time does not depend on the amount of data.</summary>
+    // A replica that becomes the primary in place has nearly everything, and only needs to know that the primary can be reached.
+    private void Prefetch()
+    {
+        if (_state.Promotable is null)
+            FetchEntries();
+        else
+            Step(FailoverInput.Fetched.Instance);
+    }
+
     private void FetchEntries()
     {
-        if (_mayUseCheckpoint && _options.LocalReplicas is { } replicas && FailoverRules.LocalBase(_state) is { } local)
-        {
-            _requestedAt = Now;
-            replicas.Tell(_checkpoint = new ReplicaCommands.Checkpoint(_options.Origin, local.Store, _options.Disk));
-            return;
-        }
-
-        _mayUseCheckpoint = false;
-        _incoming = new IncomingStore(_options.Disk);
+        _incoming = _options.Disk.Receive();
         _log.Info("Fetching the data of {Origin} from {Node}", _options.Origin, _from.Node);
         SendRequest(new BackupMessage.FetchEntries(default, FetchBytes));
-    }
-
-    private void HandleCheckpoint(string? failure)
-    {
-        _checkpoint = null;
-        try
-        {
-            if (failure is null)
-            {
-                _incoming = IncomingStore.FromCheckpoint(_options.Disk);
-                FetchLog(_incoming.Last!.Value);
-                return;
-            }
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or EntriesDamagedException)
-        {
-            failure = error.Message;
-        }
-
-        FetchWithoutCheckpoint(failure);
-    }
-
-    private void FetchWithoutCheckpoint(string reason)
-    {
-        _log.Info("Cannot start from the replica of {Origin} on this worker: {Reason}", _options.Origin, reason);
-        _incoming?.Dispose();
-        (_incoming, _mayUseCheckpoint) = (null, false);
-        FetchEntries();
     }
 
     private void FetchLog(LogPoint last) => SendRequest(new BackupMessage.FetchLog(last.Sequence, FetchBytes));
@@ -378,7 +367,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private void CheckFetchTimeout()
     {
         var timeout = _state.Phase == FailoverPhase.Preparing ? _options.Rules.PrepareTimeout : _options.Rules.FetchTimeout;
-        if (_state.Phase is not (FailoverPhase.Preparing or FailoverPhase.Fetching or FailoverPhase.Extending) || Now < _requestedAt + timeout)
+        if (_state.Phase is not (FailoverPhase.Preparing or FailoverPhase.Fetching or FailoverPhase.Extending or FailoverPhase.Promoting) || Now < _requestedAt + timeout)
             return;
         _log.Warning("{Node} has not sent data of {Origin} for {Seconds} s. The takeover continues without that reply", _from.Node, _options.Origin, timeout.TotalSeconds);
         Reject($"{_from.Node} does not reply");
@@ -406,8 +395,6 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
             FetchLog(last);
         else if (fetched.Point.ToLog() == last)
             Step(FailoverInput.Fetched.Instance);
-        else if (_mayUseCheckpoint)
-            FetchWithoutCheckpoint($"the log of {_from.Node} does not continue after {last}");
         else
             Reject($"the records from {_from.Node} end at {last} instead of {fetched.Point}");
     }
@@ -428,6 +415,28 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
             Step(FailoverInput.Fetched.Instance);
     }
 
+    private void HandleMissingRecords(BackupMessage.Fetched fetched, Witness source)
+    {
+        if (fetched.Point.ToLog() != source.Last || !RecordGroup.TryRead(fetched.Records, out var records, out _) || _tail.Sum(group => group.Bytes.Length) > MaxTailBytes)
+        {
+            Reject($"the log of {_from.Node} does not closely continue that of the replica on this worker");
+            return;
+        }
+
+        _tail = _tail.Add(records!);
+        if (fetched.HasMore)
+            FetchLog(records!.Last);
+        else
+            Promote();
+    }
+
+    private void Promote()
+    {
+        // The source is no longer needed, so its link may end.
+        (_from, _requestedAt) = (default, Now);
+        _options.LocalReplica!.Actor.Tell(new ReplicaCommands.Promote(_promotion!.Store, _state.Ownership, _tail, (EnginePlace)_options.Disk, Self));
+    }
+
     private bool TryAppend(BackupMessage.Fetched fetched)
     {
         if (RecordGroup.TryRead(fetched.Records, out var batch, out var reason))
@@ -442,6 +451,8 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
 
     private void Reject(string reason)
     {
+        if (_state.Phase == FailoverPhase.Promoting)
+            _log.Info("The replica of {Origin} on this worker cannot become the primary in place: {Reason}", _options.Origin, reason);
         Drop();
         Step(new FailoverInput.NotFetched(reason));
     }

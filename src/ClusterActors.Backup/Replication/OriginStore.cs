@@ -37,18 +37,29 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
         set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>The worker that has fenced the primary's last term; null if none has. Only the primary sets it.</summary>
+    public string? Successor
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public ImmutableList<IDataListener> Listeners => Volatile.Read(ref _listeners);
 
     /// <inheritdoc/>
-    public DataRead Get(ReadOnlySpan<byte> key)
+    public DataRead Get(ReadOnlySpan<byte> key) => Get(key, mayBlock: true)!.Value;
+
+    /// <summary>Reads an entry. Returns null if that needs the disk, but must not block.</summary>
+    public DataRead? Get(ReadOnlySpan<byte> key, bool mayBlock)
     {
         var view = Volatile.Read(ref _view);
         if (GetReadRefusal(view) is { } refusal)
             return new DataRead(refusal, null);
         try
         {
-            var entry = view.Entries!.Get(key);
-            return new DataRead(GetReadRefusal(view), view.Entries.ExpiryTracker.Now.AsVisible(entry));
+            if (!view.Entries!.TryGet(key, mayBlock, out var entry))
+                return null;
+            return new DataRead(GetReadRefusal(view), entry is { ExpiresAt: > 0 } ? view.Entries.ExpiryTracker.Now.AsVisible(entry) : entry);
         }
         catch (Exception failure) when (Explain(failure) is { } reason)
         {
@@ -134,9 +145,9 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
 
     public void Close() => Refuse(Stopping);
 
-    // Checked before and after a read, because the lease may expire during the read.
+    // Checked before and after a read, because the lease or the term may end during the read.
     private DataRefusal? GetReadRefusal(View view) =>
-        view.Refusal ?? (clock.GetElapsedTime(0).Ticks < Volatile.Read(ref _servesUntil) ? null : NoLease);
+        view.Refusal ?? (clock.GetElapsedTime(0).Ticks < Volatile.Read(ref _servesUntil) && ReferenceEquals(view, Volatile.Read(ref _view)) ? null : NoLease);
 
     /// <summary>Completes all queued writes with a refusal.</summary>
     public void RefuseWrites(DataRefusal refusal)
@@ -271,25 +282,4 @@ internal sealed class OpenOrigin : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => Disk.Dispose();
-}
-
-/// <summary>The location and sizes of a store.</summary>
-/// <param name="Directory">The directory, used by this store only.</param>
-/// <param name="SegmentBytes">Size of each log segment.</param>
-/// <param name="MemoryBytes">Memory for entries.</param>
-internal sealed record StoreDiskOptions(string Directory, long SegmentBytes, long MemoryBytes)
-{
-    private const string LogFolder = "log";
-    private const string EntriesFolder = "entries";
-
-    public LogOptions Log => new() { SegmentBytes = SegmentBytes };
-
-    /// <summary>Whether opening reads all entry files. Off for files that were just linked from an open store.</summary>
-    public bool Verifies { get; init; } = true;
-
-    public EntriesOptions Entries => new() { BlockCacheBytes = MemoryBytes / 2, WriteBufferBytes = MemoryBytes / 4, VerifyAtOpen = Verifies };
-
-    public static string LogIn(string directory) => Path.Combine(directory, LogFolder);
-
-    public static string EntriesIn(string directory) => Path.Combine(directory, EntriesFolder);
 }

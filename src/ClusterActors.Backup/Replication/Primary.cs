@@ -31,7 +31,10 @@ internal sealed class Primary
     private readonly PrimaryWriter _writer;
     private readonly StoreReader _storeReader;
     private readonly ILoggingAdapter _log;
-    private readonly HashSet<IActorRef> _readers = [];
+    private readonly Action _wake;
+
+    // The links of the workers that are taking over, and their node ids.
+    private readonly Dictionary<IActorRef, string> _readers = [];
     private TimeSpan? _noQuorumSince;
     private DelayedFence? _fence;
     private ScrubRound? _scrub;
@@ -51,12 +54,13 @@ internal sealed class Primary
     {
         _options = options;
         _log = log;
+        _wake = () => self.Tell(PrimaryCommands.Tick.Instance, ActorRefs.NoSender);
         _scrubAt = options.ScrubInterval is { } every ? Now + every : TimeSpan.MaxValue;
         _origin = OpenOrigin.Begin(disk, failover?.Ownership, options.Time, options.Clock);
         _replicas = new PrimaryReplicas(options, disk, peers, self, log, failover);
-        _writer = new PrimaryWriter(options, _origin, _replicas, log);
+        _writer = new PrimaryWriter(options, _origin, _replicas, () => self.Tell(PrimaryCommands.Synced.Instance, ActorRefs.NoSender), log);
         _storeReader = new StoreReader(disk);
-        options.Store.FullReason = null;
+        (options.Store.FullReason, options.Store.Successor) = (null, null);
         _writer.CheckSpace();
         AdvanceCommit();
     }
@@ -83,6 +87,9 @@ internal sealed class Primary
     /// <summary>Entries compared so far; null unless a scrub is running.</summary>
     public long? Scrubbing => _scrub?.Entries;
 
+    /// <summary>Whether nothing is due before the next heartbeat.</summary>
+    public bool IsAtRest => !_writer.HasUncommitted && _scrub is null && _writer.QuorumRefusal is null && _replicas.IsAtRest && Serves;
+
     private TimeSpan Now => _options.Clock.GetElapsedTime(0);
 
     /// <summary>Handles a message. Returns false if it does not concern this primary.</summary>
@@ -94,8 +101,12 @@ internal sealed class Primary
             case PrimaryCommands.WritesQueued:
                 _writer.TakeWrites();
                 return true;
+            case PrimaryCommands.Synced:
+                _writer.HandleSharedSync();
+                AdvanceCommit();
+                return true;
             case PeerLinkEvents.Opened { IsDialed: false } opened:
-                _readers.Add(opened.Link);
+                _readers[opened.Link] = opened.Node;
                 return true;
             case PeerLinkEvents.Came { Message: BackupMessage.Fence fence } received:
                 FenceWhenSettled(received.Link, fence.Ownership);
@@ -136,8 +147,19 @@ internal sealed class Primary
         if (Now > _noQuorumSince + State.Rules.Lease)
             _writer.RefuseWaiters(PrimaryWriter.Unknown);
         _writer.TakeHeld();
+
+        // What stays in memory for long survives a garbage collection, and lengthens its pause.
+        _origin.Entries.ApplyIfIdle();
+        _origin.Disk.Evict(Math.Min(_origin.Disk.Entries.Applied.Sequence, _replicas.NeededFrom - 1));
         _scrub?.Continue();
         EndScrub();
+    }
+
+    /// <summary>Sends the heartbeats.</summary>
+    public void Beat()
+    {
+        Tick();
+        _replicas.Beat();
     }
 
     /// <summary>Runs periodic maintenance: free space, expiry, log trimming and scrubs.</summary>
@@ -147,7 +169,6 @@ internal sealed class Primary
         _writer.CheckSpace();
         if (Serves)
             _writer.Expire();
-        _origin.Entries.Apply();
         if (_writer.IsFull)
             _origin.Disk.ReclaimSpace(_options.FreeBytes, _options.ReserveBytes, _log);
         var needed = Math.Min(_storeReader.NeededFrom, IsTooLong() ? long.MaxValue : _replicas.NeededFrom);
@@ -166,8 +187,8 @@ internal sealed class Primary
         if (_scrub is not null || !Serves || applied.Sequence != State.Committed)
             return;
         _scrubAt = _options.ScrubInterval is { } every ? Now + every : TimeSpan.MaxValue;
-        _scrub = new ScrubRound(_origin.Disk.Entries.OpenView(), State.Term, _replicas.At(applied));
-        _scrub.Next();
+        _scrub = new ScrubRound(_origin.Disk, State.Term, _replicas.At(applied), _wake);
+        _scrub.Begin();
         EndScrub();
     }
 
@@ -176,12 +197,12 @@ internal sealed class Primary
     /// This store stays unchanged. A failure is logged, and the replica then starts empty.
     /// </summary>
     /// <param name="replica">Where the replica is stored.</param>
-    public void SeedReplica(StoreDiskOptions replica)
+    public void SeedReplica(DirectoryPlace replica)
     {
         _origin.Entries.Apply();
         try
         {
-            _origin.Disk.Seed(replica);
+            ((DirectoryDisk)_origin.Disk).Seed(replica);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -200,7 +221,7 @@ internal sealed class Primary
         _replicas.Dispose();
 
         // A reader that dials again reaches the replica, if this worker holds one.
-        foreach (var reader in _readers)
+        foreach (var reader in _readers.Keys)
             reader.Tell(new PeerLinkCommands.Close("this worker is no longer the primary"));
     }
 
@@ -273,6 +294,7 @@ internal sealed class Primary
         if (isIn)
         {
             _options.Store.ServeUntil(TimeSpan.MinValue);
+            _options.Store.Successor = _readers.GetValueOrDefault(link);
             _writer.QuorumRefusal = WhyNoQuorum();
             _writer.End(PrimaryWriter.NotWritten);
             _replicas.ForwardFence();

@@ -21,9 +21,8 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
 {
     private sealed record Open : INoSerializationVerificationNeeded;
 
-    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-    private sealed record Maintain : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    /// <summary>The timer that runs while the primary is not at rest.</summary>
+    private sealed record TickDue : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The failover is slow, so log why this server has no clients.</summary>
     private sealed record LogSlowStart : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -32,7 +31,6 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     public const string Dispatcher = "cluster-actors.store-dispatcher";
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SlowStartThreshold = TimeSpan.FromSeconds(5);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
@@ -45,6 +43,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     private Primary? _primary;
     private ReplicaSet? _reportedSet;
     private bool _hasReportedFence;
+    private bool _isTicking;
     private IActorRef _failover = ActorRefs.Nobody;
     private LocalStoreStatus _status = new(false, "this server is opening its store");
 
@@ -67,8 +66,11 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         _options.Origins.Remove(_options.Origin);
-        EndWatches();
-        _options.Store.Close();
+        _options.Disk.StopTicks(Self);
+        if (_options.Rules.IsPlaced)
+            EndWatches();
+        else
+            _options.Store.Close();
         _primary?.End(PrimaryWriter.NotWritten);
         _directory.Close();
     }
@@ -124,10 +126,14 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         {
             switch (message)
             {
-                case Tick:
+                case TickDue or PrimaryCommands.Tick:
+                    _isTicking &= message is not TickDue;
                     _primary!.Tick();
                     break;
-                case Maintain:
+                case StoreTicks.Beat:
+                    _primary!.Beat();
+                    break;
+                case StoreTicks.Maintain:
                     _primary!.RunMaintenance();
                     _options.Origins.Publish(_views.Of(_primary));
                     break;
@@ -181,14 +187,26 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             case PrimaryCommands.SeedReplica:
                 Context.Parent.Tell(new PrimaryEvents.SeedingEnded(_options.Origin));
                 break;
+            case PrimaryCommands.Demote:
+                Try(Demote);
+                break;
+            case TickDue:
+                _isTicking = false;
+                break;
+            case PrimaryCommands.Tick or PrimaryCommands.Synced or StoreTicks.Beat or StoreTicks.Maintain:
+                break;
             case BackupEvents.BackupPeersKnown known:
                 _peers = _peers.SetItems(known.Peers.Select(peer => KeyValuePair.Create(peer.Node, peer)));
                 _placement = known.Holders is null ? null : known;
                 break;
             case PeerLinkEvents.ServeAlone or FailoverEvents.Succeeded or FailoverEvents.Failed:
-                // Already serving, broken, or switched to standalone mode.
+                // Already serving, broken, demoted, or switched to standalone mode.
+                (message as FailoverEvents.Succeeded)?.Fetched?.Dispose();
                 break;
-            case Tick or Maintain or LogSlowStart or PrimaryCommands.Scrub or PrimaryCommands.Break or PrimaryCommands.TakeOver or FailoverEvents.Progress or PeerLinkEvents.Ended or PeerLinkEvents.Failed or Gateway.GatewayEvents.RegisterAnswered:
+            case PeerLinkEvents.Came late:
+                late.Taken();
+                break;
+            case LogSlowStart or PrimaryCommands.Scrub or PrimaryCommands.Break or PrimaryCommands.TakeOver or FailoverEvents.Progress or PeerLinkEvents.Ended or PeerLinkEvents.Failed or Gateway.GatewayEvents.RegisterAnswered:
                 break;
             case PeerLinkEvents.Opened opened:
                 opened.Link.Tell(new PeerLinkCommands.Close("this server does not have the data open now"));
@@ -201,8 +219,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
 
     private void OpenStore()
     {
-        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
-        Timers.StartPeriodicTimer(nameof(Maintain), new Maintain(), MaintenanceInterval);
+        _options.Disk.StartTicks(Self, Timers, _options.Rules.HeartbeatInterval);
         try
         {
             _directory.Open();
@@ -295,6 +312,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             if (PublishStatus(new LocalStoreStatus(primary.Serves, primary.Refusal)))
                 _options.Origins.Publish(_views.Of(primary));
             ReportSet(primary);
+            TickUnlessAtRest(primary);
             return;
         }
 
@@ -306,6 +324,34 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             StepDown(ended.Primary);
         else
             HandleTakeOver(_options.Rules.IsPlaced ? null : new PrimaryCommands.TakeOver(IsForced: false), primary.State);
+    }
+
+    private void TickUnlessAtRest(Primary primary)
+    {
+        if (_isTicking || primary.IsAtRest)
+            return;
+        _isTicking = true;
+        Timers.StartSingleTimer(nameof(TickDue), new TickDue(), TickInterval);
+    }
+
+    /// <summary>Another worker replicates this partition to here. A store that will not serve continues as its replica (rule B16).</summary>
+    private void Demote()
+    {
+        if (_directory.Disk is { File.MayBecomeReplica: true } && _primary is not { State.IsSuperseded: false } && _options.ReplicaPlace is { Exists: false })
+        {
+            EndWatches();
+            _primary?.End(PrimaryWriter.NotWritten);
+            Context.Stop(_failover);
+            (_primary, _failover) = (null, ActorRefs.Nobody);
+            Become(HandleCommon);
+            _directory.TryDemote();
+            _log.Info("This worker is no longer the primary of {Origin}, and continues as a replica", _options.Origin);
+            Context.Parent.Tell(new PrimaryEvents.Lost(_options.Origin));
+        }
+
+        // The failover may have promoted the replica, and not have said so yet.
+        var isPromoted = _directory is { Disk: null, Damage: null } && _options.Disk is EnginePlace { Exists: true };
+        Context.Parent.Tell(new PrimaryEvents.DemotionEnded(_options.Origin, isPromoted || _primary is { State.IsSuperseded: false }));
     }
 
     private void ReportSet(Primary primary)
@@ -435,63 +481,4 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             subscriber.Tell(status);
         return true;
     }
-}
-
-/// <summary>Commands for a <see cref="PrimaryActor"/>.</summary>
-internal static class PrimaryCommands
-{
-    /// <summary>Writes are queued in the <see cref="OriginStore"/>.</summary>
-    public sealed record WritesQueued : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static WritesQueued Instance { get; } = new();
-    }
-
-    /// <summary>A read found corrupt data.</summary>
-    public sealed record Break(string Reason) : INoSerializationVerificationNeeded;
-
-    /// <summary>Compares the entries with the replicas.</summary>
-    public sealed record Scrub : INoSerializationVerificationNeeded;
-
-    /// <summary>An operator's command to take over the origin from its replicas or its current primary.</summary>
-    /// <param name="IsForced">Whether to proceed even if acknowledged writes may be lost.</param>
-    public sealed record TakeOver(bool IsForced) : INoSerializationVerificationNeeded
-    {
-        /// <summary>Set if the planner gave the order, and not an operator.</summary>
-        public Succession? Succession { get; init; }
-    }
-
-    /// <summary>Creates a replica from the store of a fenced primary. Always answered with <see cref="PrimaryEvents.SeedingEnded"/>.</summary>
-    /// <param name="Disk">Where the replica is stored.</param>
-    public sealed record SeedReplica(StoreDiskOptions Disk) : INoSerializationVerificationNeeded;
-}
-
-/// <summary>A message to the supervisor of several stores, about one of them.</summary>
-internal interface IOriginMessage
-{
-    string Origin { get; }
-}
-
-/// <summary>Events from a <see cref="PrimaryActor"/>.</summary>
-internal static class PrimaryEvents
-{
-    /// <summary>This worker has become the primary of an origin.</summary>
-    public sealed record Promoted(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;
-
-    /// <summary>The register of a partition names this primary, with these replicas.</summary>
-    public sealed record Registered(string Origin, Ownership Ownership) : IOriginMessage, INoSerializationVerificationNeeded;
-
-    /// <summary>Another worker is taking over. This primary commits nothing more in its term.</summary>
-    public sealed record Fenced(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;
-
-    /// <summary>The primary's term has ended, and other workers can no longer read its store.</summary>
-    public sealed record Closed(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;
-
-    /// <summary>The replica can be opened. It starts empty if it could not be seeded.</summary>
-    public sealed record SeedingEnded(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;
-
-    /// <summary>The register names another primary of a partition. The parent returns this message once it has stored the entry.</summary>
-    public sealed record Replaced(string Origin, Ownership By) : IOriginMessage, INoSerializationVerificationNeeded;
-
-    /// <summary>This worker is no longer the primary of an origin, and has deleted its store.</summary>
-    public sealed record Lost(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;
 }

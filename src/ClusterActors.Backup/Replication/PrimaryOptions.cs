@@ -16,7 +16,7 @@ internal sealed record PrimaryOptions
     /// <summary>The host that this worker advertises. Replicas on other hosts are preferred.</summary>
     public required string Host { get; init; }
 
-    public required StoreDiskOptions Disk { get; init; }
+    public required StorePlace Disk { get; init; }
 
     /// <summary>Puts are rejected when fewer bytes are free on the disk.</summary>
     public required long ReserveBytes { get; init; }
@@ -38,11 +38,17 @@ internal sealed record PrimaryOptions
     /// <summary>Receives the status of the origin.</summary>
     public required OriginStatusTable Origins { get; init; }
 
-    /// <summary>The event loop that runs the primary and its replica links; null for a dedicated thread.</summary>
+    /// <summary>The event loop that runs the primary of a local store and its replica links; otherwise null.</summary>
     public IStoreLoop? Loop { get; init; }
 
-    /// <summary>Passes <see cref="ReplicaCommands.Checkpoint"/> to the replica on this worker; null to fetch all entries instead.</summary>
-    public IActorRef? LocalReplicas { get; init; }
+    /// <summary>Opens channels on the shared links to other workers; null if each replica has a link of its own.</summary>
+    public IActorRef? SharedLinks { get; init; }
+
+    /// <summary>The replica that this worker had when the actor started; null if it had none, or this is a local store.</summary>
+    public LocalReplica? LocalReplica { get; init; }
+
+    /// <summary>Where the store goes when it continues as a replica; null for a local store.</summary>
+    public EnginePlace? ReplicaPlace { get; init; }
 
     /// <summary>The command that started an adoption; null for the local store or one that was adopted earlier.</summary>
     public PrimaryCommands.TakeOver? Order { get; init; }
@@ -68,3 +74,9 @@ internal sealed record PrimaryOptions
     /// <summary>Monotonic clock for leases and lifetimes. It counts through suspend.</summary>
     public required TimeProvider Clock { get; init; }
 }
+
+/// <summary>A partition's replica on the worker that takes the partition over.</summary>
+/// <param name="Actor">Its <see cref="ReplicaActor"/>.</param>
+/// <param name="Store">Its store id.</param>
+/// <param name="IsConfirmed">Whether it has caught up with a primary since it was opened.</param>
+internal sealed record LocalReplica(IActorRef Actor, string Store, bool IsConfirmed);

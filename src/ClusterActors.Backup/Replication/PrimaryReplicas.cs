@@ -18,7 +18,13 @@ namespace ClusterActors.Actors.Backup;
 internal sealed class PrimaryReplicas : IDisposable
 {
     private const int MaxAppendBytes = 1024 * 1024;
+
+    // More would delay the other partitions and the forwarded requests on a shared link.
+    private const int MaxSharedCatchUpBytes = 256 * 1024;
+    private const int MaxSharedBytesInFlight = 2 * 1024 * 1024;
+
     private static readonly TimeSpan RedialAfter = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan OwnLinkFor = TimeSpan.FromSeconds(10);
 
     private readonly PrimaryOptions _options;
     private readonly StoreDisk _disk;
@@ -60,6 +66,10 @@ internal sealed class PrimaryReplicas : IDisposable
     /// <summary>Whether any replica is connected.</summary>
     public bool HasLinks => _connections.Values.Any(connection => !connection.Link.IsNobody());
 
+    /// <summary>Whether the replica set is settled, and all replicas are connected and keep up.</summary>
+    public bool IsAtRest => State is { Set: not null, Next: null, ContestedSince: null, Failures: 0 }
+        && State.Streams.Values.All(stream => stream is { IsLinked: true, Phase: StreamPhase.Sending, BytesInFlight: 0 });
+
     /// <summary>Sends a batch to the replicas before the local sync, so that all disks write concurrently.</summary>
     public void Wrote(RecordGroup batch)
     {
@@ -73,8 +83,23 @@ internal sealed class PrimaryReplicas : IDisposable
     public void Tick()
     {
         Step(PrimaryInput.Tick.Instance);
-        foreach (var (node, connection) in _connections)
-            Dial(node, connection);
+        foreach (var (node, connection) in _connections.ToArray())
+        {
+            if (Now >= connection.OwnLinkUntil && State.Streams.GetValueOrDefault(node) is { IsLinked: true, Phase: StreamPhase.Sending, BytesInFlight: < MaxSharedCatchUpBytes })
+                SwitchLink(node, ownLinkUntil: null);
+            else
+                Dial(node, connection);
+        }
+    }
+
+    /// <summary>Sends the heartbeats that would be due soon, so that those of all partitions leave together.</summary>
+    public void Beat()
+    {
+        foreach (var node in _connections.Keys.Where(node => State.Streams[node].SentAt + (State.Rules.HeartbeatInterval / 2) <= Now).ToArray())
+        {
+            if (State.NextFor(node, Now + (State.Rules.HeartbeatInterval / 2)) == StreamStep.Nothing)
+                SendAppend(State.Streams[node], null);
+        }
     }
 
     /// <summary>
@@ -117,11 +142,11 @@ internal sealed class PrimaryReplicas : IDisposable
                 received.Taken();
                 HandleAck(node, ack);
                 return true;
-            case PeerLinkEvents.Came { Message: BackupMessage.Fenced } received:
+            case PeerLinkEvents.Came { Message: BackupMessage.Fenced or BackupMessage.Ack } received:
                 received.Taken();
                 return true;
             case PeerLinkEvents.Opened { IsDialed: true } opened when _connections.GetValueOrDefault(opened.Node) is { IsDialing: true } connection:
-                (connection.Link, connection.IsDialing) = (opened.Link, false);
+                (connection.Link, connection.IsDialing, connection.IsShared) = (opened.Link, false, opened.IsShared);
                 Step(new PrimaryInput.Linked(opened.Node));
                 return true;
             case PeerLinkEvents.Failed failed when _connections.FirstOrDefault(connection => connection.Value.IsDialing && AddressOf(connection.Key) == failed.Address) is { Key: { } node }:
@@ -153,7 +178,16 @@ internal sealed class PrimaryReplicas : IDisposable
         _connections.Clear();
     }
 
-    private string? NodeOf(IActorRef link) => _connections.FirstOrDefault(connection => connection.Value.Link.Equals(link)).Key;
+    private string? NodeOf(IActorRef link)
+    {
+        foreach (var (node, connection) in _connections)
+        {
+            if (ReferenceEquals(connection.Link, link))
+                return node;
+        }
+
+        return null;
+    }
 
     private Configuration.HostAndPort? AddressOf(string node) => _peers.GetValueOrDefault(node)?.Address;
 
@@ -271,7 +305,19 @@ internal sealed class PrimaryReplicas : IDisposable
         if (!connection.Link.IsNobody() || connection.IsDialing || Now < connection.DialAt || AddressOf(node) is not { } address)
             return;
         connection.IsDialing = true;
-        _options.Gateway.Tell(new PeerLinkCommands.Dial(address, _options.Origin, StreamUse.Copy, _options.Node) { IsForReserved = _options.Loop is not null }, _self);
+        var dialer = connection.OwnLinkUntil is null ? _options.SharedLinks ?? _options.Gateway : _options.Gateway;
+        dialer.Tell(new PeerLinkCommands.Dial(address, _options.Origin, StreamUse.Copy, _options.Node) { IsForReserved = _options.Loop is not null, Peer = node }, _self);
+    }
+
+    /// <summary>Moves a replica between the shared link and a link of its own.</summary>
+    private void SwitchLink(string node, TimeSpan? ownLinkUntil)
+    {
+        var connection = _connections[node];
+        connection.Link.Tell(new PeerLinkCommands.Close("the replica continues on another link"));
+        connection.Clear();
+        connection.OwnLinkUntil = ownLinkUntil;
+        Dial(node, connection);
+        Step(new PrimaryInput.Lost(node));
     }
 
     private void HandleLinkLost(string node)
@@ -297,23 +343,34 @@ internal sealed class PrimaryReplicas : IDisposable
     {
         while (State.Streams.TryGetValue(node, out var stream) && _connections[node] is { } connection && State.NextFor(node, Now) is { } next)
         {
-            var at = Streaming.TimeOfNext(stream, Now);
-            if (next == StreamStep.Entries)
-            {
-                connection.Snapshot ??= new SnapshotSender(_disk.Entries.OpenView(), State.Term);
-                if (connection.Snapshot.EndedAt is not null)
-                    return;
-                State = State.With(Streaming.Sent(stream, stream.Sent, connection.Snapshot.SendNext(connection.Link, at), at));
-                continue;
-            }
-
-            var batch = next == StreamStep.Records ? ReadAfter(stream.Sent) : null;
-            var append = new BackupMessage.Append(State.Term.ToPeer(), stream.Sent.ToPeer(), State.Committed, at.Ticks, batch?.Bytes ?? default);
-            State = State.With(Streaming.Sent(stream, batch?.Last ?? stream.Sent, batch?.Bytes.Length ?? 0, at));
-            connection.Link.Tell(new PeerLinkCommands.Send(append));
+            var batch = next == StreamStep.Records ? ReadAfter(stream.Sent, connection.IsShared ? MaxSharedCatchUpBytes : MaxAppendBytes) : null;
+            if (connection.IsShared && (next == StreamStep.Entries || batch?.Last.Sequence < State.Log.Last.Sequence || stream.BytesInFlight > MaxSharedBytesInFlight))
+                SwitchLink(node, Now + OwnLinkFor);
+            else if (next != StreamStep.Entries)
+                SendAppend(stream, batch);
+            else if (!TrySendSnapshot(stream, connection))
+                return;
         }
     }
 
-    private RecordGroup ReadAfter(LogPoint sent) =>
-        _newest is { } newest && newest.First.Sequence == sent.Sequence + 1 ? newest : _disk.Log.ReadFrom(sent.Sequence + 1, MaxAppendBytes)!;
+    private void SendAppend(ReplicaStream stream, RecordGroup? batch)
+    {
+        var at = Streaming.TimeOfNext(stream, Now);
+        var append = new BackupMessage.Append(State.Term.ToPeer(), stream.Sent.ToPeer(), State.Committed, at.Ticks, batch?.Bytes ?? default);
+        State = State.With(Streaming.Sent(stream, batch?.Last ?? stream.Sent, batch?.Bytes.Length ?? 0, at));
+        _connections[stream.Node].Link.Tell(new PeerLinkCommands.Send(append));
+    }
+
+    private bool TrySendSnapshot(ReplicaStream stream, ReplicaConnection connection)
+    {
+        var at = Streaming.TimeOfNext(stream, Now);
+        connection.Snapshot ??= new SnapshotSender(_disk, State.Term, () => _self.Tell(PrimaryCommands.Tick.Instance, ActorRefs.NoSender));
+        if (connection.Snapshot.EndedAt is not null || connection.Snapshot.SendNext(connection.Link, at) is not { } bytes)
+            return false;
+        State = State.With(Streaming.Sent(stream, stream.Sent, bytes, at));
+        return true;
+    }
+
+    private RecordGroup ReadAfter(LogPoint sent, int maxBytes) =>
+        _newest is { } newest && newest.First.Sequence == sent.Sequence + 1 ? newest : _disk.Log.ReadFrom(sent.Sequence + 1, maxBytes)!;
 }

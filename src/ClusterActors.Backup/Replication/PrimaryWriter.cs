@@ -13,7 +13,8 @@ namespace ClusterActors.Actors.Backup;
 /// batch. The batch is appended to the log, sent to the replicas and synced. Once committed, it becomes readable and its
 /// waiters are notified. Used by one actor, whose thread it blocks on the disk.
 /// </summary>
-internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, PrimaryReplicas replicas, ILoggingAdapter log)
+/// <remarks><paramref name="synced"/> must make that actor call <see cref="HandleSharedSync"/>.</remarks>
+internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, PrimaryReplicas replicas, Action synced, ILoggingAdapter log)
 {
     // A batch is held in memory and written with one call.
     private const int MaxBatchBytes = 4 * 1024 * 1024;
@@ -35,6 +36,7 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
     private bool _isHeld;
     private bool _hasWaited;
     private bool _isUnsynced;
+    private TimeSpan? _awaitsSyncSince;
 
     // Cursors of the expiry scan. The second scans future times, where entries remain after the clock was set back.
     private EntryName? _expiryCursor;
@@ -82,6 +84,19 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
             Sync();
     }
 
+    /// <summary>Completes what a sync with other stores has made durable.</summary>
+    /// <inheritdoc cref="Settle"/>
+    public void HandleSharedSync()
+    {
+        origin.Disk.CheckSynced();
+        if (_awaitsSyncSince is not { } since)
+            return;
+        _awaitsSyncSince = null;
+        if (origin.Disk.Log.Index is var index && index.Durable < index.Last.Sequence)
+            TrySyncWithOthers();
+        Synced(LeaseNow - since);
+    }
+
     /// <summary>Writes the held writes when the previous batch takes unusually long to commit.</summary>
     /// <inheritdoc cref="TakeWrites"/>
     public void TakeHeld()
@@ -111,7 +126,7 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
     /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     public void Expire()
     {
-        if (RemovalRefusal is not null)
+        if (RemovalRefusal is not null || !origin.Disk.Entries.HasExpiries)
             return;
         var now = origin.Observe(Next.Count);
         _expiryCursor = Expire(_expiryCursor ?? From(now.Clock.HeldThrough(now.Now)), now.Now.Time, now);
@@ -261,7 +276,7 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
             return;
         }
 
-        if (!TryWrite(batch))
+        if (!TryWrite(batch) || TrySyncWithOthers())
             return;
 
         // Send to the replicas first, so that all disks write concurrently.
@@ -270,14 +285,26 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
             Sync();
     }
 
+    private bool TrySyncWithOthers()
+    {
+        if (_awaitsSyncSince is null && origin.Disk.SyncWithOthers(synced))
+            _awaitsSyncSince = LeaseNow;
+        return _awaitsSyncSince is not null;
+    }
+
     private void Sync()
     {
         _isUnsynced = false;
         var begun = LeaseNow;
         origin.Sync();
         var duration = LeaseNow - begun;
-        _pace = _pace.Synced(duration);
         options.Synced(duration);
+        Synced(duration);
+    }
+
+    private void Synced(TimeSpan duration)
+    {
+        _pace = _pace.Synced(duration);
         replicas.Synced();
         CompleteCommitted();
     }

@@ -7,14 +7,13 @@ using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Store.Entries;
-using ClusterActors.Store.Files;
 using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
 /// Holds a replica of another worker's store. It syncs and acknowledges what the primary sends, and serves its data to a
-/// worker that takes over. It has its own thread because it blocks on the disk. A damaged store is set aside and rebuilt
+/// worker that takes over. It blocks on the disk, so it has its own thread or runs on the store loop. A damaged store is set aside and rebuilt
 /// from the primary.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes of them.")]
@@ -23,9 +22,20 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     /// <summary>Syncs the log. It queues after the appends already in the mailbox, so that one sync covers them all.</summary>
     private sealed record SyncNow : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record Maintain : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    /// <summary>The shared log was synced.</summary>
+    private sealed record Synced : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static Synced Instance { get; } = new();
+    }
 
-    private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
+    /// <summary>The offloaded work is done.</summary>
+    private sealed record Resume : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>Long work for a link. It returns the step that completes it in the actor.</summary>
+    private sealed record Work(IActorRef Link, Func<Action> Run);
+
+    // Records that stay in memory for longer survive a garbage collection, and lengthen its pause.
+    private static readonly TimeSpan ApplyInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly NodeMetrics _metrics = NodeMetrics.Of(Context.System);
@@ -36,15 +46,24 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     // The newest link of each worker. Messages on an older link may be stale.
     private readonly Dictionary<string, IActorRef> _links = [];
+
+    // Fences that wait for the lease. They are answered early if the primary gives its lease up.
+    private readonly Dictionary<IActorRef, BackupMessage.Fence> _waitingFences = [];
+
+    // Messages that wait for the offloaded work. The links limit them.
+    private readonly Queue<object> _postponed = new();
+    private readonly Offloaded<Action> _offloaded;
+    private readonly Action _synced;
+    private Work? _work;
     private StoreDisk _disk = null!;
     private ReplicaState _state = null!;
     private StoreReader _storeReader = null!;
 
-    // The append to acknowledge after the next sync. Acknowledgements are cumulative, so only the last is kept.
-    private IActorRef _primaryLink = ActorRefs.Nobody;
-    private BackupMessage.Append? _unacknowledged;
-    private long _through;
+    // The appends that wait for a sync, with the last sequence that each has matched.
+    private readonly Queue<(IActorRef Link, BackupMessage.Append Append, long Through)> _unacknowledged = new();
+    private bool _awaitsSync;
     private long _unsyncedBytes;
+    private TimeSpan _applyAt;
 
     public ReplicaActor(ReplicaOptions options)
     {
@@ -52,6 +71,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _snapshot = new SnapshotReceiver(options.Disk);
         _space = new ReplicaSpace(options, _log);
         _silence = new SilentReplica(options, Self);
+        var self = Self;
+        _offloaded = new Offloaded<Action>(options.Disk, () => self.Tell(new Resume(), ActorRefs.NoSender));
+        _synced = () => self.Tell(Synced.Instance, ActorRefs.NoSender);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -63,17 +85,30 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         Open();
-        Timers.StartPeriodicTimer(nameof(Maintain), new Maintain(), MaintenanceInterval);
+        _options.Disk.StartTicks(Self, Timers, beatInterval: null);
     }
 
     protected override void PostStop()
     {
-        _snapshot.Dispose();
+        _options.Disk.StopTicks(Self);
+        _options.Disk.Offload(_snapshot.Dispose);
         _storeReader?.Dispose();
         _disk?.Dispose();
     }
 
     protected override void OnReceive(object message)
+    {
+        if (_work is null)
+            Handle(message);
+        else if (message is Resume)
+            ContinueWork();
+        else if (message is not StoreTicks.Maintain)
+            _postponed.Enqueue(message);
+        while (_work is null && _postponed.TryDequeue(out var next))
+            Handle(next);
+    }
+
+    private void Handle(object message)
     {
         switch (message)
         {
@@ -81,13 +116,23 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 TryHandle(received);
                 received.Taken();
                 break;
-            case ReplicaCommands.Checkpoint request:
-                Sender.Tell(new ReplicaEvents.Checkpointed(request, TryCheckpoint(request)));
+            case ReplicaCommands.Promote request:
+                request.ReplyTo.Tell(new ReplicaEvents.PromotionEnded(TryPromote(request)));
+                break;
+            case ReplicaCommands.Delete:
+                Leave(_disk.Delete);
                 break;
             case SyncNow:
+                _awaitsSync = false;
                 Sync();
                 break;
-            case Maintain:
+            case Synced:
+                _awaitsSync = false;
+                _disk.CheckSynced();
+                Acknowledge();
+                SyncSoon();
+                break;
+            case StoreTicks.Maintain:
                 RunMaintenance();
                 break;
             case PeerLinkEvents.Opened opened:
@@ -97,15 +142,12 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 foreach (var node in _links.Where(link => link.Value.Equals(ended.Link)).Select(link => link.Key).ToArray())
                     _links.Remove(node);
                 _storeReader.End(ended.Link);
-                if (ended.Link.Equals(_primaryLink))
-                    _unacknowledged = null;
+                _waitingFences.Remove(ended.Link);
                 break;
             case GatewayEvents.RegisterAnswered when _silence.Judge(message, _state, Now) is { } fate:
                 Context.Parent.Tell(fate);
-                if (fate is ReplicaEvents.Released)
-                    Context.Stop(Self);
                 break;
-            case GatewayEvents.RegisterAnswered:
+            case GatewayEvents.RegisterAnswered or Resume:
                 break;
             default:
                 Unhandled(message);
@@ -118,7 +160,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         StoreDisk? disk;
         try
         {
-            disk = StoreDisk.Open(_options.Disk, _log);
+            disk = _options.Disk.Open(_log);
         }
         catch (StoreBrokenException broken)
         {
@@ -126,7 +168,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             disk = null;
         }
 
-        Use(disk ?? StoreDisk.Create(_options.Disk, StoreFile.New()));
+        Use(disk ?? _options.Disk.Create(StoreFile.New()));
     }
 
     /// <summary>
@@ -137,9 +179,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _storeReader.Dispose();
         _disk.Dispose();
         SetAside(reason);
-        Use(StoreDisk.Create(_options.Disk, StoreFile.New()));
-        _unacknowledged = null;
-        _through = 0;
+        Use(_options.Disk.Create(StoreFile.New()));
     }
 
     private void SetAside(string reason)
@@ -147,7 +187,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _metrics.CountRepair(StoreRepair.Damaged);
         _log.Error(
             "The replica of {Origin} is unusable. It was moved to {Aside} and is being rebuilt from the primary: {Reason}",
-            _options.Origin, DirectoryMove.SetAside(_options.Disk.Directory), reason);
+            _options.Origin, _options.Disk.SetAside(), reason);
     }
 
     private void LogDiverged(string? aside)
@@ -163,26 +203,40 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private void Use(StoreDisk disk)
     {
         _disk = disk;
+        _unacknowledged.Clear();
         _storeReader = new StoreReader(disk);
         _state = ReplicaState.Start(disk.File.Store, disk.File.Term, disk.Entries.Applied.Sequence, _options.Rules.Lease, Now);
         _options.Pulse?.Beat(disk.File.Store, Now);
     }
 
-    /// <returns>Why the checkpoint could not be made; null on success.</returns>
-    private string? TryCheckpoint(ReplicaCommands.Checkpoint request)
+    /// <returns>Why the replica cannot become the primary's store; null on success.</returns>
+    private string? TryPromote(ReplicaCommands.Promote request)
     {
-        if (request.Store != _state.Store)
-            return "it is not the replica that the register names";
+        var term = new LogTerm(request.Ownership, 0);
+        if (request.Store != _state.Store || _state.Promised != term || request.Target.Exists)
+            return "it has changed since it was fenced";
         try
         {
-            _disk.ApplyThrough(_state.Committed);
-            _disk.Checkpoint(request.Target);
-            return null;
+            foreach (var batch in request.Tail.Where(batch => batch.Last.Sequence >= _state.Committed))
+                LogDiverged(ReplicaLog.Write(_disk, _state, term, batch.From(_state.Committed)));
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or LogDamagedException or EntriesDamagedException)
+        catch (Exception failure) when (failure is LogNoRoomException or StoreBrokenException)
         {
             return failure.Message;
         }
+
+        Leave(() => ((EngineDisk)_disk).MoveTo(request.Target, _disk.File));
+        return null;
+    }
+
+    /// <summary>Gives the store up and stops.</summary>
+    private void Leave(Action giveUp)
+    {
+        _storeReader.Dispose();
+        _postponed.Clear();
+        giveUp();
+        Become(static _ => { });
+        Context.Stop(Self);
     }
 
     private void TryHandle(PeerLinkEvents.Came received)
@@ -191,11 +245,41 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         {
             HandleMessage(received);
         }
-        catch (Exception damage) when (damage is LogDamagedException or EntriesDamagedException or StoreBrokenException)
+        catch (Exception damage) when (IsDamage(damage))
         {
-            Rebuild(damage.Message);
-            received.Link.Tell(new PeerLinkCommands.Close("the replica was damaged and is being rebuilt"));
+            HandleDamage(received.Link, damage);
         }
+    }
+
+    private void Offload(IActorRef link, Func<Action> run)
+    {
+        _work = new Work(link, run);
+        ContinueWork();
+    }
+
+    private void ContinueWork()
+    {
+        var work = _work!;
+        try
+        {
+            if (_offloaded.Take(work.Run) is not { } complete)
+                return;
+            _work = null;
+            complete();
+        }
+        catch (Exception damage) when (IsDamage(damage))
+        {
+            _work = null;
+            HandleDamage(work.Link, damage);
+        }
+    }
+
+    private static bool IsDamage(Exception failure) => failure is LogDamagedException or EntriesDamagedException or StoreBrokenException;
+
+    private void HandleDamage(IActorRef link, Exception damage)
+    {
+        Rebuild(damage.Message);
+        link.Tell(new PeerLinkCommands.Close("the replica was damaged and is being rebuilt"));
     }
 
     private void HandleMessage(PeerLinkEvents.Came received)
@@ -242,14 +326,19 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             return;
         }
 
-        // Advance only after the write, because an earlier append may still await its acknowledgement.
-        if (append.Records.IsEmpty)
-            _through = after.Sequence;
-        else if (!TryWrite(link, append, after))
+        if ((append.Records.IsEmpty ? after.Sequence : TryWrite(link, append, after)) is not { } through)
             return;
-        if (_unacknowledged is null)
+        _unacknowledged.Enqueue((link, append, through));
+        SyncSoon();
+    }
+
+    private void SyncSoon()
+    {
+        if (_awaitsSync || _unacknowledged.Count == 0)
+            return;
+        _awaitsSync = true;
+        if (!_disk.SyncWithOthers(_synced))
             Self.Tell(new SyncNow(), ActorRefs.NoSender);
-        (_primaryLink, _unacknowledged) = (link, append);
     }
 
     /// <summary>Returns whether the primary's term is accepted. If it is not, sends a refusal.</summary>
@@ -286,44 +375,58 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _state = state;
     }
 
-    private bool TryWrite(IActorRef link, BackupMessage.Append append, LogPoint after)
+    /// <returns>The last sequence of the append; null if it was not written.</returns>
+    private long? TryWrite(IActorRef link, BackupMessage.Append append, LogPoint after)
     {
         if (!RecordGroup.TryRead(append.Records, out var batch, out var reason) || batch!.First.Sequence != after.Sequence + 1)
         {
             link.Tell(new PeerLinkCommands.Close($"the records after {after} are corrupt: {reason ?? $"the first is {batch!.First}"}"));
-            return false;
+            return null;
         }
 
         try
         {
             LogDiverged(ReplicaLog.Write(_disk, _state, append.Term.ToLog(), batch));
-            _through = batch.Last.Sequence;
             _unsyncedBytes += batch.Bytes.Length;
-            return true;
+            return batch.Last.Sequence;
         }
         catch (LogNoRoomException full)
         {
             _space.Refuse(full.Message);
             _ = AcceptsTerm(link, append.Term.ToLog(), append.Sent);
-            return false;
+            return null;
         }
     }
 
     private void Sync()
     {
-        if (_unacknowledged is not { } append)
+        if (_unacknowledged.Count == 0)
             return;
-        _unacknowledged = null;
-        var begun = append.Records.IsEmpty ? 0 : _metrics.SyncDuration.Begin();
+        var begun = _disk.Log.Index.Durable == _disk.Log.Index.Last.Sequence ? 0 : _metrics.SyncDuration.Begin();
         _disk.Log.Sync();
         _metrics.SyncDuration.End(begun);
-        _state = ReplicaRules.Share(_state, append.Commit, _through);
-        if (!_state.IsConfirmed && IsNewest(_primaryLink))
+        Acknowledge();
+    }
+
+    /// <summary>Acknowledges the appends that are durable. Acknowledgements are cumulative, so only the last one is sent.</summary>
+    private void Acknowledge()
+    {
+        (IActorRef, BackupMessage.Append, long)? last = null;
+        while (_unacknowledged.TryPeek(out var next) && next.Through <= _disk.Log.Index.Durable)
+            last = _unacknowledged.Dequeue();
+        if (last is not var (link, append, through))
+            return;
+        _state = ReplicaRules.Share(_state, append.Commit, through);
+        if (!_state.IsConfirmed && IsNewest(link))
             _state = ReplicaRules.Confirm(_state, _disk.Log.Index, append.Commit);
         _options.Pulse?.IsConfirmed = _state.IsConfirmed;
-        _primaryLink.Tell(new PeerLinkCommands.Send(new BackupMessage.Ack(append.Term, _state.Store, _through, append.Sent)));
+        link.Tell(new PeerLinkCommands.Send(new BackupMessage.Ack(append.Term, _state.Store, through, append.Sent)));
         _disk.ApplyIfBacklogged(_state.Committed, _unsyncedBytes);
         _unsyncedBytes = 0;
+        if (Now < _applyAt)
+            return;
+        _applyAt = Now + ApplyInterval;
+        _disk.BeginToApply(_state.Committed);
     }
 
     private void HandleSnapshot(IActorRef link, BackupMessage.Snapshot part)
@@ -344,8 +447,18 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             }
         }
 
-        if (_snapshot.Append(part) is { } store)
-            Replace(store, term, point);
+        Offload(link, () =>
+        {
+            _snapshot.Append(part);
+            return () => AcknowledgeSnapshot(link, part);
+        });
+    }
+
+    private void AcknowledgeSnapshot(IActorRef link, BackupMessage.Snapshot part)
+    {
+        var point = part.Point.ToLog();
+        if (_snapshot.TakeLoaded() is { } store)
+            Replace(store, part.Term.ToLog(), point);
         var through = part.IsLast && _disk.Log.Index.Last.Sequence >= point.Sequence ? point.Sequence : 0;
         link.Tell(new PeerLinkCommands.Send(new BackupMessage.Ack(part.Term, _state.Store, through, part.Sent)));
     }
@@ -366,6 +479,14 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (verdict == ReplicaVerdict.Accepted)
             Promise(state);
         link.Tell(new PeerLinkCommands.Send(ReplicaReplies.Fenced(_state, verdict, _disk.Log.Index.Last, Now)));
+        if (verdict == ReplicaVerdict.Waits)
+            _waitingFences[link] = fence;
+        else
+            _waitingFences.Remove(link);
+        if (verdict != ReplicaVerdict.Accepted || fence.By is null)
+            return;
+        foreach (var (other, waiting) in _waitingFences.Where(one => one.Value == new BackupMessage.Fence(fence.Ownership)).ToArray())
+            HandleFence(other, waiting);
     }
 
     private void Compare(IActorRef link, BackupMessage.Scrub scrub)
@@ -377,7 +498,18 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             _disk.ApplyThrough(_state.Committed);
         }
 
-        var (answer, damage) = ReplicaScrub.Compare(_storeReader, _state.Store, link, scrub);
+        var (view, store) = (_storeReader.ViewOf(link, reopen: scrub.After.IsEmpty), _state.Store);
+        Offload(link, () =>
+        {
+            var (answer, damage) = ReplicaScrub.Compare(view, store, scrub);
+            return () => AnswerScrub(link, scrub, answer, damage);
+        });
+    }
+
+    private void AnswerScrub(IActorRef link, BackupMessage.Scrub scrub, BackupMessage.Scrubbed answer, string? damage)
+    {
+        if (scrub.Through.IsEmpty)
+            _storeReader.End(link);
         link.Tell(new PeerLinkCommands.Send(answer));
         if (damage is not null)
             throw new StoreBrokenException(damage);
@@ -386,128 +518,10 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private void RunMaintenance()
     {
         _silence.ReadRegisterIfDue(_state, Now);
-        _disk.ApplyThrough(_state.Committed);
+        _disk.BeginToApply(_state.Committed);
         _space.Measure();
         if (_space.IsFull)
             _disk.ReclaimSpace(_options.FreeBytes, _options.ReserveBytes, _log);
         _disk.DropBefore(_storeReader.NeededFrom, _options.FreeBytes(_options.Disk.Directory));
-    }
-}
-
-/// <summary>Configures a <see cref="ReplicaActor"/>.</summary>
-internal sealed record ReplicaOptions
-{
-    public required string Origin { get; init; }
-
-    /// <summary>Node id of this worker.</summary>
-    public required string Node { get; init; }
-
-    /// <summary>Forwards register queries to the leader.</summary>
-    public required IActorRef Gateway { get; init; }
-
-    /// <summary>How long the primary may be silent before its store is adopted; null to adopt only on command.</summary>
-    public required TimeSpan? AdoptAfter { get; init; }
-
-    public required StoreDiskOptions Disk { get; init; }
-
-    public required BackupRules Rules { get; init; }
-
-    /// <summary>Puts are rejected when fewer bytes are free on the disk.</summary>
-    public required long ReserveBytes { get; init; }
-
-    /// <summary>Returns the free bytes on the disk of a directory.</summary>
-    public required Func<string, long> FreeBytes { get; init; }
-
-    /// <summary>The lease clock. It counts through suspend.</summary>
-    public required TimeProvider Clock { get; init; }
-
-    /// <summary>The id of the fleet store that a partition belongs to; null for a local store.</summary>
-    public string? Fleet { get; init; }
-
-    /// <summary>Receives the time of each message from the primary; null if that is not needed.</summary>
-    public ReplicaPulse? Pulse { get; init; }
-}
-
-/// <summary>When a replica last heard from a primary. The replica writes it, and any thread reads it.</summary>
-internal sealed class ReplicaPulse
-{
-    private volatile string? _store;
-    private long _ticks;
-
-    /// <summary>The id of the replica's store; null until it is open.</summary>
-    public string? Store => _store;
-
-    /// <summary>The time on the lease clock.</summary>
-    public TimeSpan At => TimeSpan.FromTicks(Volatile.Read(ref _ticks));
-
-    /// <inheritdoc cref="ReplicaState.IsConfirmed"/>
-    public bool IsConfirmed
-    {
-        get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
-    }
-
-    public void Beat(string store, TimeSpan now)
-    {
-        Volatile.Write(ref _ticks, now.Ticks);
-        _store = store;
-    }
-}
-
-/// <summary>Commands for a <see cref="ReplicaActor"/>.</summary>
-internal static class ReplicaCommands
-{
-    /// <summary>Links the committed entries into a new store on this worker. The reply is <see cref="ReplicaEvents.Checkpointed"/>.</summary>
-    /// <param name="Origin">The origin.</param>
-    /// <param name="Store">The id that the replica must have.</param>
-    /// <param name="Target">The new store.</param>
-    public sealed record Checkpoint(string Origin, string Store, StoreDiskOptions Target) : IOriginMessage, INoSerializationVerificationNeeded;
-}
-
-/// <summary>Events from a <see cref="ReplicaActor"/>.</summary>
-internal static class ReplicaEvents
-{
-    /// <summary>The replica is no longer needed and can be deleted.</summary>
-    public sealed record Released(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;
-
-    /// <summary>The reply to a checkpoint request. <c>Failure</c> is null on success.</summary>
-    public sealed record Checkpointed(ReplicaCommands.Checkpoint Request, string? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-    /// <summary>The primary of an in-sync replica has been silent for <see cref="ReplicaOptions.AdoptAfter"/>.</summary>
-    public sealed record Orphaned(string Origin, string PrimaryNode) : INoSerializationVerificationNeeded;
-}
-
-/// <summary>A replica's replies to appends and fences (PROTOCOL.md section 4.10, actions 42 and 46).</summary>
-internal static class ReplicaReplies
-{
-    /// <summary>Refuses an append or snapshot part, and echoes its <paramref name="term"/> and <paramref name="sent"/>.</summary>
-    public static BackupMessage.Ack Refusal(ReplicaState state, ReplicaVerdict verdict, string? why, PeerTerm term, long sent) => new(term, state.Store, 0, sent)
-    {
-        Refused = verdict switch
-        {
-            ReplicaVerdict.Fenced => AckRefusal.Fenced,
-            ReplicaVerdict.Waits => AckRefusal.Waits,
-            _ => AckRefusal.Broken,
-        },
-        Promised = state.Promised.ToPeer(),
-        Why = why,
-    };
-
-    /// <summary>
-    /// Refuses an append whose preceding record is missing. The primary can continue from <paramref name="last"/>.
-    /// </summary>
-    public static BackupMessage.Ack Behind(ReplicaState state, LogPoint last, PeerTerm term, long sent) =>
-        new(term, state.Store, 0, sent) { Refused = AckRefusal.Behind, Last = last.ToPeer() };
-
-    /// <summary>Replies to a fence with the replica's state after it and its last record.</summary>
-    public static BackupMessage.Fenced Fenced(ReplicaState state, ReplicaVerdict verdict, LogPoint last, TimeSpan now)
-    {
-        var answer = new BackupMessage.Fenced(state.Store, state.Promised.ToPeer(), last.ToPeer(), state.ReportedCommit);
-        return verdict switch
-        {
-            ReplicaVerdict.Waits => answer with { WaitMs = (long)Math.Ceiling((state.LeaseUntil - now).TotalMilliseconds) },
-            ReplicaVerdict.Fenced => answer with { Refused = $"ownership {state.Promised.Ownership} was already accepted" },
-            _ => answer,
-        };
     }
 }

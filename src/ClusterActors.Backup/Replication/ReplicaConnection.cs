@@ -13,6 +13,12 @@ internal sealed class ReplicaConnection
     /// <summary>The earliest time to dial again.</summary>
     public TimeSpan DialAt { get; set; }
 
+    /// <summary>Whether the link is a channel of the shared link to that worker.</summary>
+    public bool IsShared { get; set; }
+
+    /// <summary>Until when the replica has a link of its own, because it needed too much at once; null otherwise.</summary>
+    public TimeSpan? OwnLinkUntil { get; set; }
+
     /// <summary>The snapshot that is being sent, if any.</summary>
     public SnapshotSender? Snapshot { get; set; }
 
@@ -30,6 +36,6 @@ internal sealed class ReplicaConnection
     {
         EndSnapshot();
         Link = ActorRefs.Nobody;
-        IsDialing = false;
+        (IsDialing, IsShared) = (false, false);
     }
 }

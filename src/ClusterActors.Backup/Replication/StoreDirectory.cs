@@ -1,12 +1,11 @@
 using Akka.Event;
 using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Telemetry;
-using ClusterActors.Store.Files;
 
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// The directory of an origin's store on this worker. Opens, replaces or clears the store in it. Not thread-safe; every
+/// The place of an origin's store on this worker. Opens, replaces or clears the store in it. Not thread-safe; every
 /// method blocks on the disk.
 /// </summary>
 internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log)
@@ -25,9 +24,9 @@ internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log
     {
         try
         {
-            Disk = StoreDisk.Open(options.Disk, log);
+            Disk = options.Disk.Open(log);
             if (Disk is null && options.Rules.IsStandalone)
-                Disk = StoreDisk.Create(options.Disk, StoreFile.New());
+                Disk = options.Disk.Create(StoreFile.New());
         }
         catch (StoreBrokenException broken) when (!options.Rules.IsStandalone)
         {
@@ -45,6 +44,10 @@ internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log
         Rules = options.Rules,
         Node = options.Node,
         Own = Disk is { } disk ? new OwnStore(options.Node, disk.File, disk.Log.Index.Last, IsConfirmed: ended is not null) : null,
+        LocalReplica = options.LocalReplica?.Store,
+
+        // A replica that has not caught up since its start may lack much, which a planned move fetches before its pause.
+        MayPromote = Damage is null && options.LocalReplica is { } local && (local.IsConfirmed || order?.Succession is not { IsPlanned: true }),
         MayResume = ended is null && order is not { IsForced: true } && Disk is { File.MayResume: true },
         Seen = Math.Max(ended?.Outbid ?? 0, Disk?.File.Promised ?? 0),
         IsOrdered = order is not null,
@@ -57,6 +60,8 @@ internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log
     /// <exception cref="IOException">A disk operation failed.</exception>
     public StoreDisk Place(FailoverEvents.Succeeded failover)
     {
+        if (failover.Source == FailoverSource.Promoted)
+            return Disk = options.Disk.Open(log)!;
         var file = failover.KeepsId ? Disk!.File : StoreFile.New();
         if (failover.Source == FailoverSource.Kept)
             return Keep(Disk!, file, failover);
@@ -74,7 +79,7 @@ internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log
             Clear();
         }
 
-        return Disk = failover.Fetched is { } fetched ? fetched.Complete(file) : StoreDisk.Create(options.Disk, file);
+        return Disk = failover.Fetched is { } fetched ? fetched.Complete(file) : options.Disk.Create(file);
     }
 
     /// <summary>Deletes the store, because its data is now elsewhere. A damaged one is set aside.</summary>
@@ -87,16 +92,32 @@ internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log
         if (Damage is not null)
         {
             options.Repaired(StoreRepair.Damaged);
-            log.Warning("The damaged store was moved to {Aside}", DirectoryMove.SetAside(options.Disk.Directory));
+            log.Warning("The damaged store was moved to {Aside}", options.Disk.SetAside());
         }
 
         (Disk, Damage) = (null, null);
     }
 
-    /// <summary>Gives the store up to another primary. It is set aside unless that primary continues its entries in the register.</summary>
+    /// <summary>Makes the store this worker's replica of a partition (rule B16). Returns false if there is one already.</summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    public bool TryDemote()
+    {
+        if (Disk is not EngineDisk disk || options.ReplicaPlace is not { Exists: false } replica)
+            return false;
+        Disk = null;
+        disk.MoveTo(replica, disk.File.AsReplica());
+        return true;
+    }
+
+    /// <summary>
+    /// Gives the store up to another primary. It becomes the replica if the register names it as one. It is set aside unless that
+    /// primary continues its entries in the register.
+    /// </summary>
     /// <exception cref="IOException">A disk operation failed.</exception>
     public void YieldTo(Ownership primary)
     {
+        if (Disk is not null && primary.Set.Has(new ReplicaId(options.Node, Disk.File.Store)) && TryDemote())
+            return;
         if (Disk is { File: { Set: { } set } file } && (primary.Number <= file.Term.Ownership || primary.Set.Version <= set.Version))
             SetAside($"{primary.Primary.Node} became its primary after the managers had lost their data");
         Clear();
@@ -122,7 +143,7 @@ internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log
         options.Repaired(StoreRepair.Diverged);
         log.Error(
             "The store of {Origin} on this worker may have writes that the fleet lacks, because {Reason}. It was moved to {Aside}",
-            options.Origin, reason, DirectoryMove.SetAside(options.Disk.Directory));
+            options.Origin, reason, options.Disk.SetAside());
     }
 
     private StoreDisk Keep(StoreDisk disk, StoreMetadata file, FailoverEvents.Succeeded failover)

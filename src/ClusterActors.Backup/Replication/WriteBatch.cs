@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using ClusterActors.Actors.Data;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Store.Log;
@@ -13,7 +14,7 @@ internal sealed class WriteBatch(LogTerm term, long first, int expected = 0, int
 {
     private readonly GroupWriter _records = new(term, first, expectedBytes);
     private readonly List<BatchChange> _changes = new(expected);
-    private readonly List<(IDataWaiter Waiter, DataOutcome Outcome)> _waiting = new(expected);
+    private List<(IDataWaiter Waiter, DataOutcome Outcome)>? _waiting;
 
     // Index of the newest change per key, over the first _indexed changes. Built lazily, because most writes have no condition.
     private Dictionary<ReadOnlyMemory<byte>, int>? _newest;
@@ -29,7 +30,7 @@ internal sealed class WriteBatch(LogTerm term, long first, int expected = 0, int
     public IReadOnlyList<BatchChange> Changes => _changes;
 
     /// <summary>The number of waiters.</summary>
-    public int Waiting => _waiting.Count;
+    public int Waiting => _waiting?.Count ?? 0;
 
     /// <summary>Adds a put and returns its version. The expiry is in Unix milliseconds; 0 for none.</summary>
     public EntryVersion Put(DataWrite write, long expiry)
@@ -61,7 +62,7 @@ internal sealed class WriteBatch(LogTerm term, long first, int expected = 0, int
     }
 
     /// <summary>Adds a waiter that receives an outcome once the batch is committed.</summary>
-    public void Wait(IDataWaiter waiter, DataOutcome outcome) => _waiting.Add((waiter, outcome));
+    public void Wait(IDataWaiter waiter, DataOutcome outcome) => (_waiting ??= new(Math.Max(expected, 1))).Add((waiter, outcome));
 
     /// <summary>Returns the encoded records. Nothing can be added afterwards.</summary>
     public RecordGroup Finish() => _records.Finish();
@@ -70,7 +71,7 @@ internal sealed class WriteBatch(LogTerm term, long first, int expected = 0, int
     public void NotifyWaiters(AckLevel acks)
     {
         var context = SavedContext.Capture();
-        foreach (var (waiter, outcome) in _waiting)
+        foreach (var (waiter, outcome) in TakeWaiters())
         {
             waiter.Told(outcome.At(acks));
             context.Restore();
@@ -94,9 +95,16 @@ internal sealed class WriteBatch(LogTerm term, long first, int expected = 0, int
     /// <summary>Completes the waiters with a refusal, because the batch was not written or its outcome is unknown.</summary>
     public void GiveUp(DataRefusal refusal)
     {
-        foreach (var (waiter, _) in _waiting)
+        foreach (var (waiter, _) in TakeWaiters())
             waiter.Told(DataOutcome.Refused(refusal));
-        _waiting.Clear();
+    }
+
+    // The batch lives until it is applied, and must not keep its requests alive that long.
+    private ReadOnlySpan<(IDataWaiter Waiter, DataOutcome Outcome)> TakeWaiters()
+    {
+        var waiting = _waiting;
+        _waiting = null;
+        return CollectionsMarshal.AsSpan(waiting);
     }
 }
 
@@ -179,7 +187,13 @@ internal sealed class InFlightBatches(Action<WriteBatch, RecordGroup> commit, Fu
     public bool HasCommitted(long sequence) => _batches.Count > 0 && _batches[0].Records.Last.Sequence <= sequence;
 
     /// <summary>Returns how many waiters a commit through a sequence completes.</summary>
-    public int WaitingThrough(long sequence) => _batches.Where(batch => batch.Records.Last.Sequence <= sequence).Sum(batch => batch.Writes.Waiting);
+    public int WaitingThrough(long sequence)
+    {
+        var waiting = 0;
+        foreach (var (writes, _, _) in Through(sequence))
+            waiting += writes.Waiting;
+        return waiting;
+    }
 
     /// <summary>Adds the batch that was just appended to the log.</summary>
     public void Add(WriteBatch writes, RecordGroup records, TimeSpan now) => _batches.Add((writes, records, now));
@@ -206,8 +220,8 @@ internal sealed class InFlightBatches(Action<WriteBatch, RecordGroup> commit, Fu
     /// </summary>
     public void CommitThrough(long sequence, AckLevel acks)
     {
-        var committed = _batches.FindAll(batch => batch.Records.Last.Sequence <= sequence);
-        _batches.RemoveRange(0, committed.Count);
+        var committed = Through(sequence).ToArray();
+        _batches.RemoveRange(0, committed.Length);
         foreach (var (writes, records, _) in committed)
             commit(writes, records);
         foreach (var (writes, _, _) in committed)
@@ -229,6 +243,14 @@ internal sealed class InFlightBatches(Action<WriteBatch, RecordGroup> commit, Fu
         foreach (var (writes, _, _) in _batches)
             writes.GiveUp(refusal);
         _batches.Clear();
+    }
+
+    private ReadOnlySpan<(WriteBatch Writes, RecordGroup Records, TimeSpan WrittenAt)> Through(long sequence)
+    {
+        var count = 0;
+        while (count < _batches.Count && _batches[count].Records.Last.Sequence <= sequence)
+            count++;
+        return CollectionsMarshal.AsSpan(_batches)[..count];
     }
 }
 

@@ -44,7 +44,7 @@ internal sealed class RuntimeFeature : INodeFeature
         LogThrottle.Install(system, node.Time);
         DescriptorLimit.Check(settings, system.Log);
         var meter = NodeMetrics.Install(system, settings.Node).Meter;
-        node.StartActor<IoActor>(IoActor.Props(loops, ReaderWriters(settings), ToEngine(settings.Connection.Engine), node.Time, reserves: node.Handler is { UsesData: true }), "io");
+        node.StartActor<IoActor>(IoActor.Props(loops, ReaderWriters(settings), ToEngine(settings.Connection.Engine), node.Time, reserves: node.Handler is not null && !settings.PostgreSql.IsOn), "io");
         if (HeapActor.IsAllowed)
             system.ActorOf(HeapActor.Props(), "heap");
         meter.CreateObservableUpDownCounter<long>("clusteractors.output.usage", () => loops.HeldOutput, "By", "Total pending output for slow clients and links.");

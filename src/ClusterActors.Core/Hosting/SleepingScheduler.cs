@@ -49,7 +49,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
 
     public override TimeSpan HighResMonotonicClock => Elapsed;
 
-    protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow;
+    protected override DateTimeOffset TimeNow => TimeProvider.System.GetUtcNow();
 
     private static TimeSpan Elapsed => Stopwatch.GetElapsedTime(Origin);
 

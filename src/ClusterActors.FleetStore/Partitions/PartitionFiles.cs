@@ -2,54 +2,58 @@ using System.Globalization;
 using System.Text.Json;
 using ClusterActors.Actors.Backup.Planner;
 using ClusterActors.Actors.Backup.Rules;
-using ClusterActors.Store.Entries;
 using ClusterActors.Store.Files;
 
 namespace ClusterActors.Actors.Backup.Partitions;
 
 /// <summary>
-/// A worker's directory of the fleet store: <c>placement.json</c>, and a <c>primary-N</c> or <c>replica-N</c> store per
-/// partition. Not thread-safe; every method blocks on the disk.
+/// A worker's directory of the fleet store: <c>placement.json</c>, and the <see cref="StoreEngine"/> with the partitions.
+/// Not thread-safe; every method blocks on the disk.
 /// </summary>
 internal sealed class PartitionFiles(string directory)
 {
+    private sealed record Content(int Format, string Table);
+
     private const int MaxBytes = 1024 * 1024;
+
+    // Version 0.7 refuses this format. It would otherwise take the partitions in the engine for lost.
+    private const int EngineFormat = 2;
 
     private readonly DurableFile _file = new(Path.Combine(directory, "placement.json"), MaxBytes);
 
     public string Directory => directory;
 
-    public string PrimaryOf(int partition) => Path.Combine(directory, string.Create(CultureInfo.InvariantCulture, $"primary-{partition}"));
+    /// <summary>The name of a partition's store in the engine while it is the primary's. In version 0.7, it is that of a directory.</summary>
+    public static string PrimaryOf(int partition) => string.Create(CultureInfo.InvariantCulture, $"primary-{partition}");
 
-    public string ReplicaOf(int partition) => Path.Combine(directory, string.Create(CultureInfo.InvariantCulture, $"replica-{partition}"));
+    /// <summary>The same while it is a replica.</summary>
+    public static string ReplicaOf(int partition) => string.Create(CultureInfo.InvariantCulture, $"replica-{partition}");
 
-    /// <summary>Whether a directory holds a store, after cleaning up what a crash left there.</summary>
-    public static bool HasStore(string path)
-    {
-        DirectoryMove.Discard(path);
-        return EntryStore.Exists(path);
-    }
+    public static IEnumerable<string> NamesOf(int partitions) => Enumerable.Range(0, partitions).SelectMany(number => new[] { PrimaryOf(number), ReplicaOf(number) });
 
     /// <summary>Whether the last <see cref="Load"/> found partitions without a readable table, which no newer version explains.</summary>
     public bool HasLostTable { get; private set; }
 
-    /// <summary>Whether a table's registers name one of the stores here, which proves that they belong to its store.</summary>
-    public bool IsNamedBy(PlacementTable table) => table.Rows.Index().Any(row => new[] { PrimaryOf(row.Index), ReplicaOf(row.Index) }.Any(
-        path => StoreFile.Load(StoreFile.In(path)) is Stored<StoreMetadata>.Found found && row.Item.Register?.Members.Any(member => member.Store == found.Value.Store) == true));
+    /// <summary>Whether the file was last read or written in the format that goes with the engine.</summary>
+    public bool IsInEngineFormat { get; private set; }
+
+    /// <summary>Reads the metadata of a store that has a directory of its own; null if there is none, or it is damaged.</summary>
+    public StoreMetadata? MetadataOf(string name) => (StoreFile.Load(StoreFile.In(Path.Combine(directory, name))) as Stored<StoreMetadata>.Found)?.Value;
 
     /// <summary>Reads the last table. It says which store the partitions belong to, and where the others were.</summary>
     /// <returns>Null if this worker never had a part of a fleet store.</returns>
     /// <exception cref="InvalidDataException">There are partitions, but the file is missing or damaged.</exception>
     public PlacementTable? Load()
     {
-        HasLostTable = false;
+        (HasLostTable, IsInEngineFormat) = (false, false);
         if (!System.IO.Directory.Exists(directory))
             return null;
-        var stored = SealedJson.Load(_file, root => root.Text("table"), Write);
+        var stored = SealedJson.Load(_file, root => new Content((int)SealedJson.FormatOf(root), root.Text("table")), Write, EngineFormat);
+        IsInEngineFormat = stored is Stored<Content>.Found { Value.Format: EngineFormat };
         try
         {
-            if (stored is Stored<string>.Found found)
-                return PlacementJson.ReadTable(found.Value);
+            if (stored is Stored<Content>.Found found)
+                return PlacementJson.ReadTable(found.Value.Table);
         }
         catch (JsonException error)
         {
@@ -57,11 +61,11 @@ internal sealed class PartitionFiles(string directory)
         }
 
         var hasPartitions = System.IO.Directory.EnumerateDirectories(directory).Any();
-        HasLostTable = hasPartitions && stored is not Stored<string>.Damaged { Newer: not null };
+        HasLostTable = hasPartitions && stored is not Stored<Content>.Damaged { Newer: not null };
         return !hasPartitions
             ? null
             : throw new InvalidDataException(
-                $"{_file.FilePath} {(stored is Stored<string>.Damaged damaged ? $"cannot be used: {damaged.Reason}" : "is missing")}. It names the store that the partitions "
+                $"{_file.FilePath} {(stored is Stored<Content>.Damaged damaged ? $"cannot be used: {damaged.Reason}" : "is missing")}. It names the store that the partitions "
                 + "beside it belong to. Unless the leader recognizes them, copy it from another worker of this fleet, and restart");
     }
 
@@ -71,12 +75,13 @@ internal sealed class PartitionFiles(string directory)
     public void Save(PlacementTable table)
     {
         DirectorySync.Create(directory);
-        _file.Write(Write(PlacementJson.Write(table with
+        _file.Write(Write(new Content(EngineFormat, PlacementJson.Write(table with
         {
             Rows = [.. table.Rows.Select(row => new PartitionRow { Primary = row.Primary, Holders = row.Holders, Register = row.Register })],
             IsRepairing = false,
-        })));
+        }))));
+        IsInEngineFormat = true;
     }
 
-    private static byte[] Write(string table) => SealedJson.Write(json => json.WriteString("table", table));
+    private static byte[] Write(Content content) => SealedJson.Write(content.Format, json => json.WriteString("table", content.Table));
 }

@@ -4,19 +4,20 @@ using Akka.Event;
 using ClusterActors.Actors.Backup.Planner;
 using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
-using ClusterActors.Store.Files;
 
 namespace ClusterActors.Actors.Backup.Partitions;
 
 /// <summary>
-/// One partition on this worker: its primary, its replica, and the changes between the two. It has both only during a takeover.
+/// One partition on this worker: its primary, its replica, and the changes between the two. A store changes its role in place
+/// (rule B16), so there are two only if a takeover had to fetch all data.
 /// Used by the <see cref="PartitionsActor"/>, whose children the two actors are.
 /// </summary>
-internal sealed class PartitionSlot(int number, PartitionsOptions options, PartitionFiles files, IActorRef gateway, IActorContext context, ILoggingAdapter log)
+internal sealed class PartitionSlot(int number, PartitionsOptions options, StoreEngine engine, IActorContext context, ILoggingAdapter log)
 {
     /// <summary>A child has stopped.</summary>
     public sealed record Stopped(int Partition, bool IsPrimary) : INoSerializationVerificationNeeded;
@@ -39,24 +40,21 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
         Stopping,
     }
 
-    // Small segments keep an empty partition at 8 MiB of disk.
-    private const long MaxSegmentBytes = 4 << 20;
-    private const long MinMemoryBytes = 1 << 20;
-
     private readonly string _origin = FleetPartitions.NameOf(number);
+    private readonly EnginePlace _primaryPlace = engine.PlaceOf(PartitionFiles.PrimaryOf(number));
+    private readonly EnginePlace _replicaPlace = engine.PlaceOf(PartitionFiles.ReplicaOf(number));
     private IActorRef? _primary;
     private Role _role;
     private Ownership? _ownership;
     private IActorRef? _replica;
     private ReplicaPulse _pulse = new();
     private bool _isReleased;
-    private bool _isSeeding;
     private bool _isClosed;
 
     // The primary's store is on the disk, and has not been opened yet.
     private bool _mustOpen;
 
-    // The successor's link, while it waits for the replica to be seeded.
+    // The successor's link, while the primary's store becomes the replica.
     private PeerLinkEvents.Offered? _waiting;
     private BackupEvents.BackupPeersKnown _known = new([], IsSettled: true) { Holders = [] };
     private TimeSpan _startAt;
@@ -73,21 +71,23 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
     /// <summary>What the register has last confirmed to the primary on this worker.</summary>
     public Ownership? Ownership => _ownership;
 
-    private TimeSpan Now => options.Stores.Clock.GetElapsedTime(0);
+    /// <summary>Whether no primary has fed the replica for so long that the takeover for which it was demoted must have failed.</summary>
+    private bool IsAbandoned => ReportReplica()?.SilentMs > options.Rules.TakeoverTimeout.TotalMilliseconds;
 
-    private int Count => options.Partitions.Table.Rows.Length;
+    private TimeSpan Now => options.Stores.Clock.GetElapsedTime(0);
 
     /// <summary>Opens the replica on the disk. The primary's store is opened when the table is followed.</summary>
     public void Open()
     {
-        _mustOpen = options.Stores.Rules.IsStandalone || PartitionFiles.HasStore(files.PrimaryOf(number));
-        if (PartitionFiles.HasStore(files.ReplicaOf(number)))
-            StartReplica();
+        _mustOpen = options.Stores.Rules.IsStandalone || _primaryPlace.Exists;
+        OpenReplica();
     }
 
     /// <summary>Stops both actors for good, and keeps their files.</summary>
     public void Close()
     {
+        if (_isClosed)
+            return;
         _isClosed = true;
         if (_primary is not null)
             StopPrimary();
@@ -106,7 +106,7 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
         }
 
         // A former primary must not meet a register that has gone back to its time.
-        if (row.IsRecovering)
+        if (row.IsRecovering || _isClosed)
             return;
         var isOrdered = row.Successor == options.Stores.Node;
         if (_primary is not null && status is { State: OriginState.Broken } && row.Primary != options.Stores.Node)
@@ -115,6 +115,8 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
             StartPrimary(null);
         else if (_primary is null && isOrdered && Now >= _startAt)
             StartPrimary(row.Primary is { } from ? new PrimaryCommands.TakeOver(IsForced: false) { Succession = new Succession(from, row.IsPlanned) } : null);
+        else if (_primary is null && row is { Successor: null } && row.Primary == options.Stores.Node && Now >= _startAt && IsAbandoned)
+            StartPrimary(null);
     }
 
     /// <summary>Starts an operator's command. Returns why it cannot run, or null.</summary>
@@ -135,18 +137,17 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
     }
 
     /// <summary>Routes a link to the primary or the replica. A replication link creates the replica if there is none.</summary>
-    public void HandleOffer(PeerLinkEvents.Offered offered, bool maySeed = true)
+    public void HandleOffer(PeerLinkEvents.Offered offered, bool mayDemote = true)
     {
         // A replica that has failed opens again.
-        if (offered.Use == StreamUse.Read && !IsHeld && !_isClosed && PartitionFiles.HasStore(files.ReplicaOf(number)))
-            StartReplica();
+        OpenReplica();
         var replica = _isReleased ? null : _replica;
 
         // Until the register names a new primary, a takeover may need the replica that it came from.
         var readable = _primary is not null && (_role is Role.Registered or Role.Fenced || (_role == Role.Promoted && replica is null)) ? _primary : replica;
 
         // A leftover replica must not suggest that the primary's store is gone while it is being checked.
-        var isOpening = (_mustOpen || _primary is not null) && offered.Node != options.Stores.Node;
+        var isOpening = _primaryPlace.Exists && (_mustOpen || _primary is not null) && offered.Node != options.Stores.Node;
         if (isOpening && _role == Role.Starting && options.Partitions.Table.Rows[number].Primary == options.Stores.Node)
             readable = null;
         if (_isClosed)
@@ -159,10 +160,10 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
             Refuse(FailureCode.UnknownNode, $"{options.Stores.Node} has no data of {_origin}");
         else if (_isReleased || _waiting is not null)
             Refuse(FailureCode.Unreachable, "the replica is being replaced; try again in a moment");
-        else if (_primary is not null && _role is Role.Promoted or Role.Registered && replica is null)
-            Refuse(FailureCode.Unreachable, $"{options.Stores.Node} is the primary of {_origin}, or was until now");
-        else if (_isSeeding || (maySeed && TryBeginSeeding()))
-            _waiting = offered;
+        else if (replica is null && _mustOpen)
+            Refuse(FailureCode.Unreachable, $"{options.Stores.Node} is opening its store of {_origin}; try again in a moment");
+        else if (replica is null && _primary is not null && mayDemote)
+            BeginDemotion(offered);
         else
             Accept(replica ?? StartReplica());
 
@@ -187,16 +188,12 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
                 break;
             case PrimaryEvents.Fenced:
                 _role = Role.Fenced;
-
-                // The successor cannot serve without its replica, so prepare that while it opens its own store.
-                if (_known.Holders is { Length: > 1 } holders && holders.Contains(options.Stores.Node))
-                    TryBeginSeeding();
                 break;
             case PrimaryEvents.Closed:
                 _role = Role.Starting;
                 break;
-            case PrimaryEvents.SeedingEnded:
-                EndSeeding();
+            case PrimaryEvents.DemotionEnded ended:
+                EndDemotion(ended.IsPrimary);
                 break;
             case PrimaryEvents.Replaced:
                 _role = Role.Stopping;
@@ -204,21 +201,16 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
                 break;
             case PrimaryEvents.Lost:
                 StopPrimary();
+                OpenReplica();
                 break;
             case ReplicaEvents.Released:
                 Release();
-                break;
-            case ReplicaCommands.Checkpoint request when _replica is null || _isReleased:
-                context.Sender.Tell(new ReplicaEvents.Checkpointed(request, "this worker has no replica"));
-                break;
-            case ReplicaCommands.Checkpoint request:
-                _replica.Forward(request);
                 break;
             case Stopped { IsPrimary: true }:
                 HandlePrimaryStopped();
                 break;
             case Stopped:
-                HandleReplicaStopped();
+                (_replica, _isReleased) = (null, false);
                 break;
         }
     }
@@ -241,9 +233,6 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
         ? new ReplicaReport(number, store, Math.Max(0, (long)(Now - at).TotalMilliseconds)) { IsUnconfirmed = !_pulse.IsConfirmed }
         : null;
 
-    private StoreDiskOptions Disk(string directory) =>
-        new(directory, Math.Min(options.Stores.SegmentBytes, MaxSegmentBytes), Math.Max(MinMemoryBytes, options.MemoryBytes / Count));
-
     private void StartPrimary(PrimaryCommands.TakeOver? order)
     {
         var (stores, metrics) = (options.Stores, NodeMetrics.Of(context.System));
@@ -252,24 +241,25 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
             Origin = _origin,
             Node = stores.Node,
             Host = stores.Host,
-            Disk = Disk(files.PrimaryOf(number)),
+            Disk = _primaryPlace,
+            ReplicaPlace = _replicaPlace,
             ReserveBytes = stores.ReserveBytes,
-            KeepBytes = stores.KeepBytes / Count,
+            KeepBytes = stores.KeepBytes,
             ScrubInterval = stores.ScrubInterval,
             Rules = options.Rules,
-            Gateway = gateway,
+            Gateway = stores.Gateway,
+            SharedLinks = options.Links,
             Store = options.Partitions[number],
             Origins = options.Partitions.Statuses,
             Order = order,
-            LocalReplicas = context.Self,
-            FreeBytes = stores.FreeBytes,
-            Synced = duration => metrics.SyncDuration.Record(duration.TotalSeconds),
+            LocalReplica = ReportReplica() is { } local ? new LocalReplica(_replica!, local.Store, !local.IsUnconfirmed) : null,
+            FreeBytes = _ => engine.Options.FreeBytes(),
             Repaired = metrics.CountRepair,
             Fleet = options.Partitions.Table.Store!.Id,
             Time = stores.Time,
             Clock = stores.Clock,
         });
-        _primary = Start(props.WithDispatcher(options.PrimaryDispatcher(number)), "primary", isPrimary: true);
+        _primary = Start(props, "primary", isPrimary: true);
         (_role, _ownership, _mustOpen) = (Role.Starting, null, false);
         options.Partitions[number].Bind(_primary);
         _primary.Tell(_known);
@@ -277,27 +267,31 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
 
     private IActorRef StartReplica()
     {
+        // A primary that starts before the replica has opened must know of it, because the register may name that store.
+        _pulse = new ReplicaPulse();
+        if (engine.Find(_replicaPlace.Name) is { } store)
+            _pulse.Beat(StoreFile.Parse(store.Log.Metadata).Store, Now);
         var props = ReplicaActor.Props(new ReplicaOptions
         {
             Origin = _origin,
             Node = options.Stores.Node,
-            Gateway = gateway,
+            Gateway = options.Stores.Gateway,
             AdoptAfter = null,
-            Disk = Disk(files.ReplicaOf(number)),
+            Disk = _replicaPlace,
             Rules = options.Rules,
             ReserveBytes = options.Stores.ReserveBytes,
-            FreeBytes = options.Stores.FreeBytes,
+            FreeBytes = _ => engine.Options.FreeBytes(),
             Clock = options.Stores.Clock,
             Fleet = options.Partitions.Table.Store!.Id,
-            Pulse = _pulse = new ReplicaPulse(),
+            Pulse = _pulse,
         });
-        return _replica = Start(props.WithDispatcher(options.ReplicaDispatcher(number)), "replica", isPrimary: false);
+        return _replica = Start(props, "replica", isPrimary: false);
     }
 
     private IActorRef Start(Props props, string name, bool isPrimary)
     {
         options.Partitions.HasHeld = true;
-        return context.WatchWith(context.ActorOf(props, FormattableString.Invariant($"{name}-{number}")), new Stopped(number, isPrimary));
+        return context.WatchWith(context.ActorOf(props.WithDispatcher(StoreLoopDispatcher.Name), FormattableString.Invariant($"{name}-{number}")), new Stopped(number, isPrimary));
     }
 
     private void StopPrimary()
@@ -314,26 +308,30 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
         // The table may still carry the order that has just failed.
         _primary = null;
         _startAt = Now + options.Rules.HeartbeatInterval;
-        EndSeeding();
+        EndDemotion(isPrimary: false);
     }
 
-    private bool TryBeginSeeding()
+    // Only the primary knows whether its store may still serve.
+    private void BeginDemotion(PeerLinkEvents.Offered offered)
     {
-        if (_isSeeding || _replica is not null || _primary is null || _role != Role.Fenced)
-            return false;
-        _primary.Tell(new PrimaryCommands.SeedReplica(Disk(files.ReplicaOf(number))));
-        return _isSeeding = true;
+        _waiting = offered;
+        _primary!.Tell(new PrimaryCommands.Demote());
     }
 
-    private void EndSeeding()
+    private void EndDemotion(bool isPrimary)
     {
-        if (!_isSeeding)
-            return;
         var offered = _waiting;
-        (_isSeeding, _waiting) = (false, null);
-        if (offered is not null)
-            HandleOffer(offered, maySeed: false);
-        else if (!_isClosed && PartitionFiles.HasStore(files.ReplicaOf(number)))
+        _waiting = null;
+        if (offered is not null && isPrimary)
+            offered.Link.Tell(new PeerLinkCommands.Refuse(FailureCode.Unreachable, $"{options.Stores.Node} is the primary of {_origin}, or was until now"));
+        else if (offered is not null)
+            HandleOffer(offered, mayDemote: false);
+    }
+
+    // A primary that has given its store up may have left a replica.
+    private void OpenReplica()
+    {
+        if (_replica is null && !_isClosed && _replicaPlace.Exists)
             StartReplica();
     }
 
@@ -342,21 +340,6 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
         if (_replica is null)
             return;
         _isReleased = true;
-        context.Stop(_replica);
-    }
-
-    private void HandleReplicaStopped()
-    {
-        var isReleased = _isReleased;
-        (_replica, _isReleased) = (null, false);
-        try
-        {
-            if (isReleased)
-                DirectoryMove.Remove(files.ReplicaOf(number));
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            log.Warning("Cannot delete the replica of {Origin}, which is no longer needed: {Reason}", _origin, failure.Message);
-        }
+        _replica.Tell(new ReplicaCommands.Delete());
     }
 }

@@ -33,6 +33,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly PartitionsOptions _options;
     private readonly PartitionFiles _files;
+    private readonly PartitionEngine _engine;
     private readonly RememberedRegisters _registers = new();
     private PartitionSlot[] _slots = [];
     private PlacementTable? _saved;
@@ -47,14 +48,19 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
     private bool _isWanted;
     private bool _isEvacuating;
     private bool _isReady;
+    private bool _isFull;
 
     // The leader's table while the files here cannot be used for its store; otherwise null.
     private PlacementTable? _refused;
+
+    // Why the engine is damaged, until its partitions have closed and it is set aside.
+    private string? _damage;
 
     public PartitionsActor(PartitionsOptions options)
     {
         _options = options;
         _files = new PartitionFiles(Path.Combine(options.Stores.Directory, "fleet"));
+        _engine = new PartitionEngine(options, _files, Context, _log);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -79,6 +85,8 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         SendReport();
     }
 
+    protected override void PostStop() => _engine.Close();
+
     protected override void OnReceive(object message)
     {
         switch (message)
@@ -100,6 +108,10 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
             case DepartureCommands.Evacuate evacuate:
                 _isEvacuating = evacuate.On;
                 ExpediteReport();
+                break;
+            case PartitionEngine.Damaged damaged:
+                if (damaged.Engine == _engine.Current)
+                    _damage ??= damaged.Reason;
                 break;
             case PartitionCommands.HandOver order:
                 BeginHandOver(order.Done);
@@ -130,6 +142,25 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
                 Unhandled(message);
                 break;
         }
+
+        if (_damage is { } damage && TryCloseSlots())
+            TryFiles(() => ReplaceEngine(damage));
+    }
+
+    private void ReplaceEngine(string damage)
+    {
+        (_slots, _damage) = ([], null);
+        _engine.SetAside(damage);
+        Apply(Table, _placed.Problem);
+        ExpediteReport();
+    }
+
+    /// <summary>Stops all primaries and replicas. Returns false until they have stopped.</summary>
+    private bool TryCloseSlots()
+    {
+        foreach (var slot in _slots)
+            slot.Close();
+        return !_slots.Any(slot => slot.IsHeld);
     }
 
     private PartitionSlot? SlotOf(object? subject) => subject switch
@@ -184,6 +215,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         }
 
         var (statuses, free) = (Statuses(), _slots.Length > 0 ? FreeBytes() : null);
+        SetFull(free);
         var claims = _registers.ClaimsFor(Table);
         string[] unreachable = [.. _options.Partitions.Unreachable.Where(peer => Now - peer.Value >= _options.Planner.CutAfter).Select(peer => peer.Key)];
         _options.Stores.Gateway.Tell(new GatewayCommands.AskPlacement(PlacementJson.Write(new PartitionsReport(_options.Stores.Node, address)
@@ -197,12 +229,21 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
             Ranks = _registers.Ranks(_placed.IsRefused ? 0 : _saved?.Rows.Length ?? 0),
             Claims = claims.Length > 0 ? claims : null,
             Named = claims.Length > 0 || _refused is not null ? _registers.Workers : null,
-            IsFull = free < _options.Stores.ReserveBytes,
+            IsFull = _isFull,
             FreeBytes = free,
             Table = _tableHash,
             Primaries = [.. _slots.Select((slot, number) => slot.ReportPrimary(statuses.GetValueOrDefault(number), Table.Rows[number].Primary is null)).OfType<PrimaryReport>()],
             Replicas = [.. _slots.Select(slot => slot.ReportReplica()).OfType<ReplicaReport>()],
         })));
+    }
+
+    // The planner may move the primaries away before they notice.
+    private void SetFull(long? free)
+    {
+        var wasFull = _isFull;
+        _isFull = free < _options.Stores.ReserveBytes;
+        if (_isFull && !wasFull)
+            _log.Error("The disk of {Directory} is full: {Free} bytes are free and {Needed} are needed (store.reserve); its partitions move to workers with space", _files.Directory, free, _options.Stores.ReserveBytes);
     }
 
     private void HandleAnswer(Reply reply)
@@ -264,7 +305,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
     private void ApplyIfOwn(PlacementTable table)
     {
         var isForeign = table.Store is not null && _saved is { Store: var own } && own != table.Store;
-        var isUnknown = _saved is null && _files.HasLostTable && !_files.IsNamedBy(table);
+        var isUnknown = _saved is null && _files.HasLostTable && !NamesStoreHere(table);
         _refused = isForeign || isUnknown ? table : null;
         if (isForeign && table.Replaces != _saved!.Store!.Id)
             throw new InvalidDataException($"{_files.Directory} belongs to another fleet store than this fleet's. Its files are untouched. Move the directory away, and restart");
@@ -274,13 +315,16 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
             Apply(table, null);
     }
 
+    /// <summary>Whether a table's registers name one of the stores here, which proves that they belong to its store.</summary>
+    private bool NamesStoreHere(PlacementTable table) =>
+        _engine.StoreIds(table.Rows.Length).Overlaps(table.Rows.SelectMany(row => row.Register?.Members ?? []).Select(member => member.Store));
+
     /// <summary>Moves the directory away. Returns false while its partitions are closing.</summary>
     private bool TrySetAside(string reason)
     {
-        foreach (var slot in _slots)
-            slot.Close();
-        if (_slots.Any(slot => slot.IsHeld))
+        if (!TryCloseSlots())
             return false;
+        _engine.Close();
         NodeMetrics.Of(Context.System).CountRepair(_saved is null ? StoreRepair.Damaged : StoreRepair.Diverged);
         _log.Error("{Directory} was moved to {Aside}, because {Reason}", _files.Directory, DirectoryMove.SetAside(_files.Directory), reason);
         (_slots, _saved, _refused) = ([], _files.Load(), null);
@@ -295,13 +339,18 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
             EntryStore.CheckLibrary();
         if (table.Store is not null && !ReferenceEquals(table, Table))
             Save(table);
+
+        // The engine must not exist beside a table that version 0.7 accepts.
+        if (isFirst && !_files.IsInEngineFormat)
+            _files.Save(_registers.Into(_saved!));
         _options.Partitions.Table = table;
         if (_placed.IsRefused)
             _options.SetReadiness(null);
         Publish(new PartitionEvents.Placed(table, problem, IsRefused: false));
         if (isFirst)
         {
-            _slots = [.. Enumerable.Range(0, table.Rows.Length).Select(number => new PartitionSlot(number, _options, _files, _options.Stores.Gateway, Context, _log))];
+            var engine = _engine.Start(table.Rows.Length);
+            _slots = [.. Enumerable.Range(0, table.Rows.Length).Select(number => new PartitionSlot(number, _options, engine, Context, _log))];
             foreach (var slot in _slots)
                 slot.Open();
         }

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Backup.Planner;
 using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Actors.Backup.Partitions;
 
@@ -38,11 +39,11 @@ internal sealed record PartitionsOptions
     /// <summary>Sets why this worker is not ready yet; null once it is.</summary>
     public required Action<string?> SetReadiness { get; init; }
 
-    /// <summary>Returns the dispatcher for the primary of a partition. Partitions share a few threads.</summary>
-    public required Func<int, string> PrimaryDispatcher { get; init; }
+    /// <summary>Runs the primaries and replicas.</summary>
+    public required StoreLoopDispatcher Loop { get; init; }
 
-    /// <summary>Returns the dispatcher for the replica of a partition.</summary>
-    public required Func<int, string> ReplicaDispatcher { get; init; }
+    /// <summary>Opens channels on the shared links to other workers.</summary>
+    public required IActorRef Links { get; init; }
 
     /// <summary>Whether <c>backup.copies</c> is not set, so that partitions get a second replica in a fleet of three workers.</summary>
     public required bool Grows { get; init; }

@@ -52,6 +52,9 @@ internal sealed class PartitionDraft
 
     public bool IsServed => Report is { IsServed: true };
 
+    /// <summary>Whether the primary's worker has last reported its store as a replica, as it does around a change of roles (rule B16).</summary>
+    public bool IsChangingRole => Report is null && Register.Active?.Primary is { } primary && _facts.ReplicaAt(primary.Node, Number)?.Store == primary.Store;
+
     /// <summary>Whether the primary is running, even if it rejects writes for lack of replicas or space.</summary>
     public bool HasRunningPrimary => IsServed || Report is { State: OriginState.Waiting };
 

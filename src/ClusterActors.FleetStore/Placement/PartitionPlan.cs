@@ -62,7 +62,7 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
         $"accept the loss with 'backup adopt {FleetPartitions.NameOf(draft.Number)} --by {successor ?? "NODE"} --force'";
 
     private static OriginState StateOf(PartitionDraft draft) =>
-        draft.Successor is not null && !draft.IsServed ? OriginState.Restoring : draft.Report?.State ?? OriginState.Waiting;
+        (draft.Successor is not null && !draft.IsServed) || draft.IsChangingRole ? OriginState.Restoring : draft.Report?.State ?? OriginState.Waiting;
 
     private static string? MoveOf(PartitionDraft draft) => draft switch
     {
@@ -94,6 +94,8 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
     /// <summary>Explains a partition that has neither a primary nor a successor.</summary>
     private static string WhyLost(PlannerFacts facts, PartitionDraft draft, string[] eligible)
     {
+        if (draft.IsChangingRole)
+            return $"the store at {draft.Primary} is changing its role";
         if (draft.CanFailOver)
             return $"{draft.Primary} does not serve it; a replica takes over when the lease has expired";
         if (eligible.Length == 0 && !facts.Workers.Keys.Any(facts.IsLive))

@@ -25,6 +25,20 @@ internal sealed class ClientCall(StoreRequest request, StoreRouter router, IDefe
     /// <summary>The result of a list.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Keys { get; set; } = [];
 
+    /// <summary>Writes an entry, or that there is none, and returns the message kind.</summary>
+    public static MessageKind WriteEntry(IBufferWriter<byte> reply, DataMark mark, MessageKind kind, StoreResponse response)
+    {
+        if (response.Status == StoreStatus.NotFound)
+        {
+            DataReplyWriter.WriteFailed(reply, mark, DataCode.NotFound, PendingWrite.NoEntry);
+            return kind;
+        }
+
+        var isText = kind == MessageKind.Text && DataReplyWriter.IsText(response.Value.Span);
+        DataReplyWriter.WriteEntry(reply, mark, response.Version!.Value, response.Value.Span, isText);
+        return isText ? MessageKind.Text : MessageKind.Binary;
+    }
+
     /// <summary>Starts another call after this one, so that a repeated request cannot be overtaken.</summary>
     public void Then(ClientCall next)
     {
@@ -48,9 +62,8 @@ internal sealed class ClientCall(StoreRequest request, StoreRouter router, IDefe
         switch (response.Status)
         {
             case StoreStatus.Done when Request.Operation == StoreOperation.Get:
-                var isText = kind == MessageKind.Text && DataReplyWriter.IsText(response.Value.Span);
-                DataReplyWriter.WriteEntry(reply, mark, response.Version!.Value, response.Value.Span, isText);
-                return isText ? MessageKind.Text : MessageKind.Binary;
+            case StoreStatus.NotFound:
+                return WriteEntry(reply, mark, kind, response);
             case StoreStatus.Done when IsWrite:
                 DataReplyWriter.WriteWritten(reply, mark, response.Version!.Value, response.Acks);
                 break;
@@ -59,9 +72,6 @@ internal sealed class ClientCall(StoreRequest request, StoreRouter router, IDefe
                 break;
             case StoreStatus.Done:
                 DataReplyWriter.WriteDone(reply, mark);
-                break;
-            case StoreStatus.NotFound:
-                DataReplyWriter.WriteFailed(reply, mark, DataCode.NotFound, PendingWrite.NoEntry);
                 break;
             case StoreStatus.Conflict:
                 DataReplyWriter.WriteConflict(reply, mark, response.Version);

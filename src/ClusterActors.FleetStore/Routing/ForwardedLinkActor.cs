@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
+using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Backup.Partitions;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Partitions;
 
@@ -36,7 +38,8 @@ internal sealed class ForwardedLinkActor : UntypedActor
         _endpoint = new PartitionEndpoint(router.Partitions, Self);
     }
 
-    public static Props Props(StoreRouter router, PeerLinkEvents.Offered offer) => Akka.Actor.Props.Create(() => new ForwardedLinkActor(router, offer));
+    public static Props Props(StoreRouter router, PeerLinkEvents.Offered offer) =>
+        Akka.Actor.Props.Create(() => new ForwardedLinkActor(router, offer)).WithDispatcher(StoreLoopDispatcher.Name);
 
     protected override void PreStart()
     {

@@ -89,6 +89,11 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
 
     public static bool IsWrite(StoreRequest request) => request.Operation is StoreOperation.Put or StoreOperation.Remove or StoreOperation.Add;
 
+    /// <summary>Returns the response to a get.</summary>
+    public static StoreResponse ResponseTo(long id, DataEntry? entry) => entry is null
+        ? new StoreResponse(id, StoreStatus.NotFound)
+        : new StoreResponse(id, StoreStatus.Done) { Value = entry.Value, Version = entry.Version, Number = entry.ExpiresAt };
+
     /// <summary>Returns why a request is invalid, or null.</summary>
     public static string? WhyInvalid(StoreRequest request) => request switch
     {
@@ -118,12 +123,14 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
             Interlocked.Increment(ref _running);
             if (IsWrite(request))
                 BeginWrite(request);
+            else if (request.Operation == StoreOperation.Get && Backlog <= MaxBacklogForReads && Get(request, request.Key, mayBlock: false) is { } cached)
+                Finish(cached);
             else
                 _reads.Add(request);
         }
     }
 
-    /// <summary>Starts the accepted requests: one batch of writes per partition, and the reads on the thread pool, because they may block.</summary>
+    /// <summary>Starts the accepted requests: one batch of writes per partition, and on the thread pool the reads that may block.</summary>
     public void Submit()
     {
         foreach (var partition in _written)
@@ -210,7 +217,8 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
 
         // A fenced primary names its successor, which serves before any table says so.
         var row = partitions.Table.Rows[request.Partition];
-        return refusal.Code == DataCode.NotOwner && (row.Primary == partitions.Node ? row.Successor : row.Primary) is { } primary && primary != partitions.Node
+        var primary = row.Primary == partitions.Node ? row.Successor ?? partitions[request.Partition].Successor : row.Primary;
+        return refusal.Code == DataCode.NotOwner && primary is not null && primary != partitions.Node
             ? response with { Key = Encoding.UTF8.GetBytes(primary) }
             : response;
     }
@@ -243,7 +251,7 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
         try
         {
             Finish(Backlog > MaxBacklogForReads ? StoreResponse.Failed(request.Id, StoreStatus.Retry, $"{partitions.Node} has too many responses on their way")
-                : request.Operation == StoreOperation.Get ? Get(request, request.Key)
+                : request.Operation == StoreOperation.Get ? Get(request, request.Key, mayBlock: true)!
                 : List(request));
         }
         catch (IOException failure)
@@ -252,11 +260,11 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
         }
     }
 
-    private StoreResponse Get(StoreRequest request, ReadOnlyMemory<byte> key) => partitions[request.Partition].Get(key.Span) switch
+    private StoreResponse? Get(StoreRequest request, ReadOnlyMemory<byte> key, bool mayBlock) => partitions[request.Partition].Get(key.Span, mayBlock) switch
     {
+        null => null,
         { Refusal: { } refusal } => Refusal(request, refusal),
-        { Entry: { } entry } => new StoreResponse(request.Id, StoreStatus.Done) { Value = entry.Value, Version = entry.Version, Number = entry.ExpiresAt },
-        _ => new StoreResponse(request.Id, StoreStatus.NotFound),
+        { Entry: var entry } => ResponseTo(request.Id, entry),
     };
 
     /// <summary>Lists one page. An entry that was removed meanwhile appears as not found, so that the next page can start after it.</summary>
@@ -268,7 +276,7 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
         var (page, count) = (new ArrayBufferWriter<byte>(), 0);
         for (; count < listing.Keys.Count && page.WrittenCount < MaxPageBytes; count++)
         {
-            var item = request.Operation == StoreOperation.ListKeys ? new StoreResponse(0, StoreStatus.Done) : Get(request, listing.Keys[count]);
+            var item = request.Operation == StoreOperation.ListKeys ? new StoreResponse(0, StoreStatus.Done) : Get(request, listing.Keys[count], mayBlock: true)!;
             if (item.Status is not (StoreStatus.Done or StoreStatus.NotFound))
                 return item;
             StoreCodec.Write(page, item with { Id = 0, Key = listing.Keys[count] });

@@ -3,7 +3,7 @@ using ClusterActors.Actors.Worker;
 namespace ClusterActors.Actors.FleetStore;
 
 /// <summary>The built-in handler <c>store</c>. It serves the fleet store with the protocol of handler <c>data</c> (PROTOCOL.md section 8).</summary>
-internal sealed class StoreHandler(StoreRouter router) : IBusinessHandler
+internal sealed class StoreHandler(StoreRouter router) : IBusinessHandler, IRunsOnStoreLoop
 {
     /// <inheritdoc/>
     public bool PostponesWhatBlocks => true;

@@ -1,3 +1,4 @@
+using System.Text.Unicode;
 using Akka.Actor;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Backup.Partitions;
@@ -16,6 +17,9 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
 {
     public const int MaxCalls = 20_000;
     public const long MaxBytes = 64 << 20;
+
+    // The actor ends overdue calls itself, unless the disk blocks the store loop.
+    private static readonly TimeSpan StallMargin = TimeSpan.FromSeconds(5);
 
     private readonly WakeUpQueue<StoreCall> _submitted = new();
     private readonly long[] _outcomes = new long[(int)StoreStatus.Unknown + 1];
@@ -70,6 +74,20 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
         Enqueue(call);
     }
 
+    /// <summary>Answers a get at once if this worker is the primary and has the entry in memory. Returns null otherwise.</summary>
+    public StoreResponse? TryGet(ReadOnlySpan<byte> key)
+    {
+        if (partitions.Table.Rows.Length is not (> 0 and var count) || _closed is not null || !Utf8.IsValid(key)
+            || partitions[FleetPartitions.Of(key, count)].Get(key, mayBlock: false) is not { Refusal: null } read)
+        {
+            return null;
+        }
+
+        var response = PartitionEndpoint.ResponseTo(0, read.Entry);
+        Interlocked.Increment(ref _outcomes[(int)response.Status]);
+        return response;
+    }
+
     /// <summary>Ends a watch. If its <see cref="WatchCall"/> may be pending, mark that as abandoned first.</summary>
     public void Unwatch(byte[] name, IStoreWatcher watcher) => Enqueue(new UnwatchCall(name, watcher));
 
@@ -77,10 +95,17 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
     public async Task<StoreResponse> CallAsync(AwaitedCall call, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
+        if (call.Request.Operation == StoreOperation.Get && TryGet(call.Request.Key.Span) is { } cached)
+            return cached;
         Submit(call);
         try
         {
-            return await call.Response.WaitAsync(cancellation).ConfigureAwait(false);
+            return await call.Response.WaitAsync(timeout + StallMargin, cancellation).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            call.IsAbandoned = true;
+            return StoreResponse.Failed(0, call.IsWrite ? StoreStatus.Unknown : StoreStatus.Unavailable, $"the store of {partitions.Node} does not respond; its disk may be stalled");
         }
         catch (OperationCanceledException)
         {

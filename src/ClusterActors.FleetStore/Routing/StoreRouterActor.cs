@@ -2,10 +2,12 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Backup.Partitions;
 using ClusterActors.Actors.Backup.Planner;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Partitions;
@@ -22,6 +24,8 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
 {
     private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    private sealed record RetrySoon : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     private sealed record CheckWatches : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record Redial : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -31,6 +35,10 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan RedialAfter = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan IdleRedialAfter = TimeSpan.FromSeconds(1);
+
+    // A planned move takes a few milliseconds, so a young call that was refused does not wait for the tick.
+    private static readonly TimeSpan QuickRetryInterval = TimeSpan.FromMilliseconds(3);
+    private static readonly TimeSpan QuickRetriesFor = TimeSpan.FromMilliseconds(150);
 
     // After a planned move, the old primary still answers its last writes. After a failover, it has long been silent.
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(3);
@@ -63,7 +71,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(StoreRouter router) => Akka.Actor.Props.Create(() => new StoreRouterActor(router));
+    public static Props Props(StoreRouter router) => Akka.Actor.Props.Create(() => new StoreRouterActor(router)).WithDispatcher(StoreLoopDispatcher.Name);
 
     // The sender of a failed link learns that its calls are lost when the link closes.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Stop));
@@ -96,6 +104,9 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
                 break;
             case Tick:
                 HandleTick();
+                break;
+            case RetrySoon:
+                RetryWaiting();
                 break;
             case CheckWatches:
                 _isCheckingWatches = false;
@@ -313,6 +324,8 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
             Wait(call, response.Reason);
             if (!response.Key.IsEmpty && _primaries[call.Request.Partition] == peer && _peers.GetValueOrDefault(Encoding.UTF8.GetString(response.Key.Span)) is { } hinted)
                 SetPrimary(call.Request.Partition, hinted);
+            if (call.Deadline - _router.Now > _router.Timeout - QuickRetriesFor && call.Admitted is not null && !Timers.IsTimerActive(nameof(RetrySoon)))
+                Timers.StartSingleTimer(nameof(RetrySoon), new RetrySoon(), QuickRetryInterval);
         }
         else if (response.Status is StoreStatus.Unknown or StoreStatus.Unavailable)
         {
@@ -426,7 +439,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
 
         peer.Dialing = address;
         SetReachable(peer, false);
-        _node.Gateway.Tell(new PeerLinkCommands.Dial(address, FleetPartitions.Origin, StreamUse.Forward, _router.Partitions.Node));
+        _node.Links.Tell(new PeerLinkCommands.Dial(address, FleetPartitions.Origin, StreamUse.Forward, _router.Partitions.Node) { Peer = peer.Node });
     }
 
     private void HandleOpened(PeerLinkEvents.Opened opened)
@@ -475,8 +488,8 @@ internal static class RouterCommands
 {
     /// <summary>The node has started.</summary>
     /// <param name="Partitions">Fetches the table.</param>
-    /// <param name="Gateway">Opens links.</param>
-    public sealed record Begin(IActorRef Partitions, IActorRef Gateway) : INoSerializationVerificationNeeded;
+    /// <param name="Links">Opens channels to other workers.</param>
+    public sealed record Begin(IActorRef Partitions, IActorRef Links) : INoSerializationVerificationNeeded;
 
     /// <summary>The node has started, and has a database in place of partitions.</summary>
     public sealed record UseDatabase(IDatabaseStore Database) : INoSerializationVerificationNeeded;

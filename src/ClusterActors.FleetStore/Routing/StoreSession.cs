@@ -36,6 +36,8 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
             client.Postpone();
         else if (failure is { } refusal)
             Reply(request, message.Kind, refusal);
+        else if (_pending.Count == 0 && request.Operation == DataOperation.Get && router.TryGet(request.Key) is { } cached)
+            SendEntry(request, message.Kind, cached);
         else if (isByKey)
             Start(request, message.Kind);
         else if (request.Operation == DataOperation.List)
@@ -115,6 +117,12 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
         else
             DataReplyWriter.WriteDone(reply, request.Mark);
         client.Send(kind, reply.WrittenSpan);
+    }
+
+    private void SendEntry(in DataRequest request, MessageKind kind, StoreResponse read)
+    {
+        var reply = ReplyBuffer.Rent();
+        client.Send(ClientCall.WriteEntry(reply, request.Mark, kind, read), reply.WrittenSpan);
     }
 
     private ClientCall Defer(in DataRequest request, MessageKind kind, StoreRequest forwarded)

@@ -79,7 +79,7 @@ internal sealed class AccessPolicy(Func<SecuritySettings> security, IReadOnlyLis
         AllocateRequest or ViewRequest or InventoryRequest.View => Security.AnonymousView ? AccessScope.Anonymous : AccessScope.Viewer,
         CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or VoterChangeRequest => AccessScope.Operator,
         InventoryRequest.RecordBackup or InventoryRequest.Retire or ReloadRequest => AccessScope.Operator,
-        BackupStreamRequest { Use: StreamUse.Read or StreamUse.Forward } => AccessScope.Operator,
+        BackupStreamRequest { Use: StreamUse.Read or StreamUse.Forward, IsShared: false } => AccessScope.Operator,
         ExchangeRequest { Use: ExchangeUse.Push, Node: null, Stream: 0 } => AccessScope.Operator,
         _ => AccessScope.Node,
     };

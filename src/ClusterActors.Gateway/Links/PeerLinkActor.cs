@@ -45,7 +45,7 @@ internal sealed class PeerLinkActor : DialedActor
 
         if (!TryOpen(response))
             return;
-        Connection.Output.WriteMessage(new BackupStreamRequest(_dial.Origin, _dial.Node, _dial.Use) { Seq = "1" });
+        Connection.Output.WriteMessage(new BackupStreamRequest(_dial.Origin, _dial.Node, _dial.Use) { Seq = "1", IsShared = _dial.IsShared });
         Connection.SetDeadline(Settings.HandshakeTimeout);
     }
 
@@ -58,7 +58,7 @@ internal sealed class PeerLinkActor : DialedActor
         else if (reply.Find("node") is not { } node || !CommandRequest.IsName(node))
             CloseWith(CloseCode.ProtocolError, "the answer to a request for a backup stream must name the node");
         else
-            OpenStream(node);
+            OpenStream(node, isShared: _dial.IsShared && reply.Find("shared") == "1");
     }
 
     protected override void OnDeadline()
@@ -75,10 +75,10 @@ internal sealed class PeerLinkActor : DialedActor
         CloseWith(CloseCode.Normal, $"{reply.Code}: {Wording.Quote(reply.Msg ?? "", Wording.SentenceCharacters)}");
     }
 
-    private void OpenStream(string node)
+    private void OpenStream(string node, bool isShared)
     {
         _granted = true;
-        BeginStream(_consumer, node, isDialed: true);
+        BeginStream(_consumer, new PeerLinkEvents.Opened(Self, node) { IsDialed = true, Address = _dial.Address, IsShared = isShared });
         NotifyOpened(isCshBBrain: false, hasOwner: true);
     }
 }
@@ -122,10 +122,13 @@ internal sealed class PeerIntake(IActorRef link)
 /// Sends and receives the replication messages of one link (PROTOCOL.md section 4.10). <paramref name="consumer"/> receives
 /// <see cref="PeerLinkEvents"/>.
 /// </summary>
-internal sealed class PeerStream(Connection connection, IActorRef link, IActorRef consumer)
+internal sealed class PeerStream(Connection connection, IActorRef link, IActorRef consumer, bool isShared)
 {
     // A primary may have 16 MiB of records in flight. Parameters double the size of small records.
     private const int MaxPendingBytes = 2 * BackupMessage.MaxBytes;
+
+    // A shared link carries the forwarded requests and responses, and a smaller window of each partition.
+    private const int MaxSharedPendingBytes = 4 * MaxPendingBytes;
 
     private readonly BackupMessageReader _reader = new();
     private readonly BackupMessageWriter _writer = new();
@@ -138,8 +141,11 @@ internal sealed class PeerStream(Connection connection, IActorRef link, IActorRe
     /// <summary>
     /// Returns the connection limits for a stream. <paramref name="timeout"/> is how long the peer may go without reading.
     /// </summary>
-    public static ConnectionSettings Bounds(ConnectionSettings usual, TimeSpan timeout) =>
-        usual with { OutputHighWater = MaxPendingBytes, OutputLimit = MaxPendingBytes, SlowConsumerTimeout = timeout, CountsInTotals = false };
+    public static ConnectionSettings Bounds(ConnectionSettings usual, TimeSpan timeout, bool isShared)
+    {
+        var limit = isShared ? MaxSharedPendingBytes : MaxPendingBytes;
+        return usual with { OutputHighWater = limit, OutputLimit = limit, SlowConsumerTimeout = timeout, CountsInTotals = false };
+    }
 
     /// <summary>
     /// Delivers a message to the consumer. Returns an error if the message is invalid; the link must then be closed.
@@ -147,12 +153,13 @@ internal sealed class PeerStream(Connection connection, IActorRef link, IActorRe
     public string? Deliver(FrameEventKind kind, ReadOnlySpan<byte> payload)
     {
         BackupMessage? message = null;
+        var channel = 0L;
         var reason = "this link accepts only binary backup messages, not text";
-        if (kind == FrameEventKind.Text || _reader.Read(payload, out message, out reason) == ReadStatus.Violation)
+        if (kind == FrameEventKind.Text || _reader.Read(payload, isShared, out message, out channel, out reason) == ReadStatus.Violation)
             return reason;
 
         IsFull |= !_intake.TryAdd(payload.Length);
-        consumer.Tell(new PeerLinkEvents.Came(link, message!, payload.Length) { Intake = _intake }, link);
+        consumer.Tell(new PeerLinkEvents.Came(link, message!, payload.Length) { Intake = _intake, Channel = channel }, link);
         return null;
     }
 
@@ -164,10 +171,10 @@ internal sealed class PeerStream(Connection connection, IActorRef link, IActorRe
     }
 
     /// <summary>Sends a message, unless the link is closing.</summary>
-    public void Send(BackupMessage message)
+    public void Send(PeerLinkCommands.Send send)
     {
         if (!_ended && !connection.IsClosing)
-            _writer.Write(connection.Output, message);
+            _writer.Write(connection.Output, send.Message, send.Channel);
     }
 
     /// <summary>Notifies the consumer, once, that the link has closed.</summary>

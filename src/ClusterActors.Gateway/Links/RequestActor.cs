@@ -112,7 +112,7 @@ internal abstract class RequestActor : AcceptedActor
         if (message is PeerLinkCommands.Accept accept && _pending?.Request is BackupStreamRequest stream)
         {
             TryAnswer(accept);
-            BeginStream(accept.Owner, stream.Node);
+            BeginStream(accept.Owner, new PeerLinkEvents.Opened(Self, stream.Node) { IsShared = accept.IsShared });
         }
         else if (_pending?.Route.TryForward(message) != true && !TryAnswer(message))
         {

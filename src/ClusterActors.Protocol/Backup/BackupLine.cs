@@ -182,12 +182,15 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
 {
     internal const int Action = 40;
 
+    /// <summary>Whether the sender asks for a shared link (PROTOCOL.md section 4.19). Version 0.7 ignores that.</summary>
+    internal bool IsShared { get; init; }
+
     /// <summary>Parses a well-formed payload. Returns the message or a human-readable error.</summary>
     internal static (Message? Message, string? Reason) Read(ReadOnlySpan<byte> payload)
     {
         string? origin = null, node = null;
         StreamUse? use = null;
-        var position = 0;
+        var (position, isShared) = (0, false);
         while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
         {
             if (name.SequenceEqual("use"u8))
@@ -198,6 +201,7 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
                 continue;
             }
 
+            isShared |= name.SequenceEqual("shared"u8) && value.SequenceEqual("1"u8);
             var isOrigin = name.SequenceEqual("origin"u8);
             if (!isOrigin && !name.SequenceEqual("node"u8))
                 continue;
@@ -208,7 +212,7 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
         }
 
         return origin is not null && node is not null && use is { } given
-            ? (new BackupStreamRequest(origin, node, given), null)
+            ? (new BackupStreamRequest(origin, node, given) { IsShared = isShared && given == StreamUse.Forward }, null)
             : (null, "action 40 needs origin, node and use");
     }
 
@@ -218,5 +222,7 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
         parameters.Add("origin"u8, Origin);
         parameters.Add("node"u8, Node);
         parameters.AddUtf8("use"u8, BackupWireNames.Of(Use));
+        if (IsShared)
+            parameters.Add("shared"u8, 1);
     }
 }

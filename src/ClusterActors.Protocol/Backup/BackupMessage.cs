@@ -149,6 +149,15 @@ public abstract record BackupMessage
     {
         internal override ReadOnlyMemory<byte> Body => Items;
     }
+
+    /// <summary>Action 51, on a shared link: asks for a stream on the message's channel (PROTOCOL.md section 4.19).</summary>
+    internal sealed record OpenChannel(string Origin, StreamUse Use) : BackupMessage;
+
+    /// <summary>Action 52: grants the stream.</summary>
+    internal sealed record ChannelOpened : BackupMessage;
+
+    /// <summary>Action 53: refuses or ends the stream.</summary>
+    internal sealed record CloseChannel(string? Why) : BackupMessage;
 }
 
 /// <summary>Why a replica refused a message (PROTOCOL.md section 4.10).</summary>

@@ -21,15 +21,19 @@ public sealed class BackupMessageReader
     /// <param name="message">The message, if it is valid.</param>
     /// <param name="reason">The error otherwise. Close the link with <see cref="Frames.CloseCode.ProtocolError"/>.</param>
     /// <returns><see cref="ReadStatus.Done"/> or <see cref="ReadStatus.Violation"/>.</returns>
-    public ReadStatus Read(ReadOnlySpan<byte> payload, out BackupMessage? message, out string? reason)
+    public ReadStatus Read(ReadOnlySpan<byte> payload, out BackupMessage? message, out string? reason) => Read(payload, isShared: false, out message, out _, out reason);
+
+    /// <summary>Reads a message that begins with its channel if the link is a shared one.</summary>
+    internal ReadStatus Read(ReadOnlySpan<byte> payload, bool isShared, out BackupMessage? message, out long channel, out string? reason)
     {
-        message = null;
+        (message, channel) = (null, 0);
         reason = Split(payload, out var parameters, out var body);
         if (reason is not null)
             return ReadStatus.Violation;
 
         var line = new BackupLine(parameters, body);
-        var read = ReadMessage(ref line);
+        channel = isShared ? line.Number("channel"u8) : 0;
+        var read = ReadMessage(ref line, isShared);
         line.End();
         reason = line.Error;
         if (reason is not null)
@@ -55,7 +59,7 @@ public sealed class BackupMessageReader
             : $"check {Wording.Quote(payload[(end - digits.Length)..end])} must be {sum:x8}: the message was corrupted in transit";
     }
 
-    private BackupMessage? ReadMessage(ref BackupLine line)
+    private BackupMessage? ReadMessage(ref BackupLine line, bool isShared)
     {
         var action = line.Number("action"u8);
         switch (action)
@@ -88,8 +92,14 @@ public sealed class BackupMessageReader
                 return ReadFetch(ref line);
             case 50:
                 return new BackupMessage.Forwarded(line.Number("received"u8), line.Records());
+            case 51 when isShared:
+                return ReadOpenChannel(ref line);
+            case 52 when isShared:
+                return new BackupMessage.ChannelOpened();
+            case 53 when isShared:
+                return new BackupMessage.CloseChannel(line.Text("why"u8));
             default:
-                line.Fail($"action {action} is not valid on a backup stream; expected 41 to 47, or 50");
+                line.Fail($"action {action} is not valid on a backup stream; expected 41 to 47, or 50{(isShared ? " to 53" : "")}");
                 return null;
         }
     }
@@ -106,6 +116,17 @@ public sealed class BackupMessageReader
                 Last = line.IsNext("last"u8) ? line.Point("last"u8) : null,
                 Why = line.Text("why"u8),
             };
+    }
+
+    private static BackupMessage.OpenChannel? ReadOpenChannel(ref BackupLine line)
+    {
+        var origin = "";
+        origin = line.Store("origin"u8, ref origin);
+        var word = line.Value("use"u8);
+        if (BackupWireNames.ToUse(word) is { } use and not StreamUse.Read)
+            return new BackupMessage.OpenChannel(origin, use);
+        line.Fail("use"u8, word, "copy or forward");
+        return null;
     }
 
     private static AckRefusal? ReadRefusal(ref BackupLine line)

@@ -17,13 +17,19 @@ public sealed class BackupMessageWriter
 
     /// <summary>Writes one message. The records are copied once.</summary>
     /// <exception cref="ArgumentException">The message exceeds the size limit.</exception>
-    public void Write(IBufferWriter<byte> output, BackupMessage message)
+    public void Write(IBufferWriter<byte> output, BackupMessage message) => Write(output, message, channel: 0);
+
+    /// <summary>Writes a message for a channel of a shared link, or with 0 for a link of its own.</summary>
+    internal void Write(IBufferWriter<byte> output, BackupMessage message, long channel)
     {
         ArgumentNullException.ThrowIfNull(output);
         ArgumentNullException.ThrowIfNull(message);
         var body = message.Body.Span;
         _line.ResetWrittenCount();
-        WriteParameters(new ParameterWriter(_line), message);
+        var parameters = new ParameterWriter(_line);
+        if (channel != 0)
+            parameters.Add("channel"u8, channel);
+        WriteParameters(parameters, message);
         var check = Crc32C.Of(_line.WrittenSpan, body);
         _line.Write("&check="u8);
         _ = check.TryFormat(_line.GetSpan(8), out var digits, "x8", CultureInfo.InvariantCulture);
@@ -119,6 +125,18 @@ public sealed class BackupMessageWriter
             case BackupMessage.Forwarded forwarded:
                 line.Add("action"u8, 50);
                 line.Add("received"u8, forwarded.Received);
+                break;
+            case BackupMessage.OpenChannel open:
+                line.Add("action"u8, 51);
+                line.Add("origin"u8, open.Origin);
+                line.AddUtf8("use"u8, BackupWireNames.Of(open.Use));
+                break;
+            case BackupMessage.ChannelOpened:
+                line.Add("action"u8, 52);
+                break;
+            case BackupMessage.CloseChannel close:
+                line.Add("action"u8, 53);
+                AddText(ref line, "why"u8, close.Why);
                 break;
         }
     }

@@ -9,19 +9,19 @@ namespace ClusterActors.Store.Entries;
 [EditorBrowsable(Never)]
 public sealed class EntriesView : IDisposable
 {
-    private readonly Rocks _rocks;
+    private readonly KeySpace _keys;
     private readonly nint _snapshot;
     private readonly nint _options;
     private bool _isDisposed;
 
-    internal EntriesView(string directory, Rocks rocks)
+    internal EntriesView(string directory, KeySpace keys)
     {
-        rocks.Enter();
-        _rocks = rocks;
-        (_snapshot, _options) = rocks.CreateSnapshot();
+        keys.Rocks.Enter();
+        _keys = keys;
+        (_snapshot, _options) = keys.Rocks.CreateSnapshot();
         try
         {
-            Applied = EntryStore.ReadMark(rocks, _options, directory).Point;
+            Applied = EntryStore.ReadMark(keys, _options, directory).Point;
         }
         catch
         {
@@ -45,7 +45,7 @@ public sealed class EntriesView : IDisposable
         var records = new ArrayBufferWriter<byte>();
         byte[] last = [];
         var count = 0;
-        using var cursor = new EntryCursor(_rocks, _options);
+        using var cursor = new EntryCursor(_keys, _options);
         for (var found = EntryListing.SeekAfter(cursor, default, after); found; found = cursor.Next(EntriesOnly))
         {
             var stored = cursor.Value;
@@ -85,8 +85,8 @@ public sealed class EntriesView : IDisposable
         if (_isDisposed)
             return;
         _isDisposed = true;
-        _rocks.Release(_snapshot, _options);
-        _rocks.Leave();
+        _keys.Rocks.Release(_snapshot, _options);
+        _keys.Rocks.Leave();
     }
 
     private RangeHash Hash(ReadOnlySpan<byte> after, ReadOnlyMemory<byte>? through, long maxEntries)
@@ -96,7 +96,7 @@ public sealed class EntriesView : IDisposable
         var count = 0L;
         byte[] last = [];
         Span<byte> lengths = stackalloc byte[2 * sizeof(int)];
-        using var cursor = new EntryCursor(_rocks, _options);
+        using var cursor = new EntryCursor(_keys, _options);
         for (var found = EntryListing.SeekAfter(cursor, default, after); found; found = cursor.Next(EntriesOnly))
         {
             var key = cursor.Key[1..];

@@ -26,7 +26,7 @@ internal static class EntryListing
         return new EntryPage(names, false);
     }
 
-    public static IReadOnlyList<EntryName> Expired(EntryCursor cursor, Rocks rocks, long until, int limit, EntryName? after)
+    public static IReadOnlyList<EntryName> Expired(EntryCursor cursor, KeySpace keys, long until, int limit, EntryName? after)
     {
         var names = new List<EntryName>();
         Span<byte> buffer = stackalloc byte[EntryLayout.MaxKeyBytes];
@@ -37,7 +37,7 @@ internal static class EntryListing
             if (expiry > until)
                 break;
             var key = cursor.Key[EntryLayout.ExpiryPrefix..];
-            if (rocks.Get(EntryLayout.WriteKey(buffer, key)) is { } stored && EntryLayout.ReadExpiry(stored) == expiry)
+            if (keys.Get(EntryLayout.WriteKey(buffer, key)) is { } stored && EntryLayout.ReadExpiry(stored) == expiry)
                 names.Add(new EntryName(key.ToArray(), EntryLayout.ReadVersion(stored), expiry));
         }
 
@@ -67,41 +67,44 @@ public sealed record EntryPage(IReadOnlyList<EntryName> Names, bool HasMore);
 /// <summary>Iterates over RocksDB keys in order. Not thread-safe.</summary>
 internal sealed unsafe class EntryCursor : IDisposable
 {
-    private readonly Rocks _rocks;
+    private readonly KeySpace _keys;
     private readonly bool _hasEntered;
     private nint _iterator;
 
     /// <summary>Creates a cursor over the current data. It keeps the database open.</summary>
     /// <exception cref="ObjectDisposedException">The database is closed.</exception>
-    public EntryCursor(Rocks rocks)
+    public EntryCursor(KeySpace keys)
     {
-        rocks.Enter();
+        keys.Rocks.Enter();
         _hasEntered = true;
-        _rocks = rocks;
-        _iterator = rocks.Iterate(0);
+        _keys = keys;
+        _iterator = keys.Rocks.Iterate(0);
     }
 
     /// <summary>
     /// Creates a cursor. The caller keeps the database open and the read options alive until it is disposed of.
     /// </summary>
-    public EntryCursor(Rocks rocks, nint readOptions)
+    public EntryCursor(KeySpace keys, nint readOptions)
     {
-        _rocks = rocks;
-        _iterator = rocks.Iterate(readOptions);
+        _keys = keys;
+        _iterator = keys.Rocks.Iterate(readOptions);
     }
 
-    /// <summary>The current RocksDB key, valid until the cursor moves.</summary>
-    public ReadOnlySpan<byte> Key => new((void*)RocksApi.Key(_iterator, out var length), checked((int)length));
+    /// <summary>The current key without the prefix of its store, valid until the cursor moves.</summary>
+    public ReadOnlySpan<byte> Key => WholeKey[_keys.Prefix.Length..];
 
     /// <summary>The current stored bytes, valid until the cursor moves.</summary>
     public ReadOnlySpan<byte> Value => new((void*)RocksApi.Value(_iterator, out var length), checked((int)length));
+
+    private ReadOnlySpan<byte> WholeKey => new((void*)RocksApi.Key(_iterator, out var length), checked((int)length));
 
     /// <summary>
     /// Moves to the first key at or after <paramref name="key"/>. Returns whether one exists and has the prefix.
     /// </summary>
     public bool Seek(ReadOnlySpan<byte> key, ReadOnlySpan<byte> prefix)
     {
-        RocksApi.Seek(_iterator, key, key.Length);
+        byte[] whole = [.. _keys.Prefix, .. key];
+        RocksApi.Seek(_iterator, whole, whole.Length);
         return IsWithin(prefix);
     }
 
@@ -119,10 +122,10 @@ internal sealed unsafe class EntryCursor : IDisposable
         RocksApi.DestroyIterator(_iterator);
         _iterator = 0;
         if (_hasEntered)
-            _rocks.Leave();
+            _keys.Rocks.Leave();
     }
 
-    private bool IsWithin(ReadOnlySpan<byte> prefix) => _rocks.IsValid(_iterator) && Key.StartsWith(prefix);
+    private bool IsWithin(ReadOnlySpan<byte> prefix) => _keys.Rocks.IsValid(_iterator) && WholeKey.StartsWith(_keys.Prefix) && Key.StartsWith(prefix);
 }
 
 /// <summary>The hash of a key range. It is equal in two stores that applied the same records.</summary>

@@ -22,11 +22,12 @@ public sealed class EntryStore : IDisposable
     private LogPoint _flushed;
     private bool _isDisposed;
 
-    private EntryStore(string directory, Rocks rocks, AppliedMark mark)
+    private EntryStore(string directory, KeySpace keys, AppliedMark mark)
     {
         _directory = directory;
-        _rocks = rocks;
-        _writer = new EntryWriter(rocks) { HasExpiries = mark.HasExpiries };
+        Keys = keys;
+        _rocks = keys.Rocks;
+        _writer = new EntryWriter(keys) { HasExpiries = mark.HasExpiries };
         _mark = mark;
         _flushed = mark.Point;
     }
@@ -37,8 +38,13 @@ public sealed class EntryStore : IDisposable
     /// <summary>The last applied record known to be on disk. A restart does not need the log segments up to it.</summary>
     public LogPoint Flushed => _flushed;
 
-    /// <summary>Number of removals that were applied since the store was opened. Read it while nothing is being applied.</summary>
-    internal long Removals => _writer.Removals;
+    /// <summary>Number of removals that were applied since the database was opened.</summary>
+    internal long Removals => _rocks.Removals;
+
+    /// <summary>Whether any entry ever had an expiry.</summary>
+    internal bool HasExpiries => Volatile.Read(ref _mark).HasExpiries;
+
+    internal KeySpace Keys { get; }
 
     /// <summary>Checks that the native RocksDB library can be loaded.</summary>
     /// <exception cref="EntriesLibraryException">Loading failed. The message names the library and the reason.</exception>
@@ -67,7 +73,7 @@ public sealed class EntryStore : IDisposable
             throw new EntriesFailedException("create", directory, failure);
         }
 
-        return new EntryStore(directory, Rocks.Open(directory, options, create: true), new AppliedMark(LogPoint.Beginning, false));
+        return new EntryStore(directory, new KeySpace(Rocks.Open(directory, options, create: true), []), new AppliedMark(LogPoint.Beginning, false));
     }
 
     /// <summary>Opens an existing store or checkpoint.</summary>
@@ -86,7 +92,8 @@ public sealed class EntryStore : IDisposable
         {
             if (options.VerifyAtOpen)
                 rocks.Verify();
-            return new EntryStore(directory, rocks, ReadMark(rocks, 0, directory));
+            var keys = new KeySpace(rocks, []);
+            return new EntryStore(directory, keys, ReadMark(keys, 0, directory));
         }
         catch
         {
@@ -151,20 +158,8 @@ public sealed class EntryStore : IDisposable
     /// <exception cref="ObjectDisposedException">The store is closed.</exception>
     public Entry? Get(ReadOnlySpan<byte> key)
     {
-        if (key.Length is 0 or > RecordLimits.MaxKeyBytes)
-            return null;
-        Span<byte> buffer = stackalloc byte[EntryLayout.MaxKeyBytes];
-        _rocks.Enter();
-        try
-        {
-            return _rocks.Get(EntryLayout.WriteKey(buffer, key)) is { } stored
-                ? new Entry(EntryLayout.ReadVersion(stored), EntryLayout.ReadExpiry(stored), stored.AsMemory(EntryLayout.HeaderBytes))
-                : null;
-        }
-        finally
-        {
-            _rocks.Leave();
-        }
+        TryGet(key, mayBlock: true, out var entry);
+        return entry;
     }
 
     /// <summary>Lists keys in byte order.</summary>
@@ -190,7 +185,7 @@ public sealed class EntryStore : IDisposable
     public EntryPage List(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, int maxBytes, Func<LogPoint, long, bool> isOver)
     {
         ArgumentNullException.ThrowIfNull(isOver);
-        using var cursor = new EntryCursor(_rocks);
+        using var cursor = new EntryCursor(Keys);
         return EntryListing.List(cursor, prefix, after, limit, maxBytes, isOver);
     }
 
@@ -201,15 +196,15 @@ public sealed class EntryStore : IDisposable
     /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     public IReadOnlyList<EntryName> Expired(long until, int limit, EntryName? after = null)
     {
-        using var cursor = new EntryCursor(_rocks);
-        return EntryListing.Expired(cursor, _rocks, until, limit, after);
+        using var cursor = new EntryCursor(Keys);
+        return EntryListing.Expired(cursor, Keys, until, limit, after);
     }
 
     /// <summary>Returns the earliest expiry in Unix milliseconds; <see langword="null"/> if no entry expires.</summary>
     /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     public long? NextExpiry()
     {
-        using var cursor = new EntryCursor(_rocks);
+        using var cursor = new EntryCursor(Keys);
         return EntryListing.NextExpiry(cursor);
     }
 
@@ -217,7 +212,7 @@ public sealed class EntryStore : IDisposable
     /// Opens a snapshot at a batch boundary. Dispose of it promptly, because it keeps overwritten entries on disk.
     /// </summary>
     /// <exception cref="ObjectDisposedException">The store is closed.</exception>
-    public EntriesView OpenView() => new(_directory, _rocks);
+    public EntriesView OpenView() => new(_directory, Keys);
 
     /// <summary>Flushes the applied records to disk.</summary>
     /// <returns>The last flushed record.</returns>
@@ -266,7 +261,51 @@ public sealed class EntryStore : IDisposable
             return;
         _isDisposed = true;
         _writer.Dispose();
-        _rocks.Close();
+        if (Keys.Prefix.IsEmpty)
+            _rocks.Close();
+        else
+            _rocks.Leave();
+    }
+
+    /// <summary>Opens another store in this database, whose keys have a prefix.</summary>
+    internal EntryStore Within(byte[] prefix)
+    {
+        var keys = new KeySpace(_rocks, prefix);
+        _rocks.Enter();
+        try
+        {
+            return new EntryStore(_directory, keys, ReadMark(keys, 0, _directory));
+        }
+        catch
+        {
+            _rocks.Leave();
+            throw;
+        }
+    }
+
+    /// <summary>Like <see cref="Get"/>. Returns false if the read needs the disk, but must not block.</summary>
+    internal bool TryGet(ReadOnlySpan<byte> key, bool mayBlock, out Entry? entry)
+    {
+        entry = null;
+        if (key.Length is 0 or > RecordLimits.MaxKeyBytes)
+            return true;
+        var name = EntryLayout.WriteKey(stackalloc byte[1 + key.Length], key);
+        _rocks.Enter();
+        try
+        {
+            byte[]? stored;
+            if (mayBlock)
+                stored = Keys.Get(name);
+            else if (!Keys.TryGetCached(name, out stored))
+                return false;
+            if (stored is not null)
+                entry = new Entry(EntryLayout.ReadVersion(stored), EntryLayout.ReadExpiry(stored), stored.AsMemory(EntryLayout.HeaderBytes));
+            return true;
+        }
+        finally
+        {
+            _rocks.Leave();
+        }
     }
 
     /// <summary>
@@ -289,9 +328,9 @@ public sealed class EntryStore : IDisposable
         }
     }
 
-    internal static AppliedMark ReadMark(Rocks rocks, nint readOptions, string directory)
+    internal static AppliedMark ReadMark(KeySpace keys, nint readOptions, string directory)
     {
-        if (rocks.Get(EntryLayout.AppliedKey, readOptions) is not { } bytes)
+        if (keys.Get(EntryLayout.AppliedKey, readOptions) is not { } bytes)
             return new AppliedMark(LogPoint.Beginning, false);
         return bytes.Length == EntryLayout.AppliedBytes
             ? EntryLayout.ReadApplied(bytes)

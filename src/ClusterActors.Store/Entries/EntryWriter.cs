@@ -7,7 +7,7 @@ namespace ClusterActors.Store.Entries;
 /// Turns records into one RocksDB batch and maintains the expiry index. It writes only the last record of each key, in key
 /// order, so that each insert is close to the previous one. Not thread-safe.
 /// </summary>
-internal sealed class EntryWriter(Rocks rocks) : IDisposable
+internal sealed class EntryWriter(KeySpace keys) : IDisposable
 {
     private readonly record struct Change(ReadOnlyMemory<byte> Record, int KeyLength, long Sequence) : IComparable<Change>
     {
@@ -18,19 +18,17 @@ internal sealed class EntryWriter(Rocks rocks) : IDisposable
 
     private readonly nint _batch = RocksApi.CreateBatch();
     private readonly ArrayBufferWriter<byte> _value = new();
+    private readonly byte[] _key = new byte[KeySpace.MaxKeyBytes];
     private readonly List<Change> _changes = [];
 
     /// <summary>Whether there may be entries with an expiry.</summary>
     public bool HasExpiries { get; set; }
 
-    /// <summary>Number of removals that were added since the store was opened.</summary>
-    public long Removals { get; private set; }
-
     /// <summary>Adds a record. Its bytes must not change before <see cref="Clear"/>.</summary>
     public void Add(in LogRecord record, ReadOnlyMemory<byte> bytes)
     {
         if (record.Operation == RecordOperation.Remove)
-            Removals++;
+            keys.Rocks.CountRemoval();
         if (record.Operation != RecordOperation.Term)
             _changes.Add(new Change(bytes, record.Key.Length, record.Point.Sequence));
     }
@@ -53,7 +51,7 @@ internal sealed class EntryWriter(Rocks rocks) : IDisposable
             Put(EntryLayout.AppliedKey, bytes);
         }
 
-        rocks.Write(_batch);
+        keys.Rocks.Write(_batch);
         return mark;
     }
 
@@ -83,14 +81,22 @@ internal sealed class EntryWriter(Rocks rocks) : IDisposable
             Put(key, Value(record));
     }
 
-    private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => RocksApi.Put(_batch, key, key.Length, value, value.Length);
+    private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        var stored = keys.Prefixed(key, _key);
+        RocksApi.Put(_batch, stored, stored.Length, value, value.Length);
+    }
 
-    private void Delete(ReadOnlySpan<byte> key) => RocksApi.Delete(_batch, key, key.Length);
+    private void Delete(ReadOnlySpan<byte> key)
+    {
+        var stored = keys.Prefixed(key, _key);
+        RocksApi.Delete(_batch, stored, stored.Length);
+    }
 
     private long ExpiryOf(ReadOnlySpan<byte> key)
     {
         Span<byte> buffer = stackalloc byte[EntryLayout.MaxKeyBytes];
-        return rocks.Get(EntryLayout.WriteKey(buffer, key)) is { } stored ? EntryLayout.ReadExpiry(stored) : 0;
+        return keys.Get(EntryLayout.WriteKey(buffer, key)) is { } stored ? EntryLayout.ReadExpiry(stored) : 0;
     }
 
     private ReadOnlySpan<byte> Value(in LogRecord record)

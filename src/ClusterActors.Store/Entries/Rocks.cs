@@ -13,6 +13,7 @@ internal sealed partial class Rocks
 {
     private const int Closed = 1 << 30;
     private const int BufferParts = 8;
+    private const int BlockCacheTier = 1;
 
     // The default of max_compaction_bytes, in multiples of target_file_size_base.
     private const int UsualCompactionFiles = 25;
@@ -25,19 +26,28 @@ internal sealed partial class Rocks
     private readonly nint _database;
     private readonly nint _options;
     private readonly nint _read = RocksApi.CreateReadOptions();
+    private readonly nint _readCached = RocksApi.CreateReadOptions();
     private readonly nint _write = RocksApi.CreateWriteOptions();
     private readonly nint _flush = RocksApi.CreateFlushOptions();
     private int _users = 1;
+    private long _removals;
 
     private Rocks(string directory, nint database, nint options, long fileBytes)
     {
         (_directory, _database, _options, _fileBytes) = (directory, database, options, fileBytes);
         RocksApi.DisableLog(_write, 1);
+        RocksApi.SetReadTier(_readCached, BlockCacheTier);
         RocksApi.SetWait(_flush, 1);
 
         // Otherwise a flush under load waits for a compaction, which takes seconds.
         RocksApi.SetAllowWriteStall(_flush, 1);
     }
+
+    /// <summary>The number of removals since the database was opened.</summary>
+    public long Removals => Interlocked.Read(ref _removals);
+
+    /// <summary>Called on any thread before an <see cref="EntriesDamagedException"/> is thrown.</summary>
+    public Action<string>? Damaged { get; set; }
 
     /// <summary>Opens or creates the database in a directory.</summary>
     /// <exception cref="EntriesLibraryException">This system cannot load RocksDB.</exception>
@@ -93,35 +103,62 @@ internal sealed partial class Rocks
         RocksApi.Close(_database);
         RocksApi.DestroyOptions(_options);
         RocksApi.DestroyReadOptions(_read);
+        RocksApi.DestroyReadOptions(_readCached);
         RocksApi.DestroyWriteOptions(_write);
         RocksApi.DestroyFlushOptions(_flush);
     }
 
     /// <summary>Returns the stored bytes of a key, or <see langword="null"/>. Read options of 0 read the current data.</summary>
-    public unsafe byte[]? Get(ReadOnlySpan<byte> key, nint readOptions = 0)
+    public byte[]? Get(ReadOnlySpan<byte> key, nint readOptions = 0)
     {
         nint error = 0;
         var found = RocksApi.Get(_database, readOptions == 0 ? _read : readOptions, key, key.Length, ref error);
-        Check("read", _directory, error);
-        if (found == 0)
-            return null;
+        Check("read", error);
+        return Take(found);
+    }
+
+    /// <summary>Reads a key without the disk. Returns false if that is not possible, or fails for any other reason.</summary>
+    public bool TryGetCached(ReadOnlySpan<byte> key, out byte[]? stored)
+    {
+        nint error = 0;
+        stored = Take(RocksApi.Get(_database, _readCached, key, key.Length, ref error));
+        if (error != 0)
+            RocksApi.Free(error);
+        return error == 0;
+    }
+
+    /// <summary>Deletes the keys from one up to, but not including, another.</summary>
+    public void DeleteRange(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end)
+    {
+        var batch = RocksApi.CreateBatch();
         try
         {
-            var value = RocksApi.FoundValue(found, out var length);
-            return new ReadOnlySpan<byte>((void*)value, checked((int)length)).ToArray();
+            RocksApi.DeleteRange(batch, first, first.Length, end, end.Length);
+            Write(batch);
+            CountRemoval();
         }
         finally
         {
-            RocksApi.DestroyFound(found);
+            RocksApi.DestroyBatch(batch);
         }
     }
+
+    /// <summary>Marks the files of a range for a background compaction.</summary>
+    public void SuggestCompaction(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
+    {
+        nint error = 0;
+        RocksApi.SuggestCompactRange(_database, first, first.Length, last, last.Length, ref error);
+        Check("compact", error);
+    }
+
+    public void CountRemoval() => Interlocked.Increment(ref _removals);
 
     /// <summary>Writes a batch atomically.</summary>
     public void Write(nint batch)
     {
         nint error = 0;
         RocksApi.Write(_database, _write, batch, ref error);
-        Check("write", _directory, error);
+        Check("write", error);
     }
 
     /// <summary>Flushes the write buffers to disk.</summary>
@@ -129,7 +166,7 @@ internal sealed partial class Rocks
     {
         nint error = 0;
         RocksApi.Flush(_database, _flush, ref error);
-        Check("flush", _directory, error);
+        Check("flush", error);
     }
 
     /// <summary>Merges all levels, in small steps because each step writes its output before it deletes its input.</summary>
@@ -164,7 +201,7 @@ internal sealed partial class Rocks
     {
         nint error = 0;
         RocksApi.Verify(_database, ref error);
-        Check("verify", _directory, error);
+        Check("verify", error);
     }
 
     /// <summary>Writes a copy to another directory of the same file system.</summary>
@@ -172,11 +209,11 @@ internal sealed partial class Rocks
     {
         nint error = 0;
         var checkpoint = RocksApi.CreateCheckpoint(_database, ref error);
-        Check("copy", _directory, error);
+        Check("copy", error);
         try
         {
             RocksApi.SaveCheckpoint(checkpoint, target, 0, ref error);
-            Check("copy", _directory, error);
+            Check("copy", error);
             DirectorySync.Sync(Path.GetDirectoryName(Path.GetFullPath(target))!);
         }
         catch (Exception failure) when (failure is IOException and not EntriesFailedException)
@@ -214,7 +251,7 @@ internal sealed partial class Rocks
             return true;
         nint error = 0;
         RocksApi.GetError(iterator, ref error);
-        Check("read", _directory, error);
+        Check("read", error);
         return false;
     }
 
@@ -235,16 +272,36 @@ internal sealed partial class Rocks
     {
         nint error = 0;
         RocksApi.SetOptions(_database, 1, ["max_compaction_bytes"], [$"{_fileBytes * files}"], ref error);
-        Check("compact", _directory, error);
+        Check("compact", error);
     }
 
-    private static void Check(string operation, string directory, nint error)
+    private void Check(string operation, nint error) => Check(operation, _directory, error, Damaged);
+
+    private static unsafe byte[]? Take(nint found)
+    {
+        if (found == 0)
+            return null;
+        try
+        {
+            var value = RocksApi.FoundValue(found, out var length);
+            return new ReadOnlySpan<byte>((void*)value, checked((int)length)).ToArray();
+        }
+        finally
+        {
+            RocksApi.DestroyFound(found);
+        }
+    }
+
+    private static void Check(string operation, string directory, nint error, Action<string>? damaged = null)
     {
         if (error == 0)
             return;
         var message = Marshal.PtrToStringUTF8(error)!;
         RocksApi.Free(error);
-        throw Translate(operation, directory, message);
+        var failure = Translate(operation, directory, message);
+        if (failure is EntriesDamagedException)
+            damaged?.Invoke(failure.Message);
+        throw failure;
     }
 
     private static string TextOf(EntriesOptions options, bool create) => string.Join(';', [

@@ -40,6 +40,9 @@ internal static partial class RocksApi
     [LibraryImport(Library, EntryPoint = "rocksdb_compact_range")]
     public static partial void CompactRange(nint database, nint firstKey, nint firstLength, nint lastKey, nint lastLength);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_suggest_compact_range")]
+    public static partial void SuggestCompactRange(nint database, ReadOnlySpan<byte> firstKey, nint firstLength, ReadOnlySpan<byte> lastKey, nint lastLength, ref nint error);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_disable_manual_compaction")]
     public static partial void DisableManualCompaction(nint database);
 
@@ -105,6 +108,12 @@ internal static partial class RocksApi
 
     [LibraryImport(Library, EntryPoint = "rocksdb_writebatch_delete")]
     public static partial void Delete(nint batch, ReadOnlySpan<byte> key, nint length);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_writebatch_delete_range")]
+    public static partial void DeleteRange(nint batch, ReadOnlySpan<byte> firstKey, nint firstLength, ReadOnlySpan<byte> endKey, nint endLength);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_read_tier")]
+    public static partial void SetReadTier(nint readOptions, int tier);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_create")]
     public static partial nint CreateReadOptions();

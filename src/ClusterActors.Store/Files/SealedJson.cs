@@ -20,17 +20,24 @@ public static class SealedJson
 
     /// <summary>Serializes a file.</summary>
     /// <param name="writeMembers">Writes the content as members of the object.</param>
-    public static byte[] Write(Action<Utf8JsonWriter> writeMembers)
-    {
-        ArgumentNullException.ThrowIfNull(writeMembers);
-        return Write(writeMembers, Convert.ToHexStringLower(SHA256.HashData(Write(writeMembers, ""))));
-    }
+    public static byte[] Write(Action<Utf8JsonWriter> writeMembers) => Write(Format, writeMembers);
 
     /// <summary>Reads and validates a file.</summary>
     /// <param name="file">The file.</param>
     /// <param name="read">Parses the content, or throws <see cref="FormatException"/>.</param>
     /// <param name="write">Serializes the whole file again.</param>
     public static Stored<T> Load<T>(DurableFile file, Func<JsonElement, T> read, Func<T, byte[]> write)
+        where T : class => Load(file, read, write, Format);
+
+    /// <summary>Serializes a file in a later format, which older versions refuse.</summary>
+    internal static byte[] Write(int format, Action<Utf8JsonWriter> writeMembers)
+    {
+        ArgumentNullException.ThrowIfNull(writeMembers);
+        return Write(format, writeMembers, Convert.ToHexStringLower(SHA256.HashData(Write(format, writeMembers, ""))));
+    }
+
+    /// <summary>Reads a file in any format up to <paramref name="newest"/>. <paramref name="write"/> must keep the format.</summary>
+    internal static Stored<T> Load<T>(DurableFile file, Func<JsonElement, T> read, Func<T, byte[]> write, int newest)
         where T : class
     {
         ArgumentNullException.ThrowIfNull(file);
@@ -43,14 +50,14 @@ public static class SealedJson
                 return new Stored<T>.Missing();
             using var document = JsonDocument.Parse(bytes);
             var format = FormatOf(document.RootElement);
-            if (format > Format && IsSealed(bytes))
+            if (format > newest && IsSealed(bytes))
             {
-                var newer = new NewerFormatException(file.FilePath, $"its {FormatName} is {format}, but this version supports {Format}");
+                var newer = new NewerFormatException(file.FilePath, $"its {FormatName} is {format}, but this version supports {newest}");
                 return new Stored<T>.Damaged(newer.Message, true) { Newer = newer };
             }
 
-            if (format != Format)
-                throw new FormatException($"its {FormatName} is {format}, but this version supports {Format}");
+            if (format < Format || format > newest)
+                throw new FormatException($"its {FormatName} is {format}, but this version supports {newest}");
             var value = read(document.RootElement);
             return write(value).AsSpan().SequenceEqual(bytes)
                 ? new Stored<T>.Found(value)
@@ -75,7 +82,7 @@ public static class SealedJson
         }
     }
 
-    private static long FormatOf(JsonElement root) => root.ValueKind == JsonValueKind.Object
+    internal static long FormatOf(JsonElement root) => root.ValueKind == JsonValueKind.Object
         ? root.Whole(FormatName, 0, int.MaxValue)
         : throw new FormatException("it is not a JSON object");
 
@@ -88,13 +95,13 @@ public static class SealedJson
             && Convert.ToHexStringLower(SHA256.HashData([.. bytes[..begin], .. bytes[end..]])) == Encoding.Latin1.GetString(bytes[begin..end]);
     }
 
-    private static byte[] Write(Action<Utf8JsonWriter> writeMembers, string seal)
+    private static byte[] Write(int format, Action<Utf8JsonWriter> writeMembers, string seal)
     {
         using var bytes = new MemoryStream();
         using (var json = new Utf8JsonWriter(bytes, Options))
         {
             json.WriteStartObject();
-            json.WriteNumber(FormatName, Format);
+            json.WriteNumber(FormatName, format);
             writeMembers(json);
             json.WriteString(SealName, seal);
             json.WriteEndObject();

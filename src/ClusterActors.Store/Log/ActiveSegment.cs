@@ -26,6 +26,9 @@ internal sealed class ActiveSegment : IDisposable
     /// <summary>The highest durable mark in the segment.</summary>
     public long Marked { get; private set; }
 
+    /// <summary>The bytes after the data.</summary>
+    public long Room => _capacity - Segment.End;
+
     /// <summary>Durably creates the next segment of a synced log.</summary>
     /// <param name="disk">The directory.</param>
     /// <param name="before">The last record of the log.</param>

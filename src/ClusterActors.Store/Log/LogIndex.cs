@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.Collections.Immutable;
 
 namespace ClusterActors.Store.Log;
@@ -37,6 +38,13 @@ public sealed record LogIndex
 
     internal static LogIndex After(LogPoint point) => new() { Base = point, Terms = [], Last = point, Durable = point.Sequence };
 
+    /// <summary>Throws unless a sequence is that of a retained record, or directly follows the last.</summary>
+    internal void CheckReadable(long sequence)
+    {
+        if (sequence <= Base.Sequence || sequence > Last.Sequence + 1)
+            throw new ArgumentOutOfRangeException(nameof(sequence), sequence, $"the log has records {Base.Sequence + 1} to {Last.Sequence}");
+    }
+
     internal LogIndex With(ImmutableArray<LogPoint> terms, LogPoint last) => this with
     {
         Terms = terms[0].Term == Last.Term ? Terms.AddRange(terms.AsSpan()[1..]) : Terms.AddRange(terms),
@@ -58,10 +66,9 @@ public sealed record LogIndex
 }
 
 /// <summary>Reads consecutive records from log segments and verifies their checksums.</summary>
-/// <param name="disk">The directory.</param>
 /// <param name="maxBytes">Maximum bytes. The first record is read even if it is larger.</param>
 /// <param name="last">Sequence of the last record to read.</param>
-internal sealed class LogReader(ILogDisk disk, int maxBytes, long last)
+internal sealed class LogReader(int maxBytes, long last)
 {
     private readonly ArrayBufferWriter<byte> _bytes = new();
     private readonly ImmutableArray<LogPoint>.Builder _terms = ImmutableArray.CreateBuilder<LogPoint>(1);
@@ -73,7 +80,7 @@ internal sealed class LogReader(ILogDisk disk, int maxBytes, long last)
 
     /// <summary>Reads records from one segment, starting at a sequence in it.</summary>
     /// <exception cref="LogDamagedException">A log record is corrupt.</exception>
-    public void Add(ILogFile file, Segment segment, long from)
+    public void Add(ILogFile file, string path, Segment segment, long from)
     {
         using var reader = new SegmentReader(file, segment.Header.Id, segment.Near(from));
         var end = Math.Min(last, segment.Last.Sequence);
@@ -87,9 +94,21 @@ internal sealed class LogReader(ILogDisk disk, int maxBytes, long last)
             else
                 wrong ??= $"record {next} is missing";
             if (wrong is not null)
-                throw new LogDamagedException(new LogDamage(disk.PathOf(segment.Name), reader.Offset, wrong));
+                throw new LogDamagedException(new LogDamage(path, reader.Offset, wrong));
             Add(record.Point, reader.Bytes);
             next++;
+        }
+    }
+
+    /// <summary>Adds those of some verified records that are in a range.</summary>
+    public void Add(ReadOnlySpan<byte> records, long from, long through)
+    {
+        while (!records.IsEmpty && !IsDone)
+        {
+            var bytes = records[..BinaryPrimitives.ReadInt32LittleEndian(records)];
+            if (RecordReader.Parse(bytes).Point is var point && point.Sequence >= from && point.Sequence <= through)
+                Add(point, bytes);
+            records = records[bytes.Length..];
         }
     }
 
@@ -122,6 +141,13 @@ internal sealed class RecentBatches
         _batches.Enqueue(batch);
         _bytes += batch.Bytes.Length;
         while (_bytes > MaxBytes)
+            _bytes -= _batches.Dequeue().Bytes.Length;
+    }
+
+    /// <summary>Removes the batches that end at or before a sequence.</summary>
+    public void DropThrough(long sequence)
+    {
+        while (_batches.TryPeek(out var oldest) && oldest.Last.Sequence <= sequence)
             _bytes -= _batches.Dequeue().Bytes.Length;
     }
 

@@ -6,10 +6,8 @@ namespace ClusterActors.Store.Log;
 /// on the disk.
 /// </summary>
 [EditorBrowsable(Never)]
-public sealed class OriginLog : IDisposable
+public sealed class OriginLog : IStoreLog, IDisposable
 {
-    private const int SetAsideChunkBytes = 1024 * 1024;
-
     private readonly ILogDisk _disk;
     private readonly LogOptions _options;
     private readonly List<Segment> _segments;
@@ -38,6 +36,12 @@ public sealed class OriginLog : IDisposable
 
     /// <summary>The failure that made the log read-only, or <see langword="null"/>.</summary>
     public LogFailedException? Failure { get; private set; }
+
+    /// <summary>The offset in the newest segment at which the next batch begins.</summary>
+    internal long End => _active.Segment.End;
+
+    /// <summary>The free bytes in the newest segment.</summary>
+    internal long Room => _active.Room;
 
     /// <summary>Opens and fully verifies the log in a directory. It truncates a torn tail and syncs the rest.</summary>
     /// <param name="directory">Its directory, which holds nothing else.</param>
@@ -125,23 +129,18 @@ public sealed class OriginLog : IDisposable
     /// <exception cref="LogFailedException">A disk operation failed.</exception>
     public RecordGroup? ReadFrom(long sequence, int maxBytes)
     {
-        if (sequence <= Index.Base.Sequence || sequence > Index.Last.Sequence + 1)
-        {
-            throw new ArgumentOutOfRangeException(
-                nameof(sequence), sequence, $"the log has records {Index.Base.Sequence + 1} to {Index.Last.Sequence}");
-        }
-
+        Index.CheckReadable(sequence);
         if (sequence > Index.Last.Sequence)
             return null;
         if (_newest.From(sequence, maxBytes) is { } newest)
             return newest;
         if (Failure is null)
             Flush();
-        var reading = new LogReader(_disk, maxBytes, Index.Last.Sequence);
+        var reading = new LogReader(maxBytes, Index.Last.Sequence);
         for (var i = SegmentOf(sequence); i < _segments.Count && !reading.IsDone; i++)
         {
             using var file = _disk.OpenRead(_segments[i].Name);
-            reading.Add(file, _segments[i], Math.Max(sequence, _segments[i].Header.First));
+            reading.Add(file, _disk.PathOf(_segments[i].Name), _segments[i], Math.Max(sequence, _segments[i].Header.First));
         }
 
         return reading.Finish();
@@ -173,7 +172,7 @@ public sealed class OriginLog : IDisposable
             var kept = Math.Max(0, SegmentOf(sequence));
             var end = _truncator.EndOf(_segments[kept], sequence);
             if (setAside is not null)
-                aside = LogTruncator.SetAside(setAside, From(sequence + 1));
+                aside = LogTruncator.SetAside(setAside, this.After(sequence));
             var newer = _segments.Skip(kept + 1).Select(segment => segment.Name).Reverse().ToArray();
             _active.Dispose();
             _truncator.Delete(newer);
@@ -201,6 +200,33 @@ public sealed class OriginLog : IDisposable
 
     /// <summary>Closes the files without syncing.</summary>
     public void Dispose() => _active.Dispose();
+
+    /// <summary>Opens the segment with a record for reading, and returns its path and last sequence too.</summary>
+    internal (ILogFile File, string Path, long Last) OpenSegmentOf(long sequence)
+    {
+        var segment = _segments[SegmentOf(sequence)];
+        return (_disk.OpenRead(segment.Name), _disk.PathOf(segment.Name), segment.Last.Sequence);
+    }
+
+    /// <summary>Visits each record of a log that was just opened, with its offset. The visitor returns what is wrong, or null.</summary>
+    /// <exception cref="LogDamagedException">A record is corrupt, or the visitor has rejected it.</exception>
+    internal void Scan(Func<LogRecord, long, string?> visit)
+    {
+        foreach (var segment in _segments)
+        {
+            using var file = _disk.OpenRead(segment.Name);
+            using var reader = new SegmentReader(file, segment.Header.Id, SegmentHeader.Bytes);
+            for (var next = segment.Header.First; next <= segment.Last.Sequence;)
+            {
+                var item = reader.Read(out var record, out _, out var wrong);
+                if (item == SegmentItem.Mark)
+                    continue;
+                if ((item == SegmentItem.Record ? visit(record, reader.Offset) : wrong ?? $"record {next} is missing") is { } reason)
+                    throw new LogDamagedException(new LogDamage(_disk.PathOf(segment.Name), reader.Offset, reason));
+                next++;
+            }
+        }
+    }
 
     private void Change(Action change)
     {
@@ -237,15 +263,6 @@ public sealed class OriginLog : IDisposable
             _segments.Remove(_active.Segment);
         _active = next;
         _segments.Add(next.Segment);
-    }
-
-    private IEnumerable<RecordGroup> From(long sequence)
-    {
-        while (ReadFrom(sequence, SetAsideChunkBytes) is { } group)
-        {
-            yield return group;
-            sequence = group.Last.Sequence + 1;
-        }
     }
 
     private int SegmentOf(long sequence) => _segments.FindLastIndex(segment => segment.Header.First <= sequence);

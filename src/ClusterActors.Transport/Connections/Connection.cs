@@ -17,11 +17,11 @@ namespace ClusterActors.Transport.Connections;
 [EditorBrowsable(Never)]
 public sealed class Connection : IChannelHandler
 {
-    private readonly Lane _lane;
     private readonly Socket _socket;
     private readonly ConnectionReader _reader;
     private readonly ConnectionWriter _writer;
     private readonly long _since;
+    private volatile Lane _lane;
     private ConnectionClock _clock;
     private IChannel? _channel;
     private TcpProbe? _probe;
@@ -116,6 +116,12 @@ public sealed class Connection : IChannelHandler
     public TimeSpan IdleTime => Loop.Elapsed(_clock.QuietSince);
 
     internal int Slot { get; set; } = -1;
+
+    internal Lane Lane
+    {
+        get => _lane;
+        set => _lane = value;
+    }
 
     internal IoLoop Loop => _lane.Loop;
 

@@ -1,6 +1,8 @@
 using System.Net.Sockets;
 using Akka.Actor;
+using Akka.Dispatch;
 using Akka.Event;
+using ClusterActors.Transport.Loops;
 
 namespace ClusterActors.Transport.Connections;
 
@@ -11,7 +13,21 @@ namespace ClusterActors.Transport.Connections;
 [EditorBrowsable(Never)]
 public abstract class ConnectionActor(Connection connection) : UntypedActor
 {
+    private sealed class Move(Connection connection, IRunnable mailbox) : IRoundEnd
+    {
+        public Lane From { get; } = connection.Lane;
+
+        public IRunnable Mailbox => mailbox;
+
+        public void RoundEnded()
+        {
+            if (!connection.IsClosing && connection.Group.Reserved is { } reserved && reserved != From)
+                From.Move(connection, mailbox, reserved);
+        }
+    }
+
     private bool _isLive;
+    private Move? _move;
 
     /// <summary>The connection this actor serves.</summary>
     protected Connection Connection { get; } = connection;
@@ -28,7 +44,11 @@ public abstract class ConnectionActor(Connection connection) : UntypedActor
     {
         _isLive = false;
         base.AroundPostStop();
+        _move?.From.Forget(_move.Mailbox);
     }
+
+    /// <summary>Moves the connection and this actor to the reserved loop, if there is one, at the end of this round. Call it once.</summary>
+    internal void MoveToReservedLoop() => Connection.AtRoundEnd(_move = new Move(Connection, ((ActorCell)Context).Mailbox!));
 
     /// <inheritdoc/>
     protected override void PreStart() => Connection.Open();

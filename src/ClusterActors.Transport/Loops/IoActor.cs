@@ -272,7 +272,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
 
     private void Reserve()
     {
-        _reserved = new IoLoop(_nextLoop++, _newPoller(), _time, static _ => { });
+        _reserved = new IoLoop(_nextLoop++, _newPoller(), _time, static _ => { }, ReservedDispatcher);
         var lane = new Lane(_nextLane++, _reserved, isReserved: true);
         LaneDispatcherConfigurator.Register(Context.System, lane);
         _reserved.Start();

@@ -56,14 +56,14 @@ public sealed class IoLoop
     /// <summary>
     /// Creates a loop. Once started, it owns the poller, and calls <paramref name="whenEnded"/> on its thread when it exits.
     /// </summary>
-    internal IoLoop(int number, IPoller poller, TimeProvider time, Action<IoLoop> whenEnded)
+    internal IoLoop(int number, IPoller poller, TimeProvider time, Action<IoLoop> whenEnded, string? threadName = null)
     {
         Number = number;
         _whenEnded = whenEnded;
         _time = time;
         Now = _lastSweep = time.GetTimestamp();
         Poller = poller;
-        _thread = new Thread(Run) { Name = $"io-loop-{number}", IsBackground = true };
+        _thread = new Thread(Run) { Name = threadName ?? $"io-loop-{number}", IsBackground = true };
     }
 
     /// <summary>Number of the loop, from 0; never used again after the loop is removed.</summary>
@@ -71,6 +71,8 @@ public sealed class IoLoop
 
     /// <summary>Whether this is called on its thread.</summary>
     internal bool IsCurrent => _current == this;
+
+    internal bool IsStopping => _stopping;
 
     internal IPoller Poller { get; }
 
@@ -145,6 +147,24 @@ public sealed class IoLoop
 
     internal void AtRoundEnd(IRoundEnd gatherer) => _atRoundEnd.Enqueue(gatherer);
 
+    /// <summary>Requests a callback at the end of a round. Thread-safe. After the loop has exited, it runs on the caller's thread.</summary>
+    /// <param name="gatherer">The callback.</param>
+    /// <param name="mayUseThisRound">Whether the current round qualifies, if this is called on the loop.</param>
+    /// <returns>False if the loop is stopping and will not call back.</returns>
+    internal bool TryCallAtRoundEnd(IRoundEnd gatherer, bool mayUseThisRound)
+    {
+        if (_stopping)
+            return false;
+        if (IsCurrent && mayUseThisRound)
+            AtRoundEnd(gatherer);
+        else
+            PostRoundEnd(gatherer);
+        return true;
+    }
+
+    /// <summary>Runs work of the loop's own. Thread-safe. The work must not throw, or the loop terminates.</summary>
+    internal void Post(IRunnable run) => Post(new LaneRun(null, run));
+
     internal void QueueRead(Connection connection) => _toRead.Enqueue(connection);
 
     internal void QueueFlush(Connection connection) => _toFlush.Enqueue(connection);
@@ -197,7 +217,13 @@ public sealed class IoLoop
             Poller.Wake();
     }
 
-    private void Post(IRunnable run) => Post(new LaneRun(null, run));
+    private void PostRoundEnd(IRoundEnd gatherer) => Post(new ActionRunnable(() =>
+    {
+        if (IsCurrent && !_stopping)
+            AtRoundEnd(gatherer);
+        else
+            gatherer.RoundEnded();
+    }));
 
     private void Post(LaneRun run)
     {
@@ -218,7 +244,7 @@ public sealed class IoLoop
     {
         while (_posted.TryDequeue(out var left))
         {
-            if (left.Lane is { } lane && lane.Loop != this)
+            if (left.Lane is { } lane && lane.LoopOf(left.Run) != this)
                 lane.Execute(left.Run);
             else
                 left.Run.Run();
@@ -227,7 +253,7 @@ public sealed class IoLoop
 
     private void Run(LaneRun next)
     {
-        if (next.Lane is { } lane && lane.Loop != this)
+        if (next.Lane is { } lane && lane.LoopOf(next.Run) != this)
             lane.Execute(next.Run);
         else
             next.Run.Run();

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Configuration;
@@ -19,6 +20,9 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
     private readonly List<Connection> _connections = [];
     private volatile IoLoop _loop = loop;
     private volatile bool _ended;
+
+    // The mailboxes of this lane's actors whose connections have moved to the reserved lane.
+    private ImmutableArray<(IRunnable Mailbox, Lane Lane)> _moved = [];
     private int _connectionCount;
     private int _lastCount;
 
@@ -40,7 +44,37 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
     public string DispatcherId => IsReserved ? IoActor.ReservedDispatcher : $"io-lane-{Number}";
 
     /// <summary>Runs an actor's mailbox: immediately on the loop's thread, otherwise by posting it.</summary>
-    public void Execute(IRunnable run) => _loop.Execute(this, run);
+    public void Execute(IRunnable run) => LoopOf(run).Execute(this, run);
+
+    /// <summary>Returns the loop that runs an actor's mailbox.</summary>
+    public IoLoop LoopOf(IRunnable run)
+    {
+        foreach (var (mailbox, lane) in _moved)
+        {
+            if (mailbox == run)
+                return lane.Loop;
+        }
+
+        return _loop;
+    }
+
+    /// <summary>
+    /// Moves a connection to the reserved lane for good. Its actor stays a child of this lane's supervisor, and runs where the
+    /// connection is. Call it on this lane's loop, while that actor is not running.
+    /// </summary>
+    public void Move(Connection connection, IRunnable mailbox, Lane reserved)
+    {
+        connection.LeaveLoop();
+        Remove(connection);
+        connection.Lane = reserved;
+
+        // In this order, so that the connection is there before its actor runs.
+        reserved.Loop.Post(new ActionRunnable(() => reserved.Receive(connection)));
+        ImmutableInterlocked.Update(ref _moved, moved => moved.Add((mailbox, reserved)));
+    }
+
+    /// <summary>Forgets the mailbox of a moved connection whose actor has stopped. Thread-safe.</summary>
+    public void Forget(IRunnable mailbox) => ImmutableInterlocked.Update(ref _moved, moved => moved.RemoveAll(one => one.Mailbox == mailbox));
 
     /// <summary>Queues a socket for this lane, or closes it if the lane has stopped. Thread-safe.</summary>
     public void Offer(Arrival arrival)
@@ -140,6 +174,19 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
         // Backwards, since a connection that turns out to be broken leaves the list.
         for (var i = _connections.Count - 1; i >= 0; i--)
             _connections[i].ArriveAtLoop();
+    }
+
+    private void Receive(Connection connection)
+    {
+        connection.Slot = _connections.Count;
+        _connections.Add(connection);
+        Interlocked.Increment(ref _connectionCount);
+        if (connection.IsLast)
+            CountLast();
+        if (Loop.IsStopping)
+            connection.Abort();
+        else
+            connection.ArriveAtLoop();
     }
 
     private void RejectArrivals()

@@ -120,6 +120,9 @@ public sealed class LoopGroup(ConnectionSettings settings)
     /// <param name="capacity">The minimum capacity in bytes.</param>
     public SharedOutput Share(int capacity) => new(capacity, Output);
 
+    /// <summary>The reserved lane; null unless it runs.</summary>
+    internal Lane? Reserved => Volatile.Read(ref _reserved)?.Lane;
+
     internal ImmutableArray<Lane> Lanes => [.. _members.Select(member => member.Lane)];
 
     internal ConnectionId NextId() => new(Interlocked.Increment(ref _lastId));

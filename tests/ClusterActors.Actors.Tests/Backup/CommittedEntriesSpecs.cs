@@ -16,13 +16,13 @@ public sealed class CommittedEntriesSpecs : IDisposable
     private const long Over = 1;
 
     private readonly TemporaryFiles _files = new();
-    private readonly StoreDiskOptions _plan;
+    private readonly DirectoryPlace _plan;
     private readonly OpenOrigin _origin;
 
     public CommittedEntriesSpecs()
     {
-        _plan = new StoreDiskOptions(Path.Combine(_files.Root, "origin"), 4 * 1024 * 1024, 8 * 1024 * 1024);
-        _origin = OpenOrigin.Begin(StoreDisk.Create(_plan, StoreFile.New()), 1, TimeProvider.System, TimeProvider.System);
+        _plan = new DirectoryPlace(Path.Combine(_files.Root, "origin"), 4 * 1024 * 1024, 8 * 1024 * 1024);
+        _origin = OpenOrigin.Begin(_plan.Create(StoreFile.New()), 1, TimeProvider.System, TimeProvider.System);
     }
 
     public void Dispose()
@@ -237,7 +237,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
         Assert.Null(_origin.Disk.Entries.Get("key"u8));
         _origin.Dispose();
 
-        using var disk = StoreDisk.Open(_plan, NoLogger.Instance)!;
+        using var disk = _plan.Open(NoLogger.Instance)!;
         disk.ApplyThrough(disk.Log.Index.Last.Sequence);
 
         Assert.Equal("value", Text(disk.Entries.Get("key"u8)!.Value));

@@ -36,7 +36,7 @@ public sealed class DelayedFenceSpecs : TestKit, IDataWaiter
             Origin = "fleet/0",
             Node = "a",
             Host = "127.0.0.1",
-            Disk = new StoreDiskOptions(Path.Combine(_files.Root, "store"), 64 * 1024, 8 << 20),
+            Disk = new DirectoryPlace(Path.Combine(_files.Root, "store"), 64 * 1024, 8 << 20),
             ReserveBytes = 0,
             KeepBytes = 1 << 20,
             ScrubInterval = null,
@@ -47,7 +47,7 @@ public sealed class DelayedFenceSpecs : TestKit, IDataWaiter
             Time = TimeProvider.System,
             Clock = _clock,
         };
-        _disk = StoreDisk.Create(options.Disk, new StoreMetadata("own", new LogTerm(1, 1), 1, new ReplicaSet(1, 1, [new ReplicaId("b", "copy")]), null));
+        _disk = options.Disk.Create(new StoreMetadata("own", new LogTerm(1, 1), 1, new ReplicaSet(1, 1, [new ReplicaId("b", "copy")]), null));
         var peers = ImmutableDictionary<string, BackupPeer>.Empty.Add("b", new BackupPeer("b", new HostAndPort("127.0.0.1", 1)));
         _primary = new Primary(options, _disk, failover: null, peers, TestActor, NoLogger.Instance);
         options.Store.Bind(TestActor);

@@ -165,7 +165,7 @@ public class PrimaryActorSpecs : TestKit
         await PutAsync(store, "a", "1");
         await StopAsync(actor);
 
-        using var disk = StoreDisk.Open(new StoreDiskOptions(Path.Combine(_files.Root, "origin"), 64 * 1024, 8 * 1024 * 1024), NoLogger.Instance)!;
+        using var disk = new DirectoryPlace(Path.Combine(_files.Root, "origin"), 64 * 1024, 8 * 1024 * 1024).Open(NoLogger.Instance)!;
 
         Assert.Equal(disk.Log.Index.Last, disk.Entries.Applied);
     }

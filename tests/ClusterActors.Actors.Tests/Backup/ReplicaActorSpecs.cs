@@ -203,7 +203,7 @@ public sealed class ReplicaActorSpecs : TestKit
             Node = "worker-2",
             Gateway = TestActor,
             AdoptAfter = AdoptAfter,
-            Disk = new StoreDiskOptions(Folder, 64 * 1024, 8 << 20),
+            Disk = new DirectoryPlace(Folder, 64 * 1024, 8 << 20),
             Rules = new BackupRules { Lease = Lease, Replicas = 1, Acks = AckLevel.One, Degrades = true },
             ReserveBytes = Reserve,
             FreeBytes = _ =>

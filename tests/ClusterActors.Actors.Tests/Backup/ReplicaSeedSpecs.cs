@@ -20,7 +20,7 @@ public sealed class ReplicaSeedSpecs : IDisposable
     [Fact]
     public void A_seeded_replica_has_the_committed_entries_and_its_own_id_and_outlives_the_primary()
     {
-        using var primary = StoreDisk.Create(Plan("origin"), StoreFile.New() with { Term = Term, Promised = 2 });
+        using var primary = (DirectoryDisk)Plan("origin").Create(StoreFile.New() with { Term = Term, Promised = 2 });
         var records = new GroupWriter(Term, 1);
         var committed = records.Put("committed"u8, "1"u8, 0);
         records.Put("uncommitted"u8, "2"u8, 0);
@@ -30,7 +30,7 @@ public sealed class ReplicaSeedSpecs : IDisposable
         primary.Seed(Plan("copies/worker-1"));
         primary.Remove("worker-1", NoLogger.Instance);
 
-        using var replica = StoreDisk.Open(Plan("copies/worker-1"), NoLogger.Instance)!;
+        using var replica = Plan("copies/worker-1").Open(NoLogger.Instance)!;
         Assert.Equal((committed, committed), (replica.Entries.Applied, replica.Log.Index.Last));
         Assert.Equal(committed, replica.Entries.Get("committed"u8)?.Version);
         Assert.Null(replica.Entries.Get("uncommitted"u8));
@@ -41,13 +41,13 @@ public sealed class ReplicaSeedSpecs : IDisposable
     [Fact]
     public void Seeding_never_replaces_an_existing_replica()
     {
-        using var primary = StoreDisk.Create(Plan("origin"), StoreFile.New());
+        using var primary = (DirectoryDisk)Plan("origin").Create(StoreFile.New());
         var existing = StoreFile.New();
-        StoreDisk.Create(Plan("copy"), existing).Dispose();
+        Plan("copy").Create(existing).Dispose();
 
         primary.Seed(Plan("copy"));
 
-        using var replica = StoreDisk.Open(Plan("copy"), NoLogger.Instance)!;
+        using var replica = Plan("copy").Open(NoLogger.Instance)!;
         Assert.Equal(existing.Store, replica.File.Store);
     }
 
@@ -81,5 +81,5 @@ public sealed class ReplicaSeedSpecs : IDisposable
         static BackupPeer Peer(string node, string host) => new(node, new HostAndPort(host, 9292));
     }
 
-    private StoreDiskOptions Plan(string folder) => new(Path.Combine(_files.Root, folder), 64 * 1024, 8 << 20);
+    private DirectoryPlace Plan(string folder) => new(Path.Combine(_files.Root, folder), 64 * 1024, 8 << 20);
 }

@@ -2,10 +2,12 @@ using System.Buffers;
 using Akka.Actor;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
+using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Backup.Partitions;
 using ClusterActors.Actors.Backup.Planner;
 using ClusterActors.Actors.FleetStore;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Partitions;
@@ -26,6 +28,7 @@ public sealed class MovingPartitionSpecs : TestKit
         : base("akka.test.single-expect-default = 2m")
     {
         (_old, _new) = (CreateTestProbe(), CreateTestProbe());
+        StoreLoopDispatcher.Register(Sys);
         _router = new StoreRouter(new PartitionStores("self", _clock) { IsUsed = true }, TimeSpan.FromHours(1), _clock);
         _router.Actor = Sys.ActorOf(StoreRouterActor.Props(_router));
         _router.Actor.Tell(new RouterCommands.Begin(ActorRefs.Nobody, ActorRefs.Nobody));

@@ -39,6 +39,30 @@ public class BackupMessageSpecs
         Assert.Equal(Written(message), Written(read));
     }
 
+    [Theory]
+    [InlineData("channel=7&" + Good)]
+    [InlineData("channel=1&action=51&origin=fleet/3&use=copy")]
+    [InlineData("channel=2&action=52")]
+    [InlineData("channel=2&action=53&why=leaving")]
+    public void A_message_of_a_shared_link_round_trips_there_and_is_refused_on_any_other(string line)
+    {
+        var payload = Payload(line, []);
+
+        Assert.Equal(ReadStatus.Done, new BackupMessageReader().Read(payload, isShared: true, out var message, out var channel, out _));
+
+        Assert.Equal(Bytes.Written(w => FrameWriter.Write(w, Opcode.Binary, payload)), Bytes.Written(w => new BackupMessageWriter().Write(w, message!, channel)));
+        Assert.Contains("expected action", Read(payload).Reason, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(Good, "expected channel")]
+    [InlineData("channel=1&action=51&origin=fleet/3&use=read", "must be copy or forward")]
+    public void An_invalid_message_of_a_shared_link_is_refused_with_the_expected_format(string line, string expected)
+    {
+        Assert.Equal(ReadStatus.Violation, new BackupMessageReader().Read(Payload(line, []), isShared: true, out _, out _, out var reason));
+        Assert.Contains(expected, reason, StringComparison.Ordinal);
+    }
+
     [Property]
     public void Any_append_or_ack_message_round_trips(
         NonNegativeInt ownership, NonNegativeInt start, long sequence, NonNegativeInt commit, byte[] records, NonNull<string> why)

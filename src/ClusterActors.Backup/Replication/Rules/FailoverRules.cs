@@ -29,6 +29,8 @@ internal static class FailoverRules
         (FailoverPhase.Preparing, FailoverInput.Fetched or FailoverInput.NotFetched) => Pass(FailoverStep.Of(state with { Phase = FailoverPhase.Reading, DueAt = now }), now),
         (FailoverPhase.Fetching, FailoverInput.Fetched) => BecomePrimary(FailoverStep.Of(state), FailoverSource.Fetched),
         (FailoverPhase.Fetching, FailoverInput.NotFetched) => Retry(state, now),
+        (FailoverPhase.Promoting, FailoverInput.Fetched) => BecomePrimary(FailoverStep.Of(state), FailoverSource.Promoted),
+        (FailoverPhase.Promoting, FailoverInput.NotFetched) => Retry(state with { MayPromote = false }, now, TimeSpan.Zero),
         (FailoverPhase.Extending, FailoverInput.Fetched) => RestartRules.Resume(FailoverStep.Of(state)),
         (FailoverPhase.Extending, FailoverInput.NotFetched) => Retry(state with { MayResume = false }, now, TimeSpan.Zero),
         (FailoverPhase.Checking or FailoverPhase.Surveying or FailoverPhase.Fencing, FailoverInput.Tick) when now >= state.DueAt => Wait(state, now),
@@ -42,13 +44,6 @@ internal static class FailoverRules
     public static ImmutableArray<string> PreferredReplicas(FailoverState state) => state.Register.Active is { } active
         ? [.. active.Set.Replicas.Concat(state.Accepted.Select(store => store.Id).Where(store => store == active.Primary)).Select(store => store.Node)]
         : [];
-
-    /// <summary>
-    /// Returns the replica on this worker if a fetch can start from its committed entries. They are a prefix of every log that
-    /// a takeover may choose, unless it is forced (rule B7).
-    /// </summary>
-    public static ReplicaId? LocalBase(FailoverState state) =>
-        state is { IsForced: false, Register.Active.Set: var set } && set.Has(state.Node) ? set.Replicas.First(replica => replica.Node == state.Node) : null;
 
     /// <summary>Starts again by reading the register, by default after a pause.</summary>
     public static FailoverStep Retry(FailoverState state, TimeSpan now, TimeSpan? delay = null) => Pass(
@@ -161,7 +156,7 @@ internal static class FailoverRules
         if (state.Register.Active is not { } active)
             return BecomePrimary(FailoverStep.Of(state), state.Own is null ? FailoverSource.Nothing : FailoverSource.Kept);
         var step = Choose(FailoverStep.Of(state with { Phase = FailoverPhase.Fencing, FirstRequestAt = now, DueAt = now + state.Rules.RegisterPollInterval }), now);
-        var asked = active.Members.Where(member => member.Node != state.Node || member != active.Primary).ToImmutableArray();
+        var asked = active.Members.Where(member => member.Node != state.Node || member != active.Primary || state.HasDemotedStore).ToImmutableArray();
         return step.State.Phase == FailoverPhase.Fencing ? step.Then(new FailoverEffect.Fence(state.Ownership, asked, state.IsForced)) : step;
     }
 
@@ -172,10 +167,14 @@ internal static class FailoverRules
         var (active, waited) = (witnesses.Active, now - state.FirstRequestAt);
         if (witnesses.AreSufficient(waited >= state.Rules.WitnessTimeout))
         {
+            if (state.Promotable is not null && !state.Replies.ContainsKey(state.Node) && waited < state.Rules.ForcedAfter)
+                return step;
+
             // A primary that has served has every committed record, unless the register has forgotten its successor.
             var stores = witnesses.Stores.Concat(state.Accepted.Where(store => store.Last.Term.Ownership > state.ForgottenAfter));
             var primary = state.ForgottenAfter is null ? witnesses.Stores.FirstOrDefault(store => store.Id == active.Primary && store.IsConfirmed) : null;
-            return Use(step, primary ?? Witnesses.Newest(stores, active.Primary), mayLack: false);
+            var source = primary ?? Witnesses.Newest(stores, active.Primary);
+            return witnesses.Stores.FirstOrDefault(store => store.Id == state.Promotable) is { } local ? Promote(step, local, source) : Use(step, source, mayLack: false);
         }
 
         if (state is { IsSurveyed: true, IsForced: false } && !witnesses.Awaited.Any())
@@ -197,6 +196,14 @@ internal static class FailoverRules
         return source.Id == step.State.Own?.Id ? BecomePrimary(step, FailoverSource.Kept) : step.Then(new FailoverEffect.Fetch(source.Id));
     }
 
+    // Logs that end in the same term differ only in length. Others are sure to share only what is committed.
+    private static FailoverStep Promote(FailoverStep step, Witness local, Witness source) => step
+        .With(step.State with { Phase = FailoverPhase.Promoting })
+        .Then(new FailoverEffect.Promote(
+            local.Id.Store,
+            Witnesses.Newest([local, source], local.Id) == local ? null : source,
+            local.Last.Term == source.Last.Term ? local.Last.Sequence : Math.Max(0, local.Committed - 1)));
+
     private static FailoverStep BecomePrimary(FailoverStep step, FailoverSource source) => step
         .With(step.State with { Phase = FailoverPhase.Finished })
         .Then(new FailoverEffect.BecomePrimary(step.State.Ownership, source, step.State.MayLackWrites) { KeepsId = step.State is { HasPrimaryStore: true, MayLackWrites: false } });
@@ -206,6 +213,8 @@ internal static class FailoverRules
 
     private static string? GetTakeoverRefusal(FailoverState state, Ownership active)
     {
+        if (state.Own is { } own && active.Set.Has(own.Id))
+            return $"the store on {state.Node} must first continue as a replica of {active.Primary.Node}";
         if (active.Primary.Node != state.Node && state.Succession is { } order)
         {
             var isDue = active.Primary.Node == order.Primary && (order.IsPlanned || (active.Set.Needed > 0 && active.Set.Has(state.Node)));
@@ -214,7 +223,7 @@ internal static class FailoverRules
 
         if (active.Primary.Node != state.Node)
             return state.IsOrdered ? null : $"{active.Primary.Node} is the primary{(state.Rules.IsPlaced ? "" : " for the data of this server")}";
-        if (active.Set.Needed > 0 || state.IsForced || state is { HasPrimaryStore: true, IsBehind: false })
+        if (active.Set.Needed > 0 || state.IsForced || state.HasDemotedStore || state is { HasPrimaryStore: true, IsBehind: false })
             return null;
         return state.HasPrimaryStore
             ? $"its writes were confirmed only by the disk of {state.Node}, which is now older than it was. Using it, or a replica, requires --force"

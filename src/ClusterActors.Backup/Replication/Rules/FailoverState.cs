@@ -14,7 +14,13 @@ internal sealed record FailoverState
     /// <summary>The intact primary's store on this worker; null if there is none.</summary>
     public required OwnStore? Own { get; init; }
 
-    /// <summary>Whether that store may continue with its ownership number, as far as is known (rule B6).</summary>
+    /// <summary>The id of a partition's replica on this worker; null if there is none.</summary>
+    public string? LocalReplica { get; init; }
+
+    /// <summary>Whether that replica may become the primary in place. Otherwise all data is fetched into a new store.</summary>
+    public bool MayPromote { get; init; }
+
+    /// <summary>Whether the own store may continue with its ownership number, as far as is known (rule B6).</summary>
     public bool MayResume { get; init; }
 
     /// <summary>
@@ -97,18 +103,28 @@ internal sealed record FailoverState
     /// <summary>Whether the store on this worker is the current primary's store.</summary>
     public bool HasPrimaryStore => Own is { } own && (Register.Active is not { } active || active.Primary == own.Id);
 
+    /// <summary>Whether the current primary's store is on this worker, but became a replica for a takeover that never completed.</summary>
+    public bool HasDemotedStore => LocalReplica is { } store && Register.Active?.Primary == new ReplicaId(Node, store);
+
+    /// <summary>The replica on this worker, if it is to become the primary in place (rule B16).</summary>
+    public ReplicaId? Promotable =>
+        this is { MayPromote: true, IsForced: false, Own: null, LocalReplica: { } store, Register.Active: { } active } && active.Members.Contains(new ReplicaId(Node, store))
+            ? new ReplicaId(Node, store)
+            : null;
+
     /// <summary>Whether the register or a replica proves that the own store is older than it was (rule B13).</summary>
     public bool IsBehind => WasBehind || (this is { HasPrimaryStore: true, Own: { } own, Register.Active: { } active }
         && (own.File.IsOlderThan(active) || Accepted.Any(store => active.Set.Has(store.Id) && own.IsOlderThan(store))));
 
-    /// <summary>The stores of the register's members that have replied. The own store counts unless it is known to be too old.</summary>
+    /// <summary>The stores of the register's members that have replied. The primary's counts unless it is known to be too old.</summary>
     public Witnesses Witnesses
     {
         get
         {
             var active = Register.Active!;
-            var (stores, replied) = (Accepted.Where(store => active.Members.Contains(store.Id)), Replies.Keys.ToHashSet());
-            if (active.Primary.Node == Node)
+            var stores = Accepted.Where(store => active.Set.Has(store.Id) || (store.Id == active.Primary && store.Last.Term.Ownership >= active.Number));
+            var replied = Replies.Keys.ToHashSet();
+            if (active.Primary.Node == Node && !HasDemotedStore)
                 replied.Add(Node);
             if (HasPrimaryStore && !IsBehind)
                 stores = stores.Append((Own! with { IsConfirmed = Own.IsConfirmed && ForgottenAfter is null }).Witness);
@@ -179,6 +195,12 @@ internal abstract record FailoverEffect
     /// <summary>Fetch a store into a new directory, or only the rest if the same store was prefetched.</summary>
     public sealed record Fetch(ReplicaId From) : FailoverEffect;
 
+    /// <summary>Complete the log of the replica on this worker, and make it the primary's store.</summary>
+    /// <param name="Store">The replica's id. It must still be fenced with this attempt's number.</param>
+    /// <param name="From">The store whose records it lacks; null if it has them all. Its log must be unchanged when it is read.</param>
+    /// <param name="After">A sequence through which the two logs are sure to match.</param>
+    public sealed record Promote(string Store, Witness? From, long After) : FailoverEffect;
+
     /// <summary>Become the primary, with the existing, the fetched or an empty store.</summary>
     /// <param name="Ownership">The number that was issued.</param>
     /// <param name="Source">Where the data comes from.</param>
@@ -221,7 +243,7 @@ internal abstract record FailoverInput
         public static readonly Forced Instance = new();
     }
 
-    /// <summary>The fetch or prefetch is complete and on disk.</summary>
+    /// <summary>The fetch, prefetch or promotion is complete and on disk.</summary>
     public sealed record Fetched : FailoverInput
     {
         public static readonly Fetched Instance = new();
@@ -261,6 +283,9 @@ internal enum FailoverPhase
     /// <summary>Fetching the data.</summary>
     Fetching,
 
+    /// <summary>Making the replica on this worker the primary's store.</summary>
+    Promoting,
+
     /// <summary>Finished, successfully or not.</summary>
     Finished,
 }
@@ -273,6 +298,9 @@ internal enum FailoverSource
 
     /// <summary>Another store.</summary>
     Fetched,
+
+    /// <summary>Its replica, which has become the primary's store.</summary>
+    Promoted,
 
     /// <summary>It starts empty: the origin is new, or a forced takeover found no store.</summary>
     Nothing,

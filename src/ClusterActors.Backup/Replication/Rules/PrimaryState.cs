@@ -94,6 +94,9 @@ internal sealed record PrimaryState
     /// <summary>Whether this store has accepted a newer ownership, and so must not serve.</summary>
     public bool IsFenced => Promised > Term.Ownership;
 
+    /// <summary>Whether it will never serve in this term: it is fenced, or was outbid before the register named it.</summary>
+    public bool IsSuperseded => IsFenced || (Set is null && ContestedSince is not null);
+
     /// <summary>The state that must survive a crash.</summary>
     public StoreMetadata File => new(Self.Store, Term, Promised, Set, Next);
 
@@ -116,7 +119,7 @@ internal sealed record PrimaryState
     /// would extend the time for which its replicas refuse the next primary.
     /// </summary>
     public StreamStep? NextFor(string node, TimeSpan now) =>
-        HasEnded || IsFenced || (Set is null && ContestedSince is not null) || !Streams.TryGetValue(node, out var stream) ? null : Streaming.Next(stream, Log, Rules, now);
+        HasEnded || IsSuperseded || !Streams.TryGetValue(node, out var stream) ? null : Streaming.Next(stream, Log, Rules, now);
 
     public PrimaryState With(ReplicaStream stream) => this with { Streams = Streams.SetItem(stream.Node, stream) };
 
@@ -236,6 +239,12 @@ internal sealed record StoreMetadata(string Store, LogTerm Term, long Promised, 
 {
     /// <summary>Whether the store was the primary when it stopped, and has not been fenced.</summary>
     public bool MayResume => Set is not null && Promised <= Term.Ownership;
+
+    /// <summary>Whether a partition's primary store may continue as a replica: it is fenced, or the register never named it (rule B16).</summary>
+    public bool MayBecomeReplica => Term.Ownership > 0 && !MayResume;
+
+    /// <summary>Returns the metadata with which this store continues as a replica. It keeps its id and its promise.</summary>
+    public StoreMetadata AsReplica() => new(Store, Promised > Term.Ownership ? new LogTerm(Promised, 0) : Term, Math.Max(Promised, Term.Ownership), null, null);
 
     /// <summary>
     /// Whether a register entry of this store is newer than any that it has proposed, so that its disk has gone back in time.

@@ -116,6 +116,21 @@ public class PartitionPlannerSpecs
     }
 
     [Theory]
+    [InlineData("promoted", OriginState.Restoring)]
+    [InlineData("another", OriginState.Waiting)]
+    public void A_primary_that_was_last_reported_as_a_replica_is_not_shown_as_lost(string reported, OriginState state)
+    {
+        var active = new Ownership(2, new ReplicaId("w1", "promoted"), new ReplicaSet(2, 1, [new ReplicaId("w2", "demoted")]));
+        var facts = new PlannerFacts { Rules = new PlannerRules(PlannedFleet.Lease, 1), StartedAt = default, Registers = [new OriginRegister(2, active)] }
+            .With(new PartitionsReport("w1", "10.0.0.1:7000") { Replicas = [new ReplicaReport(0, reported, 0)] });
+
+        var status = PartitionPlanner.Plan(facts, []).Statuses.Single();
+
+        Assert.Equal(state, status.State);
+        Assert.Equal(state == OriginState.Waiting, status.Why!.Contains("--force", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData(false, false, "w1")]
     [InlineData(false, true, null)]
     [InlineData(true, false, null)]

@@ -81,6 +81,11 @@ internal sealed record Bend(string Name)
 
     public bool PromotesUncommittedRecords { get; init; }
 
+    public bool PromotesWithoutFetching { get; init; }
+
+    /// <summary>A replica that was promoted for a takeover that failed is deleted, although the register names it.</summary>
+    public bool DeletesPromotedStores { get; init; }
+
     /// <summary>Bends no rule: disks of workers and voters go back in time, one at a time, and no disk is lost.</summary>
     public bool DisksGoBack { get; init; }
 

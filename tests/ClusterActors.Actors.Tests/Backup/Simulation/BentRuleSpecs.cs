@@ -40,6 +40,8 @@ public class BentRuleSpecs(ITestOutputHelper output)
         new("a tail that was found is not synced") { FoundTailIsNotSynced = true },
         new("a fenced primary seeds a replica with uncommitted records") { SeedsUncommittedRecords = true },
         new("a replica is promoted with its uncommitted records") { IsPartition = true, PromotesUncommittedRecords = true, From = 13_150 },
+        new("a replica is promoted without the records that it lacks") { IsPartition = true, PromotesWithoutFetching = true },
+        new("a promoted replica is deleted when its takeover fails") { IsPartition = true, DeletesPromotedStores = true },
         new("a restarted primary trusts its own disk") { DisksGoBack = true, TrustsItsOwnDisk = true },
         new("a restarted replica is trusted alone") { DisksGoBack = true, TrustsRestartedReplicas = true },
     ];

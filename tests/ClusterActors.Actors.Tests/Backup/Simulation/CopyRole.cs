@@ -16,13 +16,19 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
     public void Linked(Link link)
     {
         _links[link.Owner] = link;
-        if (worker is { Copied: null, Owner.State.IsFenced: true, Owned: { } fenced })
+        if (!world.Rules.IsPlaced && worker is { Copied: null, Owner.State.IsFenced: true, Owned: { } fenced })
             Seed(fenced.Log);
     }
 
     /// <summary>An owner sends something.</summary>
     public void Hear(Link link, Append append)
     {
+        if (world.Rules.IsPlaced && worker.Copied is null && !TryMakeRoom())
+        {
+            link.IsBroken = true;
+            return;
+        }
+
         if (append.IsSnapshot && !IsNewest(link) && !world.Bend.TakesLateEntries)
         {
             link.IsBroken = true;
@@ -59,6 +65,8 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
     /// <summary>Somebody wants to own the data, and asks this store.</summary>
     public void Fence(long ownership, Action<Witness> answer, LogTerm? by = null)
     {
+        if (world.Rules.IsPlaced && worker.Copied is null)
+            return;
         var (store, state) = Open();
         if (world.Bend.LetsInAtOnce)
             state = state with { LeaseUntil = Now };
@@ -79,6 +87,62 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
         if (!world.IsRegisterLost && world.Register.Value.Active?.Set.Has(new ReplicaId(worker.Name, copied.Id)) == true)
             throw new Violation($"{worker.Name} deletes {copied.Id}, which counts");
         (_state, _unanswered, worker.Copied) = (null, null, null);
+    }
+
+    /// <summary>Completes the replica's log from a source, and makes it the primary's store (rule B16).</summary>
+    public bool TryPromote(FailoverEffect.Promote promote, long ownership, SimulatedLog? source)
+    {
+        if (worker is not { Owned: null, Copied: { } store } || store.Id != promote.Store || Open().State.Promised != new LogTerm(ownership, 0))
+            return false;
+        var first = world.Bend.PromotesUncommittedRecords ? store.Log.Index.Last.Sequence : Math.Max(promote.After, _state!.Committed);
+        for (var sequence = first + 1; sequence <= source?.Index.Last.Sequence; sequence++)
+        {
+            if (store.Log.Index.TermAt(sequence) == source.PointAt(sequence).Term)
+                continue;
+            store.Log.CutAfter(sequence - 1);
+            store.Log.Append(source.PointAt(sequence).Term, source.WriteAt(sequence));
+            if (world.Dies(worker))
+                return false;
+        }
+
+        for (var sequence = Math.Max(store.Log.Index.Base.Sequence, source?.Index.Base.Sequence ?? 0) + 1; sequence <= source?.Index.Last.Sequence; sequence++)
+        {
+            if (store.Log.PointAt(sequence) != source.PointAt(sequence))
+                throw new Violation($"{worker.Name} is promoted with {store.Log.PointAt(sequence)} in place of {source.PointAt(sequence)}");
+        }
+
+        store.Log.Sync(long.MaxValue);
+        store.File = new StoreMetadata(store.Id, store.Promised, ownership, null, null);
+        (_state, _unanswered, worker.Copied, worker.Owned) = (null, null, null, store);
+        world.Story?.Tell(world.Time, worker.Name, $"PROMOTES its copy {store.Id} at {store.Log.Index.Last}");
+        return true;
+    }
+
+    /// <summary>Gives the primary's store up. It continues as a replica if the register names it as one.</summary>
+    public void YieldTo(Ownership? primary)
+    {
+        if (worker is { Copied: null, Owned: { } store } && primary?.Set.Has(new ReplicaId(worker.Name, store.Id)) == true && !world.Bend.DeletesPromotedStores)
+            Demote(store);
+        worker.Owned = null;
+    }
+
+    // A primary that may still serve refuses the link. A store that cannot become the replica stays beside a new one.
+    private bool TryMakeRoom()
+    {
+        if (worker.Owner is { State.IsSuperseded: false })
+            return false;
+        if (worker.Owned is { File.MayBecomeReplica: true } store)
+            Demote(store);
+        return true;
+    }
+
+    private void Demote(SimulatedStore store)
+    {
+        store.Log.Sync(long.MaxValue);
+        store.Promised = store.File.AsReplica().Term;
+        (worker.Owner, worker.Taker, worker.Owned, worker.Copied) = (null, null, null, store);
+        (_state, _unanswered) = (null, null);
+        world.Story?.Tell(world.Time, worker.Name, $"DEMOTES {store.Id} at {store.Log.Index.Last}");
     }
 
     // A fenced primary starts the replica for its successor from its own committed entries (rule B7).

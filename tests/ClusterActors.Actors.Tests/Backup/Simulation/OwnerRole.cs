@@ -179,8 +179,9 @@ internal sealed class OwnerRole(Simulation world, SimulatedWorker worker, Simula
                 worker.Owner = null;
                 world.At(worker, 1, () => world.Take(worker, !world.Rules.IsPlaced, false, _state));
                 break;
-            case PrimaryEffect.End:
-                (worker.Owner, worker.Owned) = (null, null);
+            case PrimaryEffect.End end:
+                worker.Owner = null;
+                worker.Copy!.YieldTo(end.Primary);
                 break;
         }
     }

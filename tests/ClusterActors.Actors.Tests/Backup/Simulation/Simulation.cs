@@ -237,7 +237,7 @@ internal sealed class Simulation
         }
         else if (!IsRegisterLost && Array.TrueForAll(Workers, worker => worker.Owner is null && worker.Taker is null))
         {
-            Take(worker, true, false);
+            Take(worker, !Rules.IsPlaced || Register.Value.Active?.Primary.Node != worker.Name, false);
         }
 
         After(2 * Lease, Order);

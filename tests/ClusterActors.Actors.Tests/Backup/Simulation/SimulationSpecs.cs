@@ -18,6 +18,9 @@ public class SimulationSpecs(ITestOutputHelper output)
     [Fact]
     public void A_partition_keeps_the_same_guarantees_with_ordered_takeovers_and_promotion_in_place() => Run(0, SeedCount, Bend.None with { IsPartition = true });
 
+    [Fact]
+    public void A_worker_with_a_demoted_store_and_an_unregistered_one_takes_its_partition_back() => Run(51_714, 51_715, Bend.None with { IsPartition = true });
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

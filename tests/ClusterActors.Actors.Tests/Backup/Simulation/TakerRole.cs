@@ -24,6 +24,8 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
                 Rules = world.Rules,
                 Node = worker.Name,
                 Own = worker.Owned is { } own ? new OwnStore(worker.Name, own.File, own.Log.Index.Last, ended is not null || world.Bend.TrustsItsOwnDisk) : null,
+                LocalReplica = world.Rules.IsPlaced ? worker.Copied?.Id : null,
+                MayPromote = world.Rules.IsPlaced,
                 MayResume = ended is null && !isForced && worker.Owned is { File.MayResume: true },
                 Seen = Math.Max(ended?.Outbid ?? 0, worker.Owned?.File.Promised ?? 0),
                 IsOrdered = isOrdered,
@@ -90,13 +92,18 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
             case FailoverEffect.Fetch fetch:
                 Fetch(fetch.From);
                 break;
+            case FailoverEffect.Promote promote:
+                Promote(promote);
+                break;
             case FailoverEffect.BecomePrimary own:
                 worker.Taker = null;
                 CheckWitnesses();
                 Own(own);
                 break;
             case FailoverEffect.GiveUp given:
-                (worker.Taker, worker.Owned) = (null, given.Primary?.Primary.Node == worker.Name ? worker.Owned : null);
+                worker.Taker = null;
+                if (given.Primary?.Primary.Node != worker.Name)
+                    worker.Copy!.YieldTo(given.Primary);
                 break;
         }
     }
@@ -149,7 +156,7 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
         world.At(worker, Simulation.Lease / 10, () => Ask(nodes, phase, ownership));
     }
 
-    // The link leads to the store that the register names. A store that is being checked does not reply.
+    // The link leads to the store that the register names. A store that is being checked does not reply to other workers.
     private void Ask(SimulatedWorker other, long ownership) => world.Links.Post(worker, other, () =>
     {
         void Answer(Witness? store) => world.Links.Post(other, worker, () => Give(new FailoverInput.Replied(other.Name, store is null ? null : store with
@@ -160,7 +167,7 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
 
         if (other.Owner is { } owner && (owner.State.Set is not null || other.Copied is null))
             owner.Fence(ownership, Answer);
-        else if (other is { Owner: null, Owned: not null } && world.Register.Value.Active?.Primary.Node == other.Name)
+        else if (other is { Owner: null, Owned: not null } && other != worker && world.Register.Value.Active?.Primary.Node == other.Name)
             return;
         else if (other.Copied is not null)
             other.Copy?.Fence(ownership, Answer);
@@ -203,7 +210,7 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
         {
             if (other.Owned?.Id != from.Store)
                 return;
-            var (owner, log) = (other.Owner, InPlace(other.Owned.Log));
+            var (owner, log) = (other.Owner, other.Owned.Log.Copy());
             world.Links.Post(other, worker, () =>
             {
                 if (!IsMeant())
@@ -223,7 +230,7 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
     private SimulatedLog Continue(SimulatedWorker other, ReplicaId from, SimulatedLog now)
     {
         if (_prepared is not { } prepared || prepared.From != from || !(world.Bend.ContinuesAnotherOwner || (prepared.Owner is not null && prepared.Owner == other.Owner)))
-            return InPlace(now);
+            return now.Copy();
         var log = prepared.Log.Copy();
         if (log.Index.Last.Sequence < now.Index.Base.Sequence)
             return now.Copy();
@@ -232,19 +239,36 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
         return log.Copy();
     }
 
-    /// <summary>Builds a partition from the applied entries of the replica on this worker, and the source's records after them.</summary>
-    private SimulatedLog InPlace(SimulatedLog source)
+    private void Promote(FailoverEffect.Promote promote)
     {
-        if (!world.Rules.IsPlaced || worker.Copied is not { } own || FailoverRules.LocalBase(_state)?.Store != own.Id)
-            return source.Copy();
-        var through = world.Bend.PromotesUncommittedRecords ? own.Log.Index.Last.Sequence : own.Log.Applied;
-        if (through < source.Index.Base.Sequence || through > source.Index.Last.Sequence)
-            return source.Copy();
-        var log = new SimulatedLog();
-        log.Load(own.Log.Through(through), source.PointAt(through));
-        for (var sequence = through + 1; sequence <= source.Index.Last.Sequence; sequence++)
-            log.Append(source.PointAt(sequence).Term, source.WriteAt(sequence));
-        return log.Copy();
+        var ownership = _state.Ownership;
+        bool IsMeant() => worker.Taker == this && _state.Ownership == ownership && _state.Phase == FailoverPhase.Promoting;
+        void Finish(SimulatedLog? source)
+        {
+            if (IsMeant())
+                Give(worker.Copy!.TryPromote(promote, ownership, source) ? FailoverInput.Fetched.Instance : new FailoverInput.NotFetched("the replica has changed"));
+        }
+
+        if (promote.From is not { Id: var from, Last: var last } || world.Bend.PromotesWithoutFetching)
+        {
+            world.At(worker, world.Random.NextInt64(Simulation.Lease / 10), () => Finish(null));
+            return;
+        }
+
+        var other = world.Find(from.Node);
+        world.Links.Post(worker, other, () =>
+        {
+            if ((other.Copied?.Id == from.Store ? other.Copied : other.Owned?.Id == from.Store ? other.Owned : null)?.Log.Copy() is { } log
+                && log.Index.Last == last && log.Index.Base.Sequence <= promote.After)
+            {
+                world.Links.Post(other, worker, () => Finish(log));
+            }
+        });
+        world.At(worker, Simulation.Lease, () =>
+        {
+            if (IsMeant())
+                Give(new FailoverInput.NotFetched("nothing came"));
+        });
     }
 
     private void Fetch(ReplicaId from)
@@ -278,6 +302,7 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
         var store = own.Source switch
         {
             FailoverSource.Kept => own.KeepsId ? worker.Owned! : world.NewStore(worker.Owned!.Log),
+            FailoverSource.Promoted => worker.Owned!,
             FailoverSource.Fetched => own.KeepsId ? new SimulatedStore(worker.Owned!.Id, _fetched!) : world.NewStore(_fetched!),
             _ => world.NewStore(new SimulatedLog()),
         };

@@ -133,6 +133,14 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     }
 
     [Fact]
+    public async Task An_operator_may_not_open_a_shared_link_which_would_let_it_replicate()
+    {
+        var (@operator, _) = await Guard.ProveAsync(Port, AccessScope.Operator);
+        using (@operator)
+            Assert.Equal("not-authorized", (await @operator.AskAsync("action=40&origin=fleet&node=eve&use=forward&shared=1"))["code"]);
+    }
+
+    [Fact]
     public async Task A_viewer_may_not_send_commands()
     {
         var (viewer, reply) = await Guard.ProveAsync(Port, AccessScope.Viewer);

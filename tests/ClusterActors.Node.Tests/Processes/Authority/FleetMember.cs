@@ -40,6 +40,8 @@ public sealed class FleetMember(string node, string host, string folder, Func<IE
     /// <summary>What it wrote in all its runs.</summary>
     public string Output => string.Join('\n', _ended.Append(_process).OfType<NodeProcess>().Select(process => process.Output));
 
+    public int ProcessId => _process!.Id;
+
     /// <summary>What it wrote in this run.</summary>
     public string Newest => (_process ?? _ended[^1]).Output;
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ClusterActors.Client;
 using ClusterActors.Node.Tests.Processes.Authority;
 using ClusterActors.Protocol.Inventory;
@@ -45,12 +46,13 @@ internal sealed class IncidentFleet : IAsyncDisposable
 
     public static void LoseDisk(FleetMember node) => Directory.Delete(node.Folder, recursive: true);
 
-    /// <summary>Starts all nodes, and waits until the store exists with all its replicas.</summary>
+    /// <summary>Starts all nodes, and waits until the store exists with all its replicas and every worker has stored the registers (rule B14).</summary>
     public async Task StartAsync()
     {
         await StartAsync(Nodes);
         await WriteAsync(Nodes[0], "first");
         await IsWholeAsync();
+        await Fleet.HoldsAsync(() => Task.FromResult(Array.TrueForAll(Nodes, HasStoredRegisters)), () => $"all workers have stored the registers\n{Store.Context()}");
     }
 
     /// <summary>Writes a value to keys of each partition, until two disks have confirmed each write.</summary>
@@ -112,4 +114,11 @@ internal sealed class IncidentFleet : IAsyncDisposable
         () => $"{node.Node} logs '{text}'\n{Store.Context()}");
 
     public ValueTask DisposeAsync() => Store.DisposeAsync();
+
+    // The path leads through the process, because a node may have a disk that only it has mounted.
+    private static bool HasStoredRegisters(FleetMember node)
+    {
+        var file = JsonNode.Parse(File.ReadAllText($"/proc/{node.ProcessId}/root{Path.Combine(node.Folder, node.Node, "fleet", "placement.json")}"))!;
+        return JsonNode.Parse(file["table"]!.GetValue<string>())!["rows"]!.AsArray().All(row => row!["register"] is not null);
+    }
 }

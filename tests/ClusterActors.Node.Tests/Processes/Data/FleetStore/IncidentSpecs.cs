@@ -123,21 +123,28 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
         (fleet[2].Outer, fleet[2].Folder) = (disk.Within, disk.Path);
         await fleet.StartAsync();
 
-        // The worker may still be deleting the files of partitions that have just moved, which frees space again.
+        // The worker may still be deleting files, which frees space again.
         await fleet.LogsAsync(fleet[2], "is full", meanwhile: () => disk.Fill(4 << 20));
         await fleet.WriteAsync(fleet[0], "second");
         disk.Free();
         await fleet.IsWholeAsync();
 
-        await KillAsync(fleet[1]);
+        // All nodes restart, so that the others cannot replace this worker's copies while it is away.
+        await KillAsync(fleet.Nodes);
         var folder = Path.Combine(fleet[1].Folder, fleet[1].Node, "fleet");
-        foreach (var file in Directory.GetFiles(folder, "origin.json", SearchOption.AllDirectories).Where((_, index) => index % 2 == 0).Append(Path.Combine(folder, "placement.json")))
-            await File.WriteAllTextAsync(file, "damaged");
+        await File.WriteAllTextAsync(Path.Combine(folder, "placement.json"), "damaged");
+        await StartAsync(fleet.Nodes);
+        await fleet.ReadsAsync(fleet[1], "second");
+        await fleet.IsWholeAsync();
+        Assert.False(Directory.Exists(folder + "~damaged-1"), "the leader's table identifies the partitions");
+
+        await KillAsync(fleet[1]);
+        await File.WriteAllTextAsync(Directory.GetFiles(Path.Combine(folder, "engine", "log"))[0], "damaged");
         await StartAsync(fleet[1]);
 
         await fleet.ReadsAsync(fleet[1], "second");
         await fleet.IsWholeAsync();
-        Assert.NotEmpty(Directory.GetDirectories(fleet[1].Folder, "*~damaged-*", SearchOption.AllDirectories));
+        Assert.True(Directory.Exists(Path.Combine(folder, "engine~damaged-1")), "the damaged files are kept");
     }
 
     [SkippableTheory]

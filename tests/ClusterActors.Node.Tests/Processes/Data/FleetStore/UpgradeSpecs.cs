@@ -87,6 +87,37 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
         await fleet.Store.AssertHistoryAsync();
     }
 
+    [SkippableFact]
+    public async Task Partitions_that_a_crash_left_are_converted_and_a_worker_can_go_back()
+    {
+        var previous = PreviousOrSkip();
+        await using var fleet = new IncidentFleet(output, workers: 3, voters: 1, hosts: null, "backup.copies=2");
+        foreach (var node in fleet.Nodes)
+            node.Outer = previous;
+        await fleet.StartAsync();
+        await fleet.WriteAsync(fleet[0], "by 0.7");
+        await IncidentFleet.KillAsync(fleet.Nodes);
+
+        foreach (var node in fleet.Nodes)
+            node.Outer = [];
+        await IncidentFleet.StartAsync(fleet.Nodes);
+        await fleet.ReadsAsync(fleet[1], "by 0.7");
+        await fleet.IsWholeAsync();
+        var folder = Path.Combine(fleet[2].Folder, fleet[2].Node, "fleet");
+        Assert.Equal(["engine"], Directory.GetDirectories(folder).Select(Path.GetFileName));
+        await fleet.WriteAsync(fleet[0], "converted");
+
+        await IncidentFleet.KillAsync(fleet[2]);
+        fleet[2].Outer = previous;
+        await IncidentFleet.StartAsync(fleet[2]);
+        await fleet.LogsAsync(fleet[2], "was written by a newer version");
+        await IncidentFleet.KillAsync(fleet[2]);
+        Directory.Move(folder, folder + ".converted");
+        await IncidentFleet.StartAsync(fleet[2]);
+        await fleet.IsWholeAsync();
+        await fleet.ReadsAsync(fleet[2], "converted");
+    }
+
     /// <summary>Returns the command that runs a node with the previous program.</summary>
     private static string[] PreviousOrSkip()
     {

@@ -21,7 +21,7 @@ internal sealed class SpaceReclaimer(EntryStore entries, string directory) : IDi
     /// </summary>
     /// <param name="reserveBytes">The setting <c>store.reserve</c>.</param>
     /// <param name="disk">The store.</param>
-    public static long MinFreeBytes(long reserveBytes, StoreDiskOptions disk) => Math.Min(reserveBytes, disk.MemoryBytes) / 2;
+    public static long MinFreeBytes(long reserveBytes, StorePlace disk) => Math.Min(reserveBytes, disk.MemoryBytes) / 2;
 
     /// <summary>Starts a compaction, unless one is running or nothing was removed since the last one.</summary>
     /// <param name="freeBytes">Returns the free bytes on the disk of a directory. Called on another thread.</param>

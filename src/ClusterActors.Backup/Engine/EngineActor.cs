@@ -1,0 +1,67 @@
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors.Logs;
+using ClusterActors.Store.Entries;
+using ClusterActors.Store.Log;
+
+namespace ClusterActors.Actors.Backup;
+
+/// <summary>
+/// Drives a <see cref="StoreEngine"/> with one timer for all its primaries and replicas, so that an idle worker wakes once for all
+/// their heartbeats. A disk failure stops the node. The actor has one behavior. Its parent closes the engine after it has stopped.
+/// </summary>
+internal sealed class EngineActor(StoreEngine engine, TimeSpan beatInterval, Startup startup) : UntypedActor, IWithTimers
+{
+    private readonly ILoggingAdapter _log = Context.GetPartLogger();
+    private readonly TimeSpan _interval = beatInterval < StoreTicks.MaintenanceInterval ? beatInterval : StoreTicks.MaintenanceInterval;
+    private TimeSpan _sinceMaintenance;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(StoreEngine engine, TimeSpan beatInterval, Startup startup) =>
+        Akka.Actor.Props.Create(() => new EngineActor(engine, beatInterval, startup)).WithDispatcher(StoreLoopDispatcher.Name);
+
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(StoreTicks.Beat), StoreTicks.Beat.Instance, _interval);
+
+    protected override void OnReceive(object message)
+    {
+        if (message is not StoreTicks.Beat)
+        {
+            Unhandled(message);
+            return;
+        }
+
+        var isMaintenanceDue = (_sinceMaintenance += _interval) >= StoreTicks.MaintenanceInterval;
+        foreach (var (actor, wantsBeats) in engine.Subscribers)
+        {
+            if (wantsBeats)
+                actor.Tell(message);
+            if (isMaintenanceDue)
+                actor.Tell(StoreTicks.Maintain.Instance);
+        }
+
+        if (isMaintenanceDue)
+            Maintain();
+    }
+
+    private void Maintain()
+    {
+        _sinceMaintenance = TimeSpan.Zero;
+        try
+        {
+            engine.Maintain();
+        }
+        catch (Exception damage) when (damage is EntriesDamagedException or LogDamagedException)
+        {
+            // The engine has reported it.
+        }
+        catch (IOException failure)
+        {
+            _log.Error("The store in {Directory} is broken, so this server is stopping: {Reason}", engine.Options.Directory, failure.Message);
+            Timers.CancelAll();
+            startup.StoreBroken(failure.Message);
+            CoordinatedShutdown.Get(Context.System).Run(new StoreBrokenReason(failure.Message));
+        }
+    }
+}

@@ -1,0 +1,89 @@
+using Akka.Actor;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Protocol.Backup;
+using ClusterActors.Store.Entries;
+using ClusterActors.Store.Log;
+
+namespace ClusterActors.Actors.Backup;
+
+/// <summary>Sends a snapshot of all entries to a replica that is too far behind for the log. Not thread-safe.</summary>
+/// <param name="disk">The primary's store.</param>
+/// <param name="term">The primary's term.</param>
+/// <param name="wake">Called on any thread when the next part has been read.</param>
+internal sealed class SnapshotSender(StoreDisk disk, LogTerm term, Action wake) : IDisposable
+{
+    private const int PartBytes = 1024 * 1024;
+
+    private readonly EntriesView _view = disk.Entries.OpenView();
+    private readonly Offloaded<EntryChunk> _next = new(disk.Place, wake);
+    private ReadOnlyMemory<byte> _after;
+    private long _part;
+
+    /// <summary>The last record that the snapshot includes.</summary>
+    public LogPoint Point => _view.Applied;
+
+    /// <summary>When the final part was sent, on the primary's clock; null until then.</summary>
+    public TimeSpan? EndedAt { get; private set; }
+
+    /// <summary>Sends the next part.</summary>
+    /// <returns>Its length; null if it is still being read.</returns>
+    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
+    public int? SendNext(IActorRef link, TimeSpan at)
+    {
+        if (_next.Take(() => _view.Read(_after.Span, PartBytes)) is not { } chunk)
+            return null;
+        _after = chunk.LastKey;
+        var isLast = chunk.Count == 0;
+        link.Tell(new PeerLinkCommands.Send(new BackupMessage.Snapshot(term.ToPeer(), Point.ToPeer(), _part++, isLast, at.Ticks, chunk.Records)));
+        if (isLast)
+            EndedAt = at;
+        return chunk.Records.Length;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => disk.Place.Offload(_view.Dispose);
+}
+
+/// <summary>Builds a store from the parts that <see cref="SnapshotSender"/> sends. Not thread-safe.</summary>
+internal sealed class SnapshotReceiver(StorePlace place) : IDisposable
+{
+    private IncomingStore? _store;
+    private long _next;
+
+    /// <summary>Accepts the snapshot whose first part comes next.</summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    public void Begin()
+    {
+        Dispose();
+        _store = place.Receive();
+    }
+
+    /// <summary>Loads a part, unless its snapshot was not accepted.</summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    public void Append(BackupMessage.Snapshot part)
+    {
+        if (_store is not { } store || part.Part != _next)
+            return;
+        store.Load(part.Records);
+        _next++;
+        if (part.IsLast)
+            store.EndEntries(part.Point.ToLog());
+    }
+
+    /// <summary>Returns the store once its final part is loaded, for the caller to complete; otherwise null.</summary>
+    public IncomingStore? TakeLoaded()
+    {
+        if (_store is not { Last: not null } store)
+            return null;
+        (_store, _next) = (null, 0);
+        return store;
+    }
+
+    /// <summary>Abandons the current snapshot. Its remaining parts are ignored.</summary>
+    public void Dispose()
+    {
+        if (_store is { } store)
+            place.Offload(store.Dispose);
+        (_store, _next) = (null, 0);
+    }
+}

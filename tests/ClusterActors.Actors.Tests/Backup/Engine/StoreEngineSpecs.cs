@@ -1,0 +1,163 @@
+using Akka.Event;
+using Akka.TestKit.Xunit2;
+using ClusterActors.Actors.Backup;
+using ClusterActors.Store.Log;
+using ClusterActors.TestSupport;
+using static ClusterActors.Actors.Tests.Backup.Engine.EngineKit;
+
+namespace ClusterActors.Actors.Tests.Backup.Engine;
+
+public sealed class StoreEngineSpecs : TestKit
+{
+    private readonly EngineKit _kit;
+    private readonly StoreEngine _engine;
+
+    public StoreEngineSpecs()
+    {
+        _kit = new EngineKit(Sys);
+        _engine = _kit.Open(_kit.NewDirectory());
+    }
+
+    [Fact]
+    public void Stores_with_the_same_keys_stay_apart_and_survive_a_power_loss()
+    {
+        using (var one = Create("primary-0"))
+        using (var other = Create("replica-1"))
+        {
+            Write(one, ["a", "b"]);
+            Write(other, ["b", "c"]);
+            Assert.Equal((1, 2), (other.Entries.Get("b"u8)!.Version.Sequence, one.Entries.Get("b"u8)!.Version.Sequence));
+        }
+
+        using var restarted = _kit.Open(_kit.LosePower(_engine));
+
+        Assert.Equal(["a", "b"], KeysOf(restarted.PlaceOf("primary-0")));
+        Assert.Equal(["b", "c"], KeysOf(restarted.PlaceOf("replica-1")));
+    }
+
+    [Fact]
+    public void A_store_keeps_its_id_and_data_when_it_changes_its_role()
+    {
+        var replica = (EngineDisk)Create("replica-0");
+        Write(replica, ["committed"]);
+        Write(replica, ["uncommitted"], commits: false);
+
+        replica.MoveTo(_engine.PlaceOf("primary-0"), replica.File);
+
+        using var restarted = _kit.Open(_kit.LosePower(_engine));
+        Assert.False(restarted.Has("replica-0"));
+        Assert.Equal(["committed", "uncommitted"], KeysOf(restarted.PlaceOf("primary-0")));
+        using var primary = restarted.PlaceOf("primary-0").Open(NoLogger.Instance)!;
+        Assert.Equal(replica.File, primary.File);
+    }
+
+    [Fact]
+    public void A_power_loss_at_any_step_of_a_snapshot_leaves_the_old_store_or_the_new_one()
+    {
+        using var source = Create("primary-1");
+        using (var old = Create("replica-0"))
+            Write(old, ["old"]);
+        Write(source, ["new"]);
+        using var view = source.Entries.OpenView();
+        using var incoming = _engine.PlaceOf("replica-0").Receive();
+
+        incoming.Load(view.Read([], 1000).Records);
+        AssertAfterPowerLoss("old");
+        incoming.EndEntries(view.Applied);
+        AssertAfterPowerLoss("old");
+        incoming.Complete(NewMetadata()).Dispose();
+        AssertAfterPowerLoss("new");
+
+        void AssertAfterPowerLoss(string key)
+        {
+            using var restarted = _kit.Open(_kit.LosePower(_engine));
+            Assert.Equal([key], KeysOf(restarted.PlaceOf("replica-0")));
+        }
+    }
+
+    [Fact]
+    public async Task An_idle_store_and_uncommitted_records_do_not_keep_the_log_from_being_trimmed()
+    {
+        using (var idle = Create("replica-0"))
+            Write(idle, ["applied"]);
+        using (var stuck = Create("replica-1"))
+            Write(stuck, ["uncommitted"], commits: false);
+        using var busy = Create("primary-2");
+        Fill(busy);
+
+        await Eventually.HoldsAsync(() => Maintain(busy) <= 3, "the old segments are deleted");
+
+        using var restarted = _kit.Open(_kit.LosePower(_engine));
+        Assert.Equal(["applied"], KeysOf(restarted.PlaceOf("replica-0")));
+        Assert.Equal(["uncommitted"], KeysOf(restarted.PlaceOf("replica-1")));
+        Assert.Equal(100, KeysOf(restarted.PlaceOf("primary-2")).Length);
+    }
+
+    [Fact]
+    public async Task The_log_keeps_the_records_that_a_replica_needs()
+    {
+        using var primary = Create("primary-0");
+        Fill(primary);
+        primary.DropBefore(needed: 50, long.MaxValue);
+
+        await Eventually.HoldsAsync(() => Maintain(primary) > 0 && primary.Log.Index.Base.Sequence > 0, "the first segments are deleted");
+
+        Assert.Equal(51, primary.Log.After(49).Sum(batch => batch.Count));
+    }
+
+    [Fact]
+    public async Task A_store_that_is_set_aside_becomes_a_directory_with_its_entries_and_records()
+    {
+        using (var replica = Create("replica-0"))
+        {
+            Write(replica, ["committed"]);
+            Write(replica, ["uncommitted"], commits: false);
+        }
+
+        var aside = _engine.PlaceOf("replica-0").SetAside();
+        Assert.False(_engine.Has("replica-0"));
+        _engine.Maintain();
+
+        await Eventually.HoldsAsync(() => !_engine.Has(Path.GetFileName(aside)), "the store has left the engine");
+        Assert.Equal(["committed", "uncommitted"], KeysOf(new DirectoryPlace(aside, SegmentBytes, MemoryBytes)));
+    }
+
+    [Fact]
+    public void A_damaged_frame_before_durable_ones_keeps_the_engine_closed()
+    {
+        using (var primary = Create("primary-0"))
+        {
+            foreach (var key in (string[])["a", "b", "c"])
+                Write(primary, [key]);
+        }
+
+        var copy = _kit.LosePower(_engine);
+        var segment = Directory.GetFiles(Path.Combine(copy, "engine", "log")).Single();
+        var bytes = File.ReadAllBytes(segment);
+        bytes[SegmentHeader.Bytes + 100] ^= 1;
+        File.WriteAllBytes(segment, bytes);
+
+        Assert.Contains(segment, Assert.Throws<StoreBrokenException>(() => _kit.Open(copy)).Message, StringComparison.Ordinal);
+    }
+
+    protected override void AfterAll()
+    {
+        _engine.Close();
+        _kit.Dispose();
+        base.AfterAll();
+    }
+
+    private static void Fill(StoreDisk disk)
+    {
+        for (var i = 0; i < 100; i++)
+            Write(disk, [$"key-{i}"], valueBytes: SegmentBytes / 8);
+    }
+
+    private int Maintain(StoreDisk any)
+    {
+        _engine.Maintain();
+        return any.Log.SegmentCount;
+    }
+
+    private StoreDisk Create(string name) => _engine.PlaceOf(name).Create(NewMetadata());
+}
