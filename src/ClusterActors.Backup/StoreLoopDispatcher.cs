@@ -29,8 +29,9 @@ internal sealed class StoreLoopDispatcher : MessageDispatcher, IRoundEnd, IThrea
 
     public const string Name = "store-loop";
 
-    // The sockets get a turn after this many mailboxes.
+    // The sockets get a turn after this many mailboxes, or this many milliseconds.
     private const int MaxRunsPerRound = 1024;
+    private const int MaxRoundMs = 20;
 
     private readonly ConcurrentQueue<IRunnable> _queue = new();
     private volatile LoopGroup? _loops;
@@ -67,7 +68,8 @@ internal sealed class StoreLoopDispatcher : MessageDispatcher, IRoundEnd, IThrea
 
     public void RoundEnded()
     {
-        for (var left = MaxRunsPerRound; left > 0 && _queue.TryDequeue(out var run); left--)
+        var until = Environment.TickCount64 + MaxRoundMs;
+        for (var left = MaxRunsPerRound; left > 0 && Environment.TickCount64 < until && _queue.TryDequeue(out var run); left--)
             run.Run();
         Interlocked.Exchange(ref _isScheduled, 0);
         if (!_queue.IsEmpty)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Hosting;
@@ -16,6 +17,7 @@ internal sealed class EngineActor(StoreEngine engine, TimeSpan beatInterval, Sta
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly TimeSpan _interval = beatInterval < StoreTicks.MaintenanceInterval ? beatInterval : StoreTicks.MaintenanceInterval;
     private TimeSpan _sinceMaintenance;
+    private long _beatEndedAt;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -32,6 +34,9 @@ internal sealed class EngineActor(StoreEngine engine, TimeSpan beatInterval, Sta
             return;
         }
 
+        // Beats pile up while the loop is blocked, and one of them does the work of all.
+        if (Stopwatch.GetElapsedTime(_beatEndedAt) < _interval / 4)
+            return;
         var isMaintenanceDue = (_sinceMaintenance += _interval) >= StoreTicks.MaintenanceInterval;
         foreach (var (actor, wantsBeats) in engine.Subscribers)
         {
@@ -43,6 +48,7 @@ internal sealed class EngineActor(StoreEngine engine, TimeSpan beatInterval, Sta
 
         if (isMaintenanceDue)
             Maintain();
+        _beatEndedAt = Stopwatch.GetTimestamp();
     }
 
     private void Maintain()

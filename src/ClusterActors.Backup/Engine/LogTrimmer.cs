@@ -16,9 +16,12 @@ internal sealed class LogTrimmer(SharedLog log, SharedEntries entries, Backgroun
     // A replica that has just become the primary can then continue the log of another that lags a little.
     private const int KeptSegments = 2;
 
-    // Records that are not committed after this many segments are appended again, if the log is far larger than they are.
+    // Records that are not committed after this many segments are appended again, if that frees far more than it writes.
     private const int StuckAfterSegments = 4;
-    private const int StuckShare = 4;
+    private const int MinFreedPerRewritten = 4;
+
+    // Rewriting blocks the loop, so the remaining stores wait for the next call.
+    private const long RewriteBytesPerCall = 4 << 20;
 
     private readonly ConcurrentQueue<long> _deleted = new();
     private (EngineStore Store, long Applied)[] _flushing = [];
@@ -51,22 +54,36 @@ internal sealed class LogTrimmer(SharedLog log, SharedEntries entries, Backgroun
 
     private static long FirstNeededFrame(EngineStore store) => store.Log.FrameOf(Math.Min(store.Needed, store.Flushed + 1));
 
+    private static bool CanRewrite(EngineStore store) =>
+        store.Needed > store.Flushed && store.Entries.Applied.Sequence == store.Flushed && store.Log.Index.TermAt(store.Flushed) is not null;
+
+    private static long TailBytes(EngineStore store) => store.Log.BytesAfter(store.Flushed);
+
     private void TryDrop(EngineStore[] stores, long old)
     {
         try
         {
-            var (stuck, logBytes) = (log.StartOfNewest(StuckAfterSegments), log.Bytes);
-            foreach (var store in stores.Where(store => store.Needed > store.Flushed && store.Entries.Applied.Sequence == store.Flushed && FirstNeededFrame(store) < stuck))
-            {
-                if (store.Log.Index.TermAt(store.Flushed) is not null && store.Log.BytesAfter(store.Flushed) * StuckShare < logBytes)
-                    store.Log.RewriteAfter(store.Flushed);
-            }
-
+            RewriteStuck(stores);
             log.DropBefore(stores.Select(FirstNeededFrame).Append(old).Min());
         }
         catch (LogNoRoomException)
         {
             // The stores report the full disk. The next call tries again.
+        }
+    }
+
+    // The stores are judged together. Otherwise the records that one appends would make those of the next look old, without end.
+    private void RewriteStuck(EngineStore[] stores)
+    {
+        var kept = stores.Where(store => !CanRewrite(store)).Select(FirstNeededFrame).Append(log.StartOfNewest(StuckAfterSegments)).Min();
+        var stuck = stores.Where(store => CanRewrite(store) && FirstNeededFrame(store) < kept).OrderBy(FirstNeededFrame).ToArray();
+        if (stuck.Sum(TailBytes) * MinFreedPerRewritten >= log.BytesBefore(kept))
+            return;
+        var left = RewriteBytesPerCall;
+        foreach (var store in stuck.TakeWhile(_ => left > 0))
+        {
+            left -= TailBytes(store);
+            store.Log.RewriteAfter(store.Flushed);
         }
     }
 

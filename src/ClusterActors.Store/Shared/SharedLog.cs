@@ -39,9 +39,6 @@ internal sealed class SharedLog : IDisposable
 
     public int SegmentCount { get; private set; }
 
-    /// <summary>The bytes in use in all segments. Call it while no background sync runs.</summary>
-    public long Bytes => _log.Segments.Sum(segment => segment.Bytes);
-
     /// <summary>Whether frames wait for a sync that has not begun.</summary>
     public bool HasUnsynced => _unsynced.Count > 0;
 
@@ -116,6 +113,13 @@ internal sealed class SharedLog : IDisposable
     {
         WriteGathered();
         return _log.Segments is var all && all.Count > segments ? all[^segments].First : 0;
+    }
+
+    /// <summary>Returns the bytes that <see cref="DropBefore"/> would free.</summary>
+    public long BytesBefore(long sequence)
+    {
+        WriteGathered();
+        return _log.Segments.TakeWhile(segment => segment.First <= sequence).SkipLast(1).Sum(segment => segment.Bytes);
     }
 
     /// <summary>

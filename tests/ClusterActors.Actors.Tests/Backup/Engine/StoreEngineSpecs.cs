@@ -94,6 +94,39 @@ public sealed class StoreEngineSpecs : TestKit
     }
 
     [Fact]
+    public void Long_uncommitted_tails_of_many_stores_are_not_appended_again()
+    {
+        for (var partition = 0; partition < 12; partition++)
+        {
+            using var replica = Create($"replica-{partition}");
+            Write(replica, ["uncommitted"], commits: false, valueBytes: SegmentBytes);
+        }
+
+        // The first segment has only metadata.
+        var withRecords = Segments()[1..];
+
+        _engine.Maintain();
+
+        Assert.Empty(withRecords.Except(Segments()));
+    }
+
+    [Fact]
+    public void Uncommitted_records_are_not_appended_again_while_a_replica_needs_older_ones()
+    {
+        using var primary = Create("primary-0");
+        Write(primary, ["needed"]);
+        primary.DropBefore(needed: 1, long.MaxValue);
+        using (var stuck = Create("replica-1"))
+            Write(stuck, ["uncommitted"], commits: false, valueBytes: SegmentBytes);
+        Fill(primary);
+        var before = Segments();
+
+        _engine.Maintain();
+
+        Assert.Equal(before, Segments());
+    }
+
+    [Fact]
     public async Task The_log_keeps_the_records_that_a_replica_needs()
     {
         using var primary = Create("primary-0");
@@ -158,6 +191,8 @@ public sealed class StoreEngineSpecs : TestKit
         _engine.Maintain();
         return any.Log.SegmentCount;
     }
+
+    private string[] Segments() => [.. Directory.GetFiles(DirectoryPlace.LogIn(_engine.Options.Files.Directory)).Order(StringComparer.Ordinal)];
 
     private StoreDisk Create(string name) => _engine.PlaceOf(name).Create(NewMetadata());
 }
