@@ -70,10 +70,12 @@ internal abstract class StoreDisk(StorePlace place, StoreMetadata file, IStoreLo
     /// <exception cref="LogDamagedException">A log record is corrupt.</exception>
     public void ApplyThrough(long committed)
     {
-        if (Entries.Applied.Sequence < committed)
-            Applier.Wait();
+        if (Entries.Applied.Sequence >= committed)
+            return;
+        Applier.Wait();
         while (Entries.Applied.Sequence < committed && Log.ReadFrom(Entries.Applied.Sequence + 1, ApplyBytes) is { } batch)
             Entries.Apply(batch.Through(committed));
+        Evict(Entries.Applied.Sequence);
     }
 
     /// <summary>

@@ -19,7 +19,7 @@ internal sealed class PrimaryReplicas : IDisposable
 {
     private const int MaxAppendBytes = 1024 * 1024;
 
-    // More would delay the other partitions and the forwarded requests on a shared link.
+    // More would delay the other partitions and the forwarded requests, on a shared link and on the replica's store loop.
     private const int MaxSharedCatchUpBytes = 256 * 1024;
     private const int MaxSharedBytesInFlight = 2 * 1024 * 1024;
 
@@ -343,6 +343,8 @@ internal sealed class PrimaryReplicas : IDisposable
     {
         while (State.Streams.TryGetValue(node, out var stream) && _connections[node] is { } connection && State.NextFor(node, Now) is { } next)
         {
+            if (_options.SharedLinks is not null && !connection.IsShared && stream.BytesInFlight > MaxSharedBytesInFlight)
+                return;
             var batch = next == StreamStep.Records ? ReadAfter(stream.Sent, connection.IsShared ? MaxSharedCatchUpBytes : MaxAppendBytes) : null;
             if (connection.IsShared && (next == StreamStep.Entries || batch?.Last.Sequence < State.Log.Last.Sequence || stream.BytesInFlight > MaxSharedBytesInFlight))
                 SwitchLink(node, Now + OwnLinkFor);

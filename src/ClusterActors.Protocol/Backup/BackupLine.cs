@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 
@@ -163,6 +164,8 @@ internal static class Crc32C
     /// <summary>Returns the checksum of two concatenated spans.</summary>
     public static uint Of(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second) => ~Add(Add(uint.MaxValue, first), second);
 
+    // Large records make few calls, so tiered compilation would keep this loop in slow code for gigabytes.
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static uint Add(uint crc, ReadOnlySpan<byte> bytes)
     {
         for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])

@@ -128,10 +128,8 @@ internal sealed class LogReader(int maxBytes, long last)
 }
 
 /// <summary>Caches the most recently appended batches, so that reading them needs no disk access or checksum.</summary>
-internal sealed class RecentBatches
+internal sealed class RecentBatches(int capacityBytes)
 {
-    private const int MaxBytes = 1024 * 1024;
-
     private readonly Queue<RecordGroup> _batches = new();
     private int _bytes;
 
@@ -140,7 +138,7 @@ internal sealed class RecentBatches
     {
         _batches.Enqueue(batch);
         _bytes += batch.Bytes.Length;
-        while (_bytes > MaxBytes)
+        while (_bytes > capacityBytes)
             _bytes -= _batches.Dequeue().Bytes.Length;
     }
 

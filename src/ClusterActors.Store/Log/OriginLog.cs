@@ -12,7 +12,7 @@ public sealed class OriginLog : IStoreLog, IDisposable
     private readonly LogOptions _options;
     private readonly List<Segment> _segments;
     private readonly LogTruncator _truncator;
-    private readonly RecentBatches _newest = new();
+    private readonly RecentBatches _newest = new(capacityBytes: 1 << 20);
     private ActiveSegment _active;
 
     internal OriginLog(ILogDisk disk, LogOptions options, List<Segment> segments, ActiveSegment active, LogIndex index)

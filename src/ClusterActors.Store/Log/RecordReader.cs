@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace ClusterActors.Store.Log;
 
@@ -147,6 +148,8 @@ internal static class Crc32C
 
     public static uint Of(ReadOnlySpan<byte> bytes) => ~Add(Initial, bytes);
 
+    // Large records make few calls, so tiered compilation would keep this loop in slow code for gigabytes.
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static uint Add(uint crc, ReadOnlySpan<byte> bytes)
     {
         for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])

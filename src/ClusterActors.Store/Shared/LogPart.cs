@@ -17,7 +17,12 @@ internal sealed class LogPart(SharedLog log, long generation, LogPoint after) : 
     private readonly record struct Extent(long First, FramePlace Place);
 
     private readonly List<Extent> _extents = [];
-    private readonly RecentBatches _newest = new();
+
+    // A replica applies a batch when the next one has arrived, and two of the largest must fit. Applied batches are evicted.
+    private readonly RecentBatches _newest = new(capacityBytes: 10 << 20);
+
+    // The frame in which the last read has ended. Reading a large frame in pieces would otherwise load it once for each.
+    private (FramePlace Place, ReadOnlyMemory<byte> Body)? _partlyRead;
 
     public long Generation => generation;
 
@@ -60,11 +65,14 @@ internal sealed class LogPart(SharedLog log, long generation, LogPoint after) : 
             return newest;
         log.Flush();
         var (reader, at) = (new LogReader(maxBytes, Index.Last.Sequence), ExtentOf(sequence));
-        foreach (var body in log.Read(_extents.Skip(at).Select(extent => extent.Place)))
+        foreach (var body in BodiesFrom(at))
         {
+            var place = _extents[at].Place;
             reader.Add(body.Span, sequence, through: ++at < _extents.Count ? _extents[at].First - 1 : Index.Last.Sequence);
-            if (reader.IsDone)
-                break;
+            if (!reader.IsDone)
+                continue;
+            _partlyRead = (place, body);
+            break;
         }
 
         return reader.Finish();
@@ -123,10 +131,15 @@ internal sealed class LogPart(SharedLog log, long generation, LogPoint after) : 
         log.Sync();
         _extents.RemoveRange(0, _extents.Count - 1);
         Index = Index.DropThrough(point);
+        _partlyRead = null;
     }
 
     /// <summary>Frees the cached copies of the records through a sequence.</summary>
-    public void Evict(long sequence) => _newest.DropThrough(sequence);
+    public void Evict(long sequence)
+    {
+        _newest.DropThrough(sequence);
+        _partlyRead = null;
+    }
 
     internal void AppendMetadata(string name, ReadOnlyMemory<byte> metadata) =>
         MetadataAt = log.Append(this, FrameKind.Metadata, Index.Last, [.. Encoding.UTF8.GetBytes(name), (byte)'\n', .. metadata.Span]);
@@ -166,6 +179,12 @@ internal sealed class LogPart(SharedLog log, long generation, LogPoint after) : 
             default:
                 return $"a frame of the kind {frame.Kind} at {frame.Point} is invalid after the record {Index.Last}";
         }
+    }
+
+    private IEnumerable<ReadOnlyMemory<byte>> BodiesFrom(int at)
+    {
+        var places = _extents.Skip(at).Select(extent => extent.Place);
+        return _partlyRead is var (place, body) && place == _extents[at].Place ? log.Read(places.Skip(1)).Prepend(body) : log.Read(places);
     }
 
     // At opening, the point may be in a segment that was deleted.

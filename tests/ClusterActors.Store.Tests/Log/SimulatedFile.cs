@@ -17,11 +17,14 @@ internal sealed class SimulatedFile(SimulatedDisk disk, int bytes) : ILogFile
 
     public long Length => Content.Length;
 
+    public long BytesRead { get; private set; }
+
     public int Read(Span<byte> bytes, long offset)
     {
         var read = Content.AsSpan((int)Math.Min(offset, Content.Length));
         read = read[..Math.Min(read.Length, bytes.Length)];
         read.CopyTo(bytes);
+        BytesRead += read.Length;
         return read.Length;
     }
 
