@@ -19,7 +19,7 @@ start_postgres() { # OPTION... : sets ROOMS_POSTGRES to the connection string of
   (cd / && "${as[@]}" "$programs/initdb" -D "$folder" -U postgres --auth=trust --no-sync --locale=C -E UTF8 >/dev/null) || return 1
   next_port
   start postgres "$last_port" "${as[@]}" "$programs/postgres" -D "$folder" -p "$last_port" -h 127.0.0.1 -k '' -c max_connections=300 "$@" || return 1
-  export ROOMS_POSTGRES="Host=127.0.0.1;Port=$last_port;Username=postgres;GSS Encryption Mode=Disable"
+  export ROOMS_POSTGRES="Host=127.0.0.1;Port=$last_port;Username=postgres;GSS Encryption Mode=Disable${POSTGRES_OPTIONS:+;$POSTGRES_OPTIONS}"
 }
 
 rooms() {

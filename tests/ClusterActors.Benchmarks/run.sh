@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Measures whole servers and compares them with the goals; docs/contribute/benchmarking.md tells what and why.
-# usage: run.sh [reports] [echo-loop] [echo-threads] [async] [websocket] [uwebsockets] [wss] [idle] [groups] [links] [commands] [threads]
-#               [authority] [rollout] [store-local] [store-one] [store-slow] [store-memory] [store-restore] [fleet-store] [rooms] [postgresql] [hubs] [ready] [baseline]      (none named: all)
+# usage: run.sh [reports] [echo-loop] [echo-threads] [async] [websocket] [uwebsockets] [wss] [idle] [scrape] [groups] [links] [secure-links]
+#               [commands] [threads] [authority] [rollout] [store-local] [store-one] [store-slow] [store-memory] [store-restore] [store-move]
+#               [fleet-store] [rooms] [postgresql] [hubs] [ready] [baseline]      (none named: all)
 # Exit status: 0 every goal was met, 1 one was missed, 2 something could not be measured.
 
 set -u -o pipefail
@@ -249,6 +250,23 @@ idle() {
   record idle "$opened clients held, $alive still answer, CPU $(value idle_cpu_pct "$line") %" "$bytes B each" "<= $limit B" "$(verdict "$bytes" "$limit" "$errors")"
 }
 
+scrape() { # of /metrics, while the node holds idle clients
+  local http url tries
+  local -a times=()
+  next_port; http=$last_port url="http://127.0.0.1:$last_port/metrics"
+  start_node business worker.handler=echo "worker.maxClientCount=$((IDLE_CLIENTS + 100))" "http.port=$http" || return 1
+  "$work/wireload" -p "$business_port" -c "$IDLE_CLIENTS" -P 100 -t 3600 --idle >/dev/null &
+  running+=("$!")
+  for ((tries = 0; $(find "/proc/$server_pid/fd" | wc -l) < IDLE_CLIENTS; tries++)); do
+    ((tries < 60)) || { say "scrape: $IDLE_CLIENTS clients have not connected within a minute"; return 1; }
+    sleep 1
+  done
+  for ((tries = 0; tries < 100; tries++)); do
+    times+=("$(curl -sSf --noproxy '*' -o /dev/null -w '%{time_total}' "$url")") || return 1
+  done
+  record_without_goal scrape "median of $tries, with $IDLE_CLIENTS clients" "$(printf '%.1f ms' "$(quotient "$(median "${times[@]}")" 0.001)")" 0
+}
+
 groups() { # a message to a group whose members are at two workers, against one to all clients of these
   local -a usual=("${node[@]}")
   local -a node=("${usual[@]}")
@@ -285,6 +303,17 @@ links() {
   record links "$LINKS links, $(value per_s "$line") reports/s, generator $(value gen_cores "$line") cores" "$cores cores" "<= 0.4 cores" "$(verdict "$cores" 0.4 "$errors")"
   record links "$(value views "$line") views of $(value view_bytes "$line") B, slowest $(value view_max_ms "$line") ms" "$view ms" "<= 100 ms" "$(verdict "$view" 100 "$errors")"
   say "  links: an allocation among them takes $(value allocate_us "$line") us, one by key $(value allocate_key_us "$line") us"
+}
+
+secure_links() {
+  local lines step=first
+  (umask 077; head -c 32 /dev/urandom | base64 >"$work/fleet.secret")
+  start_node cluster clustersRole=2 "security.secretFile=\"$work/fleet.secret\"" || return 1
+  lines=$(dotnet "$benchmarks" secure-links "$cluster_port" "$server_pid" "$work/fleet.secret" 500) || return 1
+  while read -r line; do
+    record_without_goal secure-links "the $step $(value links "$line") idle links, CPU to open one $(value cpu_ms_each "$line") ms" "$(value kib_each "$line") KiB each" 0
+    step=next
+  done <<<"$lines"
 }
 
 commands() {
@@ -386,7 +415,7 @@ build() { # SCENARIO...
     node=(dotnet "$root/src/ClusterActors.Node/bin/Release/net10.0/ClusterActors.Node.dll")
   fi
   for scenario in "$@"; do
-    [[ $scenario =~ ^(async|websocket|wss|groups|links|commands|threads|authority|rollout|postgresql)$ ]] || continue
+    [[ $scenario =~ ^(async|websocket|wss|groups|links|secure-links|commands|threads|authority|rollout|store-move|postgresql)$ ]] || continue
     build_project "$here" || return 1
   done
 }
@@ -402,7 +431,8 @@ print_table() {
 
 main() {
   local scenario
-  local -a all=(reports echo-loop echo-threads async websocket uwebsockets wss idle groups links commands threads authority rollout store-local store-one store-slow store-memory store-restore fleet-store rooms postgresql hubs ready baseline) chosen=("$@")
+  local -a all=(reports echo-loop echo-threads async websocket uwebsockets wss idle scrape groups links secure-links commands threads authority rollout store-local store-one store-slow store-memory store-restore store-move
+    fleet-store rooms postgresql hubs ready baseline) chosen=("$@")
   ((${#chosen[@]})) || chosen=("${all[@]}")
   for scenario in "${chosen[@]}"; do
     [[ " ${all[*]} " == *" $scenario "* ]] && continue

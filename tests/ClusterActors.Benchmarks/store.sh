@@ -187,6 +187,16 @@ store_restore() {
     "$seconds s" "< $STORE_RESTORE s" "$(verdict "$seconds" "$STORE_RESTORE" "$(value errors "$line")")"
 }
 
+store_move() { # backup adopt and backup restore, between two workers that run
+  local manager_port node_port lines
+  local -a node_pids
+  on_a_disk && start_pair && storeload node -p "$node_port" -c 16 -d 64 --count "$STORE_ENTRIES" --copies 1 || return 1
+  lines=$(dotnet "$benchmarks" store-move "$manager_port" writer keeper) || return 1
+  while read -r line; do
+    record_without_goal store-move "backup $(value kind "$line") with $STORE_ENTRIES entries, pause of a client that writes" "$(value pause_s "$line") s" 0
+  done <<<"$lines"
+}
+
 resident_mb() { awk '/^VmRSS/ { printf "%.0f", $2 * 1024 / 1000000 }' "/proc/$1/status"; }
 
 store_memory() {

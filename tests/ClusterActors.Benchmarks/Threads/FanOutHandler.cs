@@ -13,6 +13,9 @@ public sealed class FanOutHandler : IAsyncBusinessHandler
     private const int Memberships = 100_000;
     private const int GroupSize = 10;
 
+    // One burst would grow the queues on its way, and their memory would count too.
+    private const int JoinsPerStep = 1000;
+
     private readonly ConcurrentQueue<IClient> _clients = new();
     private IBusinessHost? _host;
 
@@ -47,9 +50,13 @@ public sealed class FanOutHandler : IAsyncBusinessHandler
         var begun = Stopwatch.GetTimestamp();
         var clients = _clients.ToArray();
         for (var i = 0; i < Memberships; i++)
-            _host!.Groups.Add(clients[i % clients.Length], $"group {i / GroupSize}");
-        while ((await _host!.Groups.WhoIsInAsync($"group {(Memberships / GroupSize) - 1}")).Count < Math.Min(GroupSize, clients.Length))
-            await Task.Yield();
+        {
+            var group = $"group {i / GroupSize}";
+            _host!.Groups.Add(clients[i % clients.Length], group);
+            while ((i + 1) % JoinsPerStep == 0 && (await _host!.Groups.WhoIsInAsync(group)).Count < Math.Min(GroupSize, clients.Length))
+                await Task.Yield();
+        }
+
         var took = Stopwatch.GetElapsedTime(begun);
         return FormattableString.Invariant($"ms={took.TotalMilliseconds:0} bytes_each={(GC.GetTotalMemory(forceFullCollection: true) - before) / Memberships}");
     }
