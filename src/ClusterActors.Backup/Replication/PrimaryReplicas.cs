@@ -21,7 +21,7 @@ internal sealed class PrimaryReplicas : IDisposable
 
     // More would delay the other partitions and the forwarded requests, on a shared link and on the replica's store loop.
     private const int MaxSharedCatchUpBytes = 256 * 1024;
-    private const int MaxSharedBytesInFlight = 2 * 1024 * 1024;
+    private const int MaxPartitionBytesInFlight = 2 * 1024 * 1024;
 
     private static readonly TimeSpan RedialAfter = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan OwnLinkFor = TimeSpan.FromSeconds(10);
@@ -343,10 +343,10 @@ internal sealed class PrimaryReplicas : IDisposable
     {
         while (State.Streams.TryGetValue(node, out var stream) && _connections[node] is { } connection && State.NextFor(node, Now) is { } next)
         {
-            if (_options.SharedLinks is not null && !connection.IsShared && stream.BytesInFlight > MaxSharedBytesInFlight)
+            if (_options.SharedLinks is not null && !connection.IsShared && stream.BytesInFlight > MaxPartitionBytesInFlight)
                 return;
             var batch = next == StreamStep.Records ? ReadAfter(stream.Sent, connection.IsShared ? MaxSharedCatchUpBytes : MaxAppendBytes) : null;
-            if (connection.IsShared && (next == StreamStep.Entries || batch?.Last.Sequence < State.Log.Last.Sequence || stream.BytesInFlight > MaxSharedBytesInFlight))
+            if (connection.IsShared && (next == StreamStep.Entries || batch?.Last.Sequence < State.Log.Last.Sequence || stream.BytesInFlight > MaxPartitionBytesInFlight))
                 SwitchLink(node, Now + OwnLinkFor);
             else if (next != StreamStep.Entries)
                 SendAppend(stream, batch);
