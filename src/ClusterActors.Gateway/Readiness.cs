@@ -1,7 +1,15 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Actors.Gateway;
+
+/// <summary>Something that keeps a part of this node from doing its work.</summary>
+/// <param name="Reason">The cause, for an operator.</param>
+/// <param name="IsLocal">
+/// Whether other instances can do the work, so that this one is not ready. Otherwise the outage hits all alike, and health is only degraded.
+/// </param>
+internal sealed record Impairment(string Reason, bool IsLocal);
 
 /// <summary>
 /// Whether this node accepts new clients, for health checks on client ports (PROTOCOL.md section 7). The worker sets it
@@ -10,6 +18,7 @@ namespace ClusterActors.Actors.Gateway;
 internal sealed class Readiness
 {
     private readonly CoordinatedShutdown _shutdown;
+    private ImmutableSortedDictionary<string, Impairment> _impairments = ImmutableSortedDictionary.Create<string, Impairment>(StringComparer.Ordinal);
     private volatile string? _refusal;
     private volatile string? _storeProblem;
     private volatile string? _memberProblem;
@@ -63,10 +72,17 @@ internal sealed class Readiness
         set => _hasCshBBrainManager = value;
     }
 
+    /// <summary>The current impairments, by the part that reported each.</summary>
+    public ImmutableSortedDictionary<string, Impairment> Impairments => Volatile.Read(ref _impairments);
+
     public static Readiness Of(ActorSystem system) => NodeParts.GetOrAdd(system, static system => new Readiness(CoordinatedShutdown.Get(system)));
 
     /// <summary>Notes that this worker is stopping, and first moves its data or rooms away.</summary>
     public void BeginHandOver() => Change(() => _isHandingOver = true);
+
+    /// <summary>Sets the impairment of a part, such as <c>database</c> or <c>disk</c>. <see langword="null"/> clears it.</summary>
+    public void Report(string part, Impairment? impairment) =>
+        ImmutableInterlocked.Update(ref _impairments, all => impairment is null ? all.Remove(part) : all.SetItem(part, impairment));
 
     private void Change(Action change)
     {

@@ -33,5 +33,7 @@ internal static class HealthEndpoints
             yield return refusal;
         if (readiness.FleetProblem is { } problem)
             yield return problem;
+        foreach (var impairment in readiness.Impairments.Values.Where(static impairment => impairment.IsLocal))
+            yield return impairment.Reason;
     }
 }
