@@ -8,8 +8,11 @@ namespace ClusterActors.Actors.Rooms;
 /// </summary>
 internal sealed class CheckTimer(IActorRef actor, object message) : IDisposable
 {
+    /// <summary>The time of a check that is not needed.</summary>
+    public const long Never = long.MaxValue;
+
     private ITimer? _timer;
-    private long _due = long.MaxValue;
+    private long _due = Never;
 
     /// <summary>Asks for the message no later than a time, in Unix milliseconds of real time.</summary>
     public void NoLaterThan(long time)
@@ -22,7 +25,7 @@ internal sealed class CheckTimer(IActorRef actor, object message) : IDisposable
     }
 
     /// <summary>Forgets all times. Call it when the message arrives, and ask again for those that remain.</summary>
-    public void Reset() => _due = long.MaxValue;
+    public void Reset() => _due = Never;
 
     public void Dispose() => _timer?.Dispose();
 }

@@ -29,6 +29,9 @@ internal interface IRoomParent
     /// <summary>Why <see cref="MayAct"/> is false, as a sentence.</summary>
     string InactiveReason => "The room's worker may have been removed from the cluster.";
 
+    /// <summary>Whether a room that is told to stop can start on another worker.</summary>
+    bool MovesRooms => false;
+
     /// <summary>
     /// The message that an idle room sends to its parent. The parent answers with <see cref="StopRoom"/>, and holds later
     /// requests back for the next actor of that room.

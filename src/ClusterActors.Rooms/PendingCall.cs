@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ClusterActors.Actors.Rooms.Json;
 using ClusterActors.Rooms;
 
@@ -34,9 +33,13 @@ internal abstract class PendingCall : IRoomReplyTarget
     // A room's next instance may have dropped a reply that is still on its way from the previous one.
     private const int LateReplyMilliseconds = 5000;
 
+    // The sender of a one-way call waits beyond the deadline, to learn that the target has cancelled the call and is not just unreachable.
+    private const long OneWayLinger = RoomActor.GracePeriod + RoomActor.ClockTolerance;
+
     private readonly string _name;
     private readonly long _started = Environment.TickCount64;
     private readonly long _timeout;
+    private readonly RoomRequestKind _kind;
     private volatile RoomRequest? _request;
     private volatile string? _lastProblem;
     private CancellationTokenRegistration _cancellation;
@@ -52,6 +55,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         Hash = call.Room.GetHashCode();
         _name = call.Call.Length > 0 ? call.Call : call.Kind.ToString();
         _timeout = call.Deadline - call.SentAt;
+        _kind = call.Kind;
     }
 
     public RoomKey Room { get; }
@@ -83,9 +87,10 @@ internal abstract class PendingCall : IRoomReplyTarget
     /// <param name="now">The value of <see cref="Environment.TickCount64"/>.</param>
     public void OnTick(long now)
     {
-        if (now - _started >= _timeout)
+        var late = now - _started - _timeout;
+        if (late >= (_kind == RoomRequestKind.OneWay ? OneWayLinger : 0))
             Fail(RoomError.Timeout, FormattableString.Invariant($"There was no result within {Math.Max(_timeout, 0) / 1000.0:0.###} s. {_lastProblem}").TrimEnd());
-        else if (now >= Volatile.Read(ref _nextAttempt))
+        else if (late < 0 && now >= Volatile.Read(ref _nextAttempt))
             Attempt(now);
     }
 
@@ -228,7 +233,9 @@ internal abstract class PendingCall : IRoomReplyTarget
 
     private void Throw(RoomError error, string problem, bool mayHaveHappened, string? exceptionType)
     {
-        Runtime.Monitor?.CallFailed(Room.Type, error);
+        // No caller waits for a start, and version 0.8 refuses it.
+        if (_kind != RoomRequestKind.Start)
+            Runtime.Monitor?.CallFailed(Room.Type, error);
         var outcome = mayHaveHappened ? "It may have taken effect." : "It has saved nothing.";
         SetException(new RoomException(error, $"The call {_name} to {Room} failed. {problem}{(problem.EndsWith('.') ? "" : ".")} {outcome}")
         {
@@ -267,7 +274,7 @@ internal sealed class PendingCall<TReply>(RoomRuntime runtime, in OutgoingCall c
         if (reply.Shared is { } shared && shared.Type == typeof(TReply))
             _reply = (TReply)shared.Value!;
         else if (typeof(TReply) != typeof(NoReply))
-            _reply = JsonSerializer.Deserialize<TReply>(reply.Json, Runtime.Json.Options)!;
+            _reply = (TReply)Runtime.Json.Dialects.Read(reply.Json, typeof(TReply)).Value!;
         Continue();
     }
 

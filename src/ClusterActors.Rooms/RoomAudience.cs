@@ -29,6 +29,9 @@ internal interface IRoomAudience
     /// <summary>Returns the subscriptions whose client is certainly not in the room's group, and whether all their workers have replied.</summary>
     Task<(IReadOnlyList<Subscription> Gone, bool IsComplete)> FindGoneAsync(RoomKey room, IReadOnlyList<Subscription> subscriptions);
 
+    /// <summary>Counts or lists the subscribers on all workers. The task never fails.</summary>
+    Task<GroupMembers> MembersAsync(RoomKey room, bool isCountOnly) => Task.FromResult(GroupMembers.None);
+
     /// <summary>Subscribes a client, and waits until the other workers know of it.</summary>
     Task SubscribeAsync(RoomKey room, IClient client);
 
@@ -51,6 +54,9 @@ internal interface IRoomAudience
 internal sealed class RoomAudience(IBusinessHost host, ISubscriberGroups? groups, int maxBytes) : IRoomAudience
 {
     private const string Prefix = "$rooms/";
+
+    // Less than the time for which a survey waits.
+    private static readonly TimeSpan MembersTimeout = TimeSpan.FromSeconds(2);
 
     public int MaxBytes => maxBytes;
 
@@ -83,6 +89,10 @@ internal sealed class RoomAudience(IBusinessHost host, ISubscriberGroups? groups
         var answered = byNode.Where(node => present.Count == members.Count && !members.Unanswered.Contains(node.Key));
         return ([.. answered.SelectMany(node => node).Where(each => !present.Contains(each.ConnectionId))], members.Unanswered.Count == 0);
     }
+
+    public Task<GroupMembers> MembersAsync(RoomKey room, bool isCountOnly) => groups is null
+        ? Task.FromResult(GroupMembers.None)
+        : isCountOnly ? host.Groups.CountAsync(GroupOf(room), MembersTimeout) : host.Groups.WhoIsInAsync(GroupOf(room), MembersTimeout);
 
     public Task SubscribeAsync(RoomKey room, IClient client) => host.Groups.AddAsync(client, GroupOf(room), most: 0);
 

@@ -6,25 +6,23 @@ using ClusterActors.Rooms;
 namespace ClusterActors.Actors.Rooms;
 
 /// <summary>Delivers a room's one-way calls once they are durable, one at a time for each target. It belongs to one <see cref="RoomActor"/>.</summary>
-internal sealed class RoomCourier(RoomRuntime runtime, RoomType type, RoomInstance instance, IActorRef actor) : IDisposable
+/// <remarks>The time of a retry is in the record, and the alarm index wakes the room for it.</remarks>
+internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IActorRef actor) : IDisposable
 {
     /// <summary>Tells the room's actor how a delivery has ended.</summary>
     public sealed record Ended(RoomCourier Owner, OneWayCall Call, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<long> _sending = [];
-    private readonly HashSet<long> _failed = [];
-    private long _retryAt;
     private bool _isBusy;
 
     /// <summary>Starts the deliveries that can start.</summary>
     public void Continue()
     {
-        if (_failed.Count > 0 && runtime.Node.Now >= _retryAt)
-            Retry();
-        var waiting = instance.Relations.Outgoing.DistinctBy(call => call.Stream).Where(call => !_failed.Contains(call.Stream)).ToList();
-        SetBusy(waiting.Count > 0);
-        foreach (var call in waiting.Where(call => !_sending.Contains(call.Stream)).Intersect(instance.Committed.Outgoing))
+        var now = runtime.Node.Now;
+        var due = instance.Relations.Heads.Where(call => call.RetryAt <= now).ToList();
+        SetBusy(due.Count > 0 || instance.Relations.Outgoing != instance.Committed.Outgoing);
+        foreach (var call in due.Where(call => !_sending.Contains(call.Stream)).Intersect(instance.Committed.Outgoing))
         {
             _sending.Add(call.Stream);
             runtime.SendAsync(call.Target, call.IsEnd ? RoomRequestKind.EndOfStream : RoomRequestKind.OneWay, call.Json, call, _stop.Token)
@@ -32,31 +30,20 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomType type, RoomInstan
         }
     }
 
-    /// <summary>Lets the deliveries that have failed start again.</summary>
-    public void Retry() => _failed.Clear();
-
-    /// <summary>Removes a call that its target has handled or refused, or keeps it for another attempt.</summary>
+    /// <summary>Removes a call that its target has handled or refused. A call that has failed gets another attempt, or is set aside.</summary>
     /// <returns>Whether the record has changed.</returns>
     public bool End(Ended ended)
     {
         var (_, call, failure) = ended;
         _sending.Remove(call.Stream);
-        if (failure is RoomException { Error: RoomError.Refused })
-        {
-            runtime.Monitor!.OneWayRefused(instance.Key, call, failure.Message);
-        }
-        else if (failure is not null)
-        {
-            runtime.Monitor!.Failed(type, instance.Key.Id, "send", $"{failure.Message} It is tried again.");
-            _retryAt = _failed.Count == 0 ? runtime.Node.Now + RoomRecord.OneWayRetryDelay : _retryAt;
-            _failed.Add(call.Stream);
-            return false;
-        }
 
         // An operator may have deleted the room meanwhile.
         if (!instance.Relations.Outgoing.Contains(call))
             return false;
-        instance.Relations = instance.Relations.WithoutOutgoing(call);
+        var isRefused = failure is RoomException { Error: RoomError.Refused };
+        if (isRefused)
+            runtime.Monitor!.OneWayRefused(instance.Key, call, failure!.Message);
+        instance.Relations = failure is null || isRefused ? instance.Relations.WithoutOutgoing(call) : AfterFailure(call, failure);
         return true;
     }
 
@@ -65,6 +52,30 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomType type, RoomInstan
     {
         _ = _stop.CancelAsync();
         SetBusy(false);
+    }
+
+    /// <summary>Whether the call itself may be at fault, and has certainly had no effect. An outage ends by itself, and sets no call aside.</summary>
+    private static bool CountsAsAttempt(Exception failure) =>
+        failure is RoomException { MayHaveHappened: false, Error: RoomError.Failed or RoomError.Unknown or RoomError.TooLarge or RoomError.Cycle };
+
+    private RoomRelations AfterFailure(OneWayCall call, Exception failure)
+    {
+        var (now, counts, monitor) = (runtime.Node.Now, CountsAsAttempt(failure), runtime.Monitor!);
+        var failed = call.AfterFailure(now, failure.Message, counts);
+        if (!counts || failed.Failures < runtime.Options.MaxSendAttempts)
+        {
+            var waiting = instance.Relations.Outgoing.Count(each => each.Stream == call.Stream) - 1;
+            var problem = $"{failure.Message} It is tried again in {(failed.RetryAt - now) / 1000} s. Calls that wait for it: {waiting}.";
+            monitor.SendFailed(instance.Type, instance.Key.Id, call, problem);
+            return instance.Relations.WithFailed(call, failed);
+        }
+
+        // The target only remembers the stream for longer.
+        if (call.IsEnd)
+            return instance.Relations.WithoutOutgoing(call);
+        var aside = failed.SetAside();
+        monitor.SetAside(instance.Type, instance.Key.Id, aside, failure.Message);
+        return instance.Relations.WithSetAside(call, aside);
     }
 
     private void SetBusy(bool isBusy)

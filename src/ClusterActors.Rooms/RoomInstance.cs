@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using ClusterActors.Actors.Rooms.Json;
 using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Rooms;
 
@@ -11,8 +12,8 @@ namespace ClusterActors.Actors.Rooms;
 /// </summary>
 internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey key, LoadedRoom loaded) : IDisposable
 {
-    private const long FirstAlarmRetry = 1000;
-    private const long LastAlarmRetry = 5 * 60 * 1000;
+    // The system's timers are a few milliseconds late, so a short period needs to catch up. Ticks that are later than this are skipped.
+    private const long MaxCatchUp = 100 * TimeSpan.TicksPerMillisecond;
 
     // Receipts outlive their calls by this much, which allows for clocks that differ.
     private const long ReceiptMargin = 10_000;
@@ -26,12 +27,14 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     private readonly RoomStorage _storage = loaded.Storage;
     private RoomRecord _record = loaded.Record;
     private object? _loadedState = loaded.State?.Value;
-    private byte[]? _keptJson = loaded.State is { Unknown: not null } state ? state.Json : null;
+    private StateLayout? _layout = loaded.State?.Layout;
     private ImmutableDictionary<string, RoomTimer> _timers = NoTimers;
     private RoomObject? _object;
     private long _recheckAt;
 
     public RoomKey Key => key;
+
+    public RoomType Type => type;
 
     /// <summary>Why the stored room cannot be read. Until it is deleted, nothing else may run or be written.</summary>
     public string? Problem { get; private set; } = loaded.Problem;
@@ -66,8 +69,11 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     /// <summary>Whether the user's object exists and has started.</summary>
     public bool IsStarted { get; private set; }
 
-    /// <summary>When the next alarm or timer is due; <see cref="long.MaxValue"/> if there is none.</summary>
-    public long NextDue { get; private set; } = loaded.Record.FirstDue;
+    /// <summary>Whether the room was deleted and not called since. Its subscribers alone must not bring it back.</summary>
+    public bool IsDeleted { get; private set; }
+
+    /// <summary>When the next alarm or timer is due, in the ticks of <see cref="RoomNode.NowTicks"/>; <see cref="long.MaxValue"/> if there is none.</summary>
+    public long NextDue { get; private set; } = FirstAlarmOf(loaded.Record);
 
     private RoomMonitor Monitor => runtime.Monitor!;
 
@@ -78,18 +84,20 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     /// <summary>Creates the turn of the alarm or timer that is due first.</summary>
     public RoomTurn NewDueTurn(Task earlierSaves)
     {
-        if (_record.FirstDue == NextDue)
+        if (FirstAlarmOf(_record) == NextDue)
         {
-            var turn = NewTurn(TurnKind.Alarm, FirstOf(_record.Alarms.Where(alarm => alarm.Value.Due == NextDue)), null, [], earlierSaves);
+            var first = _record.FirstDue;
+            var turn = NewTurn(TurnKind.Alarm, FirstOf(_record.Alarms.Where(alarm => alarm.Value.Due == first)), null, [], earlierSaves);
             turn.Alarms = turn.Alarms.Remove(turn.Name);
             return turn;
         }
 
         var name = FirstOf(_timers.Where(timer => timer.Value.Due == NextDue));
         var (due, period) = _timers[name];
+        var late = runtime.Node.NowTicks - due;
         _timers = period == 0
             ? _timers.Remove(name)
-            : _timers.SetItem(name, new RoomTimer(due + (period * (1 + (Math.Max(runtime.Node.Now - due, 0) / period))), period));
+            : _timers.SetItem(name, new RoomTimer(due + (period * (late > MaxCatchUp ? 1 + (late / period) : 1)), period));
         return NewTurn(TurnKind.Timer, name, null, [], earlierSaves);
 
         static string FirstOf<T>(IEnumerable<KeyValuePair<string, T>> items) => items.Select(item => item.Key).Min(StringComparer.Ordinal)!;
@@ -109,13 +117,17 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             return true;
         }
 
-        (IsStarted, MustStart) = (true, false);
+        (IsStarted, MustStart, IsDeleted) = (true, false, false);
         var changesAlarms = turn.Alarms != _record.Alarms;
         var changesRecord = changesAlarms || turn.State is not null;
-        if (changesRecord)
-            _record = _record with { State = turn.State ?? _record.State, StateVersion = turn.State is null ? _record.StateVersion : type.State!.Version, Alarms = turn.Alarms };
-        if (_keptJson is not null)
-            _keptJson = turn.State ?? _keptJson;
+        if (changesAlarms)
+            _record = _record with { Alarms = turn.Alarms };
+        if (turn.State is { } state)
+        {
+            _record = _record with { State = state, StateVersion = type.State!.Version, Naming = type.State.NamingOf(_layout) };
+            _layout = _layout?.After(state);
+        }
+
         if (turn.Kind == TurnKind.Alarm)
             _recheckAt = 0;
         if (changesAlarms || turn.Timers != _timers || turn.Kind == TurnKind.Timer)
@@ -142,13 +154,13 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         if (turn.Kind == TurnKind.Alarm)
         {
             var failures = Math.Min(_record.Alarms[turn.Name].Failures, 16);
-            var retry = new Alarm(runtime.Node.Now + Math.Min(FirstAlarmRetry << failures, LastAlarmRetry), failures + 1);
+            var retry = new Alarm(runtime.Node.Now + RoomRecord.RetryDelay(failures), failures + 1);
             _record = _record with { Alarms = _record.Alarms.SetItem(turn.Name, retry) };
         }
 
         // A periodic timer that hangs would leave no time for calls.
         if (wasLate && turn.Kind == TurnKind.Timer && _timers.TryGetValue(turn.Name, out var timer))
-            _timers = _timers.SetItem(turn.Name, timer with { Due = Math.Max(timer.Due, runtime.DeadlineAfter(runtime.Node.Now)) });
+            _timers = _timers.SetItem(turn.Name, timer with { Due = Math.Max(timer.Due, runtime.Node.NowTicks + runtime.Options.CurrentCallTimeout.Ticks) });
         FindNextDue();
         return turn.Kind == TurnKind.Alarm;
     }
@@ -168,7 +180,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         if (isForced)
             Relations = Relations with { Outgoing = [], Subscriptions = type.State is null ? [] : Relations.Subscriptions };
         _record = RoomRecord.Empty with { Indexed = _record.Indexed, PublishedAt = _record.PublishedAt, Relations = Relations };
-        (_loadedState, _keptJson, Problem, MustStart) = (null, null, null, false);
+        (_loadedState, _layout, Problem, MustStart, IsDeleted) = (null, null, null, false, true);
         Dispose();
         FindNextDue();
     }
@@ -271,13 +283,15 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         (_object, _timers, IsStarted) = (null, NoTimers, false);
     }
 
+    private static long FirstAlarmOf(RoomRecord record) => record.Alarms.IsEmpty ? long.MaxValue : record.FirstDue * TimeSpan.TicksPerMillisecond;
+
     private RoomTurn NewTurn(TurnKind kind, string name, RoomRequest? request, RoomKey[] callers, Task earlierSaves) => new(runtime, type, key, kind, name)
     {
         Object = _object ??= new RoomObject(runtime, type, key.Id),
         Record = _record,
         LoadedState = TakeLoadedState(),
         PreviousEnded = ObjectEnded,
-        KeptJson = _keptJson,
+        Layout = _layout,
         Request = request,
         Callers = callers,
         Deadline = request?.Deadline ?? runtime.DeadlineAfter(RoomRuntime.RealNow),
@@ -294,7 +308,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         return state;
     }
 
-    private void FindNextDue() => NextDue = Math.Min(_record.FirstDue, _timers.IsEmpty ? long.MaxValue : _timers.Min(timer => timer.Value.Due));
+    private void FindNextDue() => NextDue = Math.Min(FirstAlarmOf(_record), _timers.IsEmpty ? long.MaxValue : _timers.Min(timer => timer.Value.Due));
 
     private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, ReadOnlyMemory<byte> json, IndexPosition? before)
     {

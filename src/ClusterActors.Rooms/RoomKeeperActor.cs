@@ -4,17 +4,24 @@ using ClusterActors.Actors.Rooms.Storage;
 
 namespace ClusterActors.Actors.Rooms;
 
-/// <summary>Does a worker's periodic work for rooms. It keeps the fleet's alarm scanners running, stops idle rooms and finds disconnected subscribers.</summary>
+/// <summary>Does a worker's periodic work for rooms.</summary>
+/// <remarks>It keeps the alarm scanners and subscribed rooms running, stops idle rooms and finds disconnected subscribers.</remarks>
 internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWithTimers
 {
     private sealed record KeepScannersAlive : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record StopIdleRooms : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    private sealed record StartSubscribed : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     private sealed record FindDisconnected : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DisconnectedInterval = TimeSpan.FromMilliseconds(200);
+
+    // A pass does not start while the previous one is running.
+    private Task _stopping = Task.CompletedTask;
+    private Task _starting = Task.CompletedTask;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -24,6 +31,8 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
     {
         Timers.StartPeriodicTimer(nameof(KeepScannersAlive), new KeepScannersAlive(), TimeSpan.Zero, KeepAliveInterval);
         Timers.StartPeriodicTimer(nameof(StopIdleRooms), new StopIdleRooms(), runtime.Options.IdleTimeout / 4);
+        if (runtime.Types.Any(type => type.IsStartedBySubscribers))
+            Timers.StartPeriodicTimer(nameof(StartSubscribed), new StartSubscribed(), SubscribedRooms.StartInterval);
         if (runtime.Types.Any(type => type.KnowsSubscribers))
             Timers.StartPeriodicTimer(nameof(FindDisconnected), new FindDisconnected(), DisconnectedInterval);
     }
@@ -37,8 +46,10 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
                     runtime.Send(new RoomRequest(AlarmIndex.ScannerOf(shard), RoomRequestKind.KeepAlive, "", default, [], SentAt: 0, Deadline: 0));
                 break;
             case StopIdleRooms:
-                foreach (var (_, room) in runtime.Types.SelectMany(type => type.Live).Where(room => room.Value.IdleFor >= runtime.Options.IdleTimeout))
-                    room.Actor.Tell(new RoomActor.StopIfIdle());
+                _stopping = _stopping.IsCompleted ? SubscribedRooms.StopIdleAsync(runtime) : _stopping;
+                break;
+            case StartSubscribed:
+                _starting = _starting.IsCompleted ? SubscribedRooms.StartAllAsync(runtime) : _starting;
                 break;
             case FindDisconnected:
                 _ = runtime.Subscriptions.RemoveDisconnectedAsync();

@@ -13,8 +13,8 @@ namespace ClusterActors.Actors.Rooms;
 /// <param name="Problem">Why the record or the state cannot be read.</param>
 internal sealed record InspectedRoom(string Id, RoomRecord Record, object? State, string? Problem)
 {
-    /// <summary>Whether the room was deleted or has never saved anything.</summary>
-    public bool IsEmpty => Record.IsEmpty && Problem is null;
+    /// <summary>Whether the room was deleted or has never saved anything, and has no one-way calls.</summary>
+    public bool IsEmpty => Record.IsEmpty && Problem is null && Record.Relations.Outgoing.TrueForAll(call => call.IsEnd);
 
     public static InspectedRoom Of(string id, StoredRoom stored, RoomType? type)
     {

@@ -51,7 +51,7 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
     private object Parse(byte[] bytes)
     {
         var value = call.Read(bytes, out var unknown) ?? throw new JsonException($"The call {name} is null.");
-        return unknown?.FirstOrDefault(member => member.Value is not null).Path is { } path
+        return unknown.FirstOrDefault(member => member.Value is not null).Path is { } path
             ? throw new RefusedException(
                 RoomStatus.Unknown,
                 $"The call has the argument {path}, which the room's worker does not know. Deploy the new argument to all workers before you set it.")

@@ -101,6 +101,18 @@ internal sealed class RoomMonitor : IDisposable
     /// <summary>Like <see cref="Failed"/>, for code that does not end. Each room gets a line of its own.</summary>
     public void Stuck(RoomType type, string id, string operation, string problem) => Report(type, id, operation, problem, _byRoom, $"{type.Name}/{id} {problem}");
 
+    /// <summary>Like <see cref="Failed"/>, for an attempt of a one-way call. Each target gets a line of its own.</summary>
+    public void SendFailed(RoomType type, string id, OneWayCall call, string problem) => Report(type, id, "send", problem, _byRoom, $"send {call.Target}");
+
+    /// <summary>Counts and logs a one-way call that now waits for an operator. Each call gets a line of its own.</summary>
+    public void SetAside(RoomType type, string id, OneWayCall call, string problem) => Report(
+        type,
+        id,
+        "deliver",
+        $"{problem} After {call.Failures} attempts it is set aside as {call.Key}, and later calls go on. Use 'clusteractors rooms retry' or 'rooms drop'.",
+        _byRoom,
+        call.Key);
+
     /// <summary>Logs that a state has a member that this code does not know. After a rename, it explains the missing value.</summary>
     public void KeepsUnknown(RoomKey room, string member) => _throttle.Log(
         _log,
@@ -124,6 +136,11 @@ internal sealed class RoomMonitor : IDisposable
     public void Deleted(RoomsRequest request, int count) => _log.Info(
         "audit: rooms delete {RoomType} {RoomId} by {By}: {Count} deleted", request.Type, request.Id ?? "--all", Wording.Name(request.By ?? "unknown"), count);
 
+    /// <summary>Writes the audit line of an operator's decision about calls that were set aside.</summary>
+    public void Resolved(RoomsRequest request, int count) => _log.Info(
+        "audit: rooms {Action} {RoomType} {RoomId} {Key} by {By}: {Count} calls",
+        request.Resolve, request.Type, request.Id, request.Key ?? "--all", Wording.Name(request.By ?? "unknown"), count);
+
     /// <summary>Logs a failure of the alarm index, which is tried again later.</summary>
     public void IndexFailed(string operation, Exception failure) => _throttle.Log(
         _log, LogLevel.WarningLevel, $"room alarms {operation}", "Cannot {Operation}, so alarms may be late: {Problem}", operation, failure.Message);
@@ -137,7 +154,7 @@ internal sealed class RoomMonitor : IDisposable
         _failures.Add(1, Tag(TypeTag, type.Name), Tag("clusteractors.room.operation", operation));
         throttle.Log(
             _log,
-            operation == "read" ? LogLevel.ErrorLevel : LogLevel.WarningLevel,
+            operation is "read" or "deliver" ? LogLevel.ErrorLevel : LogLevel.WarningLevel,
             kind,
             "Room {RoomType}/{RoomId}: {Operation} failed: {Problem}",
             type.Name, id, operation, (problem as RefusedException)?.Message ?? problem);

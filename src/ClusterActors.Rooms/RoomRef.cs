@@ -64,7 +64,17 @@ internal sealed class RoomRef : IRoomRef
     public Task SubscribeAsync(IClient? client, string? user)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return KnowsSubscribers ? _runtime.Subscriptions.SubscribeAsync(Key, client, user) : _runtime.Node.Audience.SubscribeAsync(Key, client);
+        return KnowsSubscribers
+            ? _runtime.Subscriptions.SubscribeAsync(Key, client, user)
+            : StartAfterAsync(_runtime.Node.Audience.SubscribeAsync(Key, client));
+    }
+
+    /// <summary>Waits until a client has joined the room's group, and then starts the room if it has timers. It does not wait for that.</summary>
+    public async Task StartAfterAsync(Task joined)
+    {
+        await joined.ConfigureAwait(false);
+        if (_type.IsStartedBySubscribers)
+            _ = SubscribedRooms.StartAsync(_runtime, Key);
     }
 
     public void Unsubscribe(IClient client)
@@ -125,15 +135,19 @@ internal sealed class RoomRef : IRoomRef
         if (RoomTurn.Current is not { IsOver: false } turn)
             return _runtime.Caller.Start<TReply>(call, cancellation);
 
-        // An earlier room of the chain may not have awaited its call, so that room decides. See CycleCheck.
-        RoomKey[] callers = [.. turn.Callers, turn.Key];
-        if (turn.Key == Key)
-            return Refuse<TReply>(RoomError.Cycle, CycleCheck.Describe([Key], Key));
+        // Only a call in the turn's own flow keeps the turn's callers waiting. If they include this room, that earlier turn has ended.
+        var isInFlow = TurnFlow.IsCurrent;
+        RoomKey[] callers = isInFlow ? [.. turn.Callers.AsSpan(Array.LastIndexOf(turn.Callers, turn.Key) + 1), turn.Key] : [turn.Key];
         if (callers.Length > MaxCallers)
             return Refuse<TReply>(RoomError.Cycle, $"More than {MaxCallers} rooms would wait for each other: {string.Join(" -> ", callers)} -> {Key}.");
-        turn.HasCalled = true;
-        call = call with { Callers = callers, Deadline = Math.Min(call.Deadline, turn.Deadline) };
-        return turn.EarlierSaves.IsCompletedSuccessfully ? _runtime.Caller.Start<TReply>(call, cancellation) : SendAfterAsync<TReply>(turn, call, cancellation);
+        call = call with { Callers = callers, Deadline = isInFlow ? Math.Min(call.Deadline, turn.Deadline) : call.Deadline };
+        var reply = turn.EarlierSaves.IsCompletedSuccessfully
+            ? _runtime.Caller.Start<TReply>(call, cancellation)
+            : SendAfterAsync<TReply>(turn, call, cancellation);
+
+        // The call may come back to this room, which then decides. See CycleCheck.
+        turn.NoteCall(new NestedCall(Key, reply, now, isInFlow));
+        return reply;
     }
 
     /// <summary>Waits for the saves of the calling room's earlier calls, so that no other room sees a state that is then lost.</summary>

@@ -39,6 +39,12 @@ internal enum RoomRequestKind : byte
 
     /// <summary>Ends the subscription in the JSON.</summary>
     Unsubscribe = 7,
+
+    /// <summary>Starts the user's object for its subscribers. Version 0.8 does not know this and the later kinds.</summary>
+    Start = 8,
+
+    /// <summary>Retries or drops one-way calls that are set aside, as the JSON says. The reply is their number.</summary>
+    Resolve = 9,
 }
 
 /// <summary>One attempt to call a room.</summary>

@@ -20,13 +20,17 @@ internal sealed record RoomNode(IRoomStore Store, IRoomAudience Audience, TimePr
 {
     /// <summary>The time on <see cref="Clock"/> in Unix milliseconds.</summary>
     public long Now => Clock.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>The same time in ticks since the Unix epoch.</summary>
+    public long NowTicks => Clock.GetUtcNow().UtcTicks - DateTime.UnixEpoch.Ticks;
 }
 
 /// <summary>What is stored for a room, for operators.</summary>
 /// <param name="State">The state as JSON; <see langword="null"/> if the room has only alarms or its record cannot be read.</param>
 /// <param name="Alarms">When each alarm is due.</param>
 /// <param name="Problem">Why the record or the state cannot be read.</param>
-internal sealed record RoomSnapshot(string? State, IReadOnlyDictionary<string, DateTimeOffset> Alarms, string? Problem);
+/// <param name="Relations">Its one-way calls and subscribers.</param>
+internal sealed record RoomSnapshot(string? State, IReadOnlyDictionary<string, DateTimeOffset> Alarms, string? Problem, RoomRelations Relations);
 
 /// <summary>
 /// The rooms of one worker. The container creates it, so that services can depend on <see cref="IRooms"/> before the node
@@ -51,6 +55,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
             throw new InvalidOperationException(problems);
         Options.Json.MakeReadOnly(populateMissingResolver: true);
         Json = new RoomJson(Options.Json, classes);
+        Published = new PublishedJson(Options);
         _byName = classes.ToFrozenDictionary(room => room.Name, room => new RoomType(room, Json), StringComparer.Ordinal);
         _byClass = _byName.Values.ToFrozenDictionary(type => type.Class);
         Caller = new RoomCaller(this);
@@ -65,6 +70,8 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public RoomOptions Options { get; }
 
     public RoomJson Json { get; }
+
+    public PublishedJson Published { get; }
 
     public RoomCaller Caller { get; }
 
@@ -171,7 +178,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public void ReportOverdue(int shard, int count) => Volatile.Write(ref _overdue[shard], count);
 
     /// <summary>Reads what is stored for a room, without starting it.</summary>
-    /// <returns><see langword="null"/> if the room has neither state nor alarms.</returns>
+    /// <returns><see langword="null"/> if the room has no state, alarms or one-way calls.</returns>
     public async Task<RoomSnapshot?> InspectAsync(RoomKey room, CancellationToken cancellation)
     {
         if (await Node.Store.ReadAsync(room, cancellation).ConfigureAwait(false) is not { } stored
@@ -181,7 +188,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         }
 
         var alarms = record.Alarms.ToDictionary(alarm => alarm.Key, alarm => DateTimeOffset.FromUnixTimeMilliseconds(alarm.Value.Due), StringComparer.Ordinal);
-        return new RoomSnapshot(record.State is null ? null : Encoding.UTF8.GetString(record.State), alarms, problem);
+        return new RoomSnapshot(record.State is null ? null : Encoding.UTF8.GetString(record.State), alarms, problem, record.Relations);
     }
 
     public Task<RoomPage<TState>> ListAsync<TRoom, TState>(string prefix = "", string? after = null, int limit = 100, CancellationToken cancellation = default)

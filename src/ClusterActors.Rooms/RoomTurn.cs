@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
-using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Rooms.Json;
@@ -8,6 +7,7 @@ using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Actors.Rooms;
 
@@ -20,7 +20,7 @@ internal enum TurnKind
     Timer,
 }
 
-/// <summary>An in-memory timer. Times are milliseconds, and a period of 0 means one tick.</summary>
+/// <summary>An in-memory timer. Times are in the ticks of <see cref="RoomNode.NowTicks"/>, and a period of 0 means that it fires once.</summary>
 internal readonly record struct RoomTimer(long Due, long Period);
 
 /// <summary>A message for a room's subscribers, or a change of its group that must keep its place among them.</summary>
@@ -43,9 +43,12 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 
     private static readonly AsyncLocal<RoomTurn?> Running = new();
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+    private static readonly long MaxTicks = MaxTime * TimeSpan.TicksPerMillisecond;
 
     private IActorRef? _actor;
     private CancellationToken _cancel;
+    private IServiceScope? _scope;
+    private ImmutableStack<NestedCall> _calls = [];
     private volatile bool _isOver;
     private volatile bool _isAbandoned;
 
@@ -88,8 +91,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     /// <summary>Why the object of a failed turn could not return to the state of <see cref="Record"/>.</summary>
     public Exception? RestoreFailure { get; private set; }
 
-    /// <summary>The JSON of the current state, if it has unknown members that a save must keep.</summary>
-    public byte[]? KeptJson { get; init; }
+    /// <summary>What a save must keep of the stored state; <see langword="null"/> if nothing.</summary>
+    public StateLayout? Layout { get; init; }
 
     public Room? Room { get; private set; }
 
@@ -98,9 +101,6 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     public required ImmutableDictionary<string, RoomTimer> Timers { get; set; }
 
     public bool Saves { get; set; }
-
-    /// <summary>Whether the turn has called another room, and so may be waiting for it. Read on any thread.</summary>
-    public bool HasCalled { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     public bool Deletes { get; set; }
 
@@ -129,6 +129,9 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 
     public bool IsOver => _isOver;
 
+    /// <summary>The services of a scope that is created on first use, and ends with the turn.</summary>
+    public IServiceProvider Services => LazyInitializer.EnsureInitialized(ref _scope, runtime.Services.CreateScope).ServiceProvider;
+
     public DateTimeOffset Now => runtime.Node.Clock.GetUtcNow();
 
     /// <summary>Names the turn in the log and in errors.</summary>
@@ -148,7 +151,18 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         _ = Object.EndAsync();
     }
 
-    void IThreadPoolWorkItem.Execute() => _ = RunAsync();
+    void IThreadPoolWorkItem.Execute()
+    {
+        TurnFlow.Enter();
+        _ = RunAsync();
+    }
+
+    /// <summary>Remembers a call that the turn may be waiting for. Thread-safe.</summary>
+    public void NoteCall(NestedCall call) => ImmutableInterlocked.Update(
+        ref _calls, static (calls, added) => (!calls.IsEmpty && calls.Peek().Reply.IsCompleted ? calls.Pop() : calls).Push(added), call);
+
+    /// <summary>Lists the turn's calls to a room that have no reply yet. Thread-safe.</summary>
+    public IEnumerable<NestedCall> PendingCallsTo(RoomKey room) => Volatile.Read(ref _calls).Where(call => call.Room == room && !call.Reply.IsCompleted);
 
     /// <summary>Returns relations with the changes of this turn.</summary>
     public RoomRelations Change(RoomRelations relations) => Sent?.Aggregate(relations.After(Request), (all, call) => all.WithOutgoing(call)) ?? relations.After(Request);
@@ -157,9 +171,10 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     {
         var target = runtime.TypeOf(room);
         var (callName, json) = new RoomRef(runtime, target, id).Serialize(call);
-        if ((Sent ??= []).Count + Record.Relations.Outgoing.Count(each => !each.IsEnd) >= RoomRelations.MaxOutgoing)
-            throw new RoomException(RoomError.Overloaded, $"The room {key} has {RoomRelations.MaxOutgoing} one-way calls that are not delivered yet, which is the limit.");
-        Sent.Add(new OneWayCall(target.Name, id, callName, json));
+        var added = new OneWayCall(target.Name, id, callName, json);
+        if (Record.Relations.WhyFull(Sent ?? [], added) is { } problem)
+            throw new RoomException(RoomError.Overloaded, $"The room {key} {problem}");
+        (Sent ??= []).Add(added);
     }
 
     public void PublishValue<T>(T value, string? recipient)
@@ -171,7 +186,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
             Memory<byte> memory => memory.ToArray(),
             _ => null,
         };
-        Publish(bytes is null ? MessageKind.Text : MessageKind.Binary, bytes ?? JsonSerializer.SerializeToUtf8Bytes(value, runtime.Options.Json), recipient);
+        Publish(bytes is null ? MessageKind.Text : MessageKind.Binary, bytes ?? runtime.Published.Write(value), recipient);
     }
 
     public void Publish(MessageKind messageKind, byte[] payload, string? recipient = null)
@@ -181,9 +196,9 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         (Publications ??= []).Add(new Publication(messageKind, payload, recipient));
     }
 
-    void IRoomAlarms.Set(string name, TimeSpan delay) => SetAlarm(name, After(delay));
+    void IRoomAlarms.Set(string name, TimeSpan delay) => SetAlarm(name, RoundUp(After(delay)));
 
-    void IRoomAlarms.Set(string name, DateTimeOffset due) => SetAlarm(name, RoundUp(due.UtcTicks));
+    void IRoomAlarms.Set(string name, DateTimeOffset due) => SetAlarm(name, RoundUp(due.UtcTicks - DateTime.UnixEpoch.Ticks));
 
     bool IRoomAlarms.Cancel(string name)
     {
@@ -197,7 +212,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     {
         if (period < TimeSpan.FromMilliseconds(1))
             throw new ArgumentOutOfRangeException(nameof(period), period, "The period must be at least 1 ms, or null for one tick.");
-        Timers = With(Timers, "timers", name, new RoomTimer(After(delay), (long)(period?.TotalMilliseconds ?? 0)));
+        Timers = With(Timers, "timers", name, new RoomTimer(After(delay), Math.Min(period?.Ticks ?? 0, MaxTicks)));
     }
 
     bool IRoomTimers.Stop(string name)
@@ -206,9 +221,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         return Timers != (Timers = Timers.Remove(name));
     }
 
-    /// <summary>Converts ticks to Unix milliseconds. It rounds up, so that nothing fires early.</summary>
-    private static long RoundUp(long ticks) =>
-        Math.Clamp((ticks - DateTime.UnixEpoch.Ticks + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond, 0, MaxTime);
+    /// <summary>Converts ticks since the Unix epoch to milliseconds. It rounds up, so that nothing fires early.</summary>
+    private static long RoundUp(long ticks) => Math.Clamp((ticks + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond, 0, MaxTime);
 
     private async Task RunAsync()
     {
@@ -228,7 +242,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
                 else
                     await Room!.RunTimerAsync(name, _cancel).ConfigureAwait(false);
                 if (Saves && !Deletes)
-                    State = type.State!.Write(Room!.BoxedState, KeptJson);
+                    State = type.State!.Write(Room!.BoxedState, Layout);
                 CheckSizes();
             }
             catch (Exception failure)
@@ -241,6 +255,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         }
 
         _isOver = true;
+        if (_scope is { } scope)
+            await EndScopeAsync(scope).ConfigureAwait(false);
 
         // A constructor that has blocked returns its object only now.
         if (_isAbandoned)
@@ -249,9 +265,22 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
             _actor!.Tell(this, ActorRefs.NoSender);
     }
 
+    private async ValueTask EndScopeAsync(IServiceScope scope)
+    {
+        try
+        {
+            await new AsyncServiceScope(scope).DisposeAsync().ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            runtime.Monitor!.Failed(type, key.Id, "dispose", failure);
+        }
+    }
+
     private async ValueTask StartObjectAsync()
     {
-        await PreviousEnded.WaitAsync(_cancel).ConfigureAwait(false);
+        // The room's code must begin in the turn's flow.
+        await PreviousEnded.WaitAsync(_cancel).ConfigureAwait(true);
         Room = Object.Create();
         Room.Restore(LoadedState ?? type.State!.Read(Record)?.Value);
         await Room.RunStartAsync(_cancel).ConfigureAwait(false);
@@ -281,7 +310,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 
     private long After(TimeSpan delay) => delay == Timeout.InfiniteTimeSpan
         ? throw new ArgumentOutOfRangeException(nameof(delay), "The delay must not be infinite. Cancel the alarm or stop the timer instead.")
-        : RoundUp(Now.UtcTicks + Math.Clamp(delay.Ticks, 0, DateTime.MaxValue.Ticks));
+        : Math.Min(runtime.Node.NowTicks + Math.Clamp(delay.Ticks, 0, MaxTicks), MaxTicks);
 
     private void SetAlarm(string alarm, long due) => Alarms = With(Alarms, "alarms", alarm, new Alarm(due));
 

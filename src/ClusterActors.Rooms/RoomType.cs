@@ -26,7 +26,7 @@ internal sealed class LiveRoom(IActorRef actor)
     /// <summary>The time since the last call or alarm.</summary>
     public TimeSpan IdleFor => TimeSpan.FromMilliseconds(Environment.TickCount64 - Volatile.Read(ref _lastUsed));
 
-    /// <summary>When the next alarm or timer is due, in Unix milliseconds; <see cref="long.MaxValue"/> if there is none.</summary>
+    /// <summary>When the next alarm or timer is due, as in <see cref="RoomInstance.NextDue"/>.</summary>
     public long NextDue
     {
         get => Volatile.Read(ref _nextDue);
@@ -50,6 +50,7 @@ internal sealed class RoomType
         Class = room.Type;
         NeedsServices = room.Type.GetConstructors().Any(constructor => constructor.GetParameters().Length > 0);
         KnowsSubscribers = Room.KnowsSubscribers(room.Type);
+        IsStartedBySubscribers = Room.HasTimers(room.Type);
         MethodsByName = room.Calls.ToFrozenDictionary(call => call.Key, call => RoomMethod.Create(call.Key, call.Value, json), StringComparer.Ordinal);
         MethodsByCall = MethodsByName.Values.ToFrozenDictionary(method => method.Call.Contract.Type);
         _factory = ActivatorUtilities.CreateFactory(room.Type, []);
@@ -71,6 +72,9 @@ internal sealed class RoomType
 
     /// <summary>Whether its rooms are told of their subscribers, and save them.</summary>
     public bool KnowsSubscribers { get; }
+
+    /// <summary>Whether its rooms have timers, and so must run while they have subscribers. See <see cref="SubscribedRooms"/>.</summary>
+    public bool IsStartedBySubscribers { get; }
 
     public FrozenDictionary<string, RoomMethod> MethodsByName { get; } = FrozenDictionary<string, RoomMethod>.Empty;
 

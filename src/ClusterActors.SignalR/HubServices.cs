@@ -47,7 +47,11 @@ public static class HubServices
         var map = services.FirstOrDefault(service => service.ServiceType == typeof(HubMap))?.ImplementationInstance as HubMap ?? new HubMap(services);
         services.AddSignalR();
         if (!services.Any(service => service.ServiceType == typeof(HubMap)))
+        {
             RoomRefusals.AddTo(services);
+            RoomMessages.AddTo(services);
+        }
+
         services.TryAddSingleton(map);
         services.TryAddSingleton<HubSessions>();
         services.TryAddSingleton<WorkerLifetime>();

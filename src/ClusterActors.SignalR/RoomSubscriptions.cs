@@ -26,9 +26,10 @@ public static class RoomSubscriptions
         if (!RoomMessages.IsRoom(room.Group))
             throw new ArgumentException("A hub connection can subscribe only to a room whose type name and id together have at most 120 bytes of UTF-8.", nameof(room));
         var session = IHubSession.Of(context.Features);
-        return room is RoomRef { KnowsSubscribers: true } known
-            ? known.SubscribeAsync(session.Client, context.UserIdentifier)
-            : session.Hub.Groups.AddAsync(session.ConnectionId, room.Group);
+        if (room is RoomRef { KnowsSubscribers: true } known)
+            return known.SubscribeAsync(session.Client, context.UserIdentifier);
+        var joined = session.Hub.Groups.AddAsync(session.ConnectionId, room.Group);
+        return (room as RoomRef)?.StartAfterAsync(joined) ?? joined;
     }
 
     /// <summary>Ends the subscription of the calling connection. It has no effect if there is none.</summary>

@@ -20,6 +20,8 @@ internal sealed class RecordingAudience(RoomKey tested) : IRoomAudience
     /// <summary>The messages that subscribers have received.</summary>
     public ConcurrentQueue<(string ConnectionId, string Text)> Received { get; } = new();
 
+    public bool HasSubscribers => !_members.IsEmpty;
+
     // The limit of a node with the default settings.
     public int MaxBytes => 1024 * 1024;
 

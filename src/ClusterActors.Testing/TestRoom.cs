@@ -97,6 +97,7 @@ public sealed class TestRoom : IAsyncDisposable
     {
         var subscriber = new Subscriber(FormattableString.Invariant($"test~{Interlocked.Increment(ref _subscribers)}"), user);
         await (_room.KnowsSubscribers ? NotifyAsync(RoomRequestKind.Subscribe, subscriber) : _recorder.AddAsync(_key, subscriber.ConnectionId)).ConfigureAwait(false);
+        await StartForSubscribersAsync().ConfigureAwait(false);
         return subscriber;
     }
 
@@ -117,7 +118,7 @@ public sealed class TestRoom : IAsyncDisposable
     /// <returns>The state, or the default of <typeparamref name="TState"/> if the room has never saved or was deleted.</returns>
     public async Task<TState?> GetStateAsync<TState>() =>
         await _runtime.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false) is { State: { } json }
-            ? JsonSerializer.Deserialize<TState>(json, _runtime.Json.Options)
+            ? (TState?)_runtime.Json.Dialects.Read(Encoding.UTF8.GetBytes(json), typeof(TState)).Value
             : default;
 
     /// <summary>Stops all rooms, and stores a state as another release of your code would have. Use it to test a migration.</summary>
@@ -141,11 +142,12 @@ public sealed class TestRoom : IAsyncDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.Zero);
         var end = Now + duration;
-        while (await SettleAsync().ConfigureAwait(false) is var due && due <= end.ToUnixTimeMilliseconds())
+        await StartForSubscribersAsync().ConfigureAwait(false);
+        while (await SettleAsync().ConfigureAwait(false) is var due && due <= (end - DateTimeOffset.UnixEpoch).Ticks)
         {
-            if (due > _runtime.Node.Now)
-                _clock.SetUtcNow(DateTimeOffset.FromUnixTimeMilliseconds(due));
-            foreach (var entry in _store.Alarms.Where(entry => entry.Due <= due))
+            if (due > _runtime.Node.NowTicks)
+                _clock.SetUtcNow(DateTimeOffset.UnixEpoch.AddTicks(due));
+            foreach (var entry in _store.Alarms.Where(entry => entry.Due <= due / TimeSpan.TicksPerMillisecond))
                 await AlarmScannerActor.WakeAsync(_runtime, entry).ConfigureAwait(false);
         }
 
@@ -178,6 +180,9 @@ public sealed class TestRoom : IAsyncDisposable
         return stopped.Task;
     }
 
+    private Task StartForSubscribersAsync() =>
+        _recorder.HasSubscribers && _runtime.FindType(_key.Type)!.IsStartedBySubscribers ? SubscribedRooms.StartAsync(_runtime, _key) : Task.CompletedTask;
+
     private Task NotifyAsync(RoomRequestKind kind, Subscriber subscriber) =>
         DeliverAfterAsync(_runtime.SendAsync(_key, kind, new Subscription(subscriber.ConnectionId, subscriber.User, Ticket: 0).ToJson()));
 
@@ -187,25 +192,25 @@ public sealed class TestRoom : IAsyncDisposable
         await request.ConfigureAwait(false);
         for (var deadline = _runtime.DeadlineAfter(RoomRuntime.RealNow); _runtime.IsSending;)
         {
-            if (RoomRuntime.RealNow > deadline + RoomActor.ClockTolerance)
+            if (RoomRuntime.RealNow > deadline + RoomActor.GracePeriod + (2 * RoomActor.ClockTolerance))
                 throw new TimeoutException("The rooms were still sending one-way calls after RoomOptions.CallTimeout. Check that they do not send in an endless circle.");
             await Task.Delay(1).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Waits for the turns and writes that the live rooms have begun, and returns when anything is due next.</summary>
+    /// <summary>Waits for the turns and writes that the live rooms have begun, and returns when anything is due next, in ticks.</summary>
     private async Task<long> SettleAsync()
     {
         await DeliverAfterAsync(Task.WhenAll(_runtime.LiveRooms.Select(room => _runtime.WakeAsync(room, token: 0)))).ConfigureAwait(false);
         return _runtime.Types.SelectMany(type => type.Live.Values).Select(room => room.NextDue)
-            .Concat(_store.Alarms.Select(entry => entry.Due))
+            .Concat(_store.Alarms.Select(entry => entry.Due * TimeSpan.TicksPerMillisecond))
             .Append(long.MaxValue)
             .Min();
     }
 
     private void NoteFailure(RoomKey room, string operation, object problem)
     {
-        if (operation is "alarm" or "timer" or "send" && _failures.IsEmpty)
+        if (operation is "alarm" or "timer" or "send" or "deliver" && _failures.IsEmpty)
             _failures.Enqueue(new InvalidOperationException($"The {operation} of {room} has failed: {(problem as Exception)?.Message ?? problem}", problem as Exception));
     }
 }

@@ -99,6 +99,29 @@ public class AlarmSpecs
     }
 
     [Fact]
+    public async Task A_period_with_a_fraction_of_a_millisecond_is_kept_exactly()
+    {
+        await using var room = Start();
+        await room.CallAsync(_script.Step(self => self.Timers.Start("tick", Second / 128, Second / 128)));
+
+        await room.AdvanceAsync(Second / 128);
+        Assert.Equal(1, await room.CallAsync(new Count()));
+        await room.AdvanceAsync(Second);
+        Assert.Equal(129, await room.CallAsync(new Count()));
+    }
+
+    [Fact]
+    public async Task Ticks_that_are_slightly_late_are_made_up()
+    {
+        await using var rooms = Harness();
+        await rooms.RunAsync(room => room.Timers.Start("tick", Second / 100, Second / 100));
+
+        _clock.Advance(Second / 20);
+
+        await Eventually.HoldsAsync(() => _script.CountOf("timer tick") == 5, "all ticks have run");
+    }
+
+    [Fact]
     public async Task Missed_ticks_are_skipped()
     {
         await using var rooms = Harness();

@@ -173,6 +173,45 @@ public class RoomCallSpecs
     }
 
     [Fact]
+    public async Task A_room_that_awaits_a_call_to_itself_is_a_cycle()
+    {
+        await using var rooms = new RoomHarness();
+
+        var outcome = await rooms.RunAsync(async (room, cancel) =>
+        {
+            await Task.Yield();
+            return $"{(await Assert.ThrowsAsync<RoomException>(() => room.Other("a").CallAsync(new Increment(), cancel))).Error}";
+        });
+
+        Assert.Equal(("Cycle", 0), (outcome, await rooms.Room.CallAsync(new Count())));
+    }
+
+    [Fact]
+    public async Task A_background_task_can_call_its_room_while_the_call_that_started_it_is_running()
+    {
+        await using var rooms = new RoomHarness();
+        var (sent, calls) = (RoomHarness.Gate(), new List<Task>());
+        var back = rooms.Script.Step(async (room, cancel) => $"{await room.Other("a").CallAsync(new Increment(), cancel)}");
+
+        await rooms.RunAsync(async (room, cancel) =>
+        {
+            _ = Task.Run(() =>
+            {
+                calls.AddRange([room.Other("a").CallAsync(new Increment()), room.Other("b").CallAsync(back)]);
+                sent.SetResult();
+            });
+            await sent.Task;
+
+            // Longer than a real cycle lasts.
+            await Task.Delay(1300, cancel);
+            return "";
+        });
+
+        await Task.WhenAll(calls);
+        Assert.Equal(2, await rooms.Room.CallAsync(new Count()));
+    }
+
+    [Fact]
     public async Task A_cycle_through_the_start_of_a_room_is_found()
     {
         await using var rooms = new RoomHarness();

@@ -162,7 +162,7 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
         return Task.CompletedTask;
     }
 
-    Task<IReadOnlyList<RoomKey>> IRoomAudience.ListSubscribedAsync() => throw new NotSupportedException();
+    Task<IReadOnlyList<RoomKey>> IRoomAudience.ListSubscribedAsync() => Task.FromResult<IReadOnlyList<RoomKey>>([]);
 
     Task IRoomAudience.AddAsync(RoomKey room, string connectionId) => throw new NotSupportedException();
 

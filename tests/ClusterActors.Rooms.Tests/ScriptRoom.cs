@@ -73,6 +73,8 @@ public sealed class ScriptRoom(Script script, IRooms rooms) : Room<Tally>, IHand
 
     public new void Publish<T>(T value) => base.Publish(value);
 
+    public new void PublishText(string text) => base.PublishText(text);
+
     public void Send(string id, Run call) => Send<ScriptRoom>(id, new RunOneWay(call.Step));
 
     public new void Delete() => base.Delete();

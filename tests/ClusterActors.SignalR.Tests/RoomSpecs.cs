@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Text.Json;
 using System.Threading.Channels;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.Tests.Harness;
@@ -15,6 +16,8 @@ public sealed record Lot(int Best = 0, string[]? Bidders = null);
 
 public sealed record Bid(int Amount, string Connection) : IRoomCall<int>;
 
+public sealed record Say(string Text) : IRoomCall;
+
 [Room("lot")]
 public sealed class LotRoom(IHubContext<LotHub> hub) : Room<Lot>, IHandle<Bid, int>
 {
@@ -24,6 +27,12 @@ public sealed class LotRoom(IHubContext<LotHub> hub) : Room<Lot>, IHandle<Bid, i
         Publish(State);
         await hub.Clients.Client(call.Connection).SendAsync("on", $"thanks for {call.Amount}", cancel);
         return State.Best;
+    }
+
+    public void Handle(Say say)
+    {
+        PublishText(say.Text);
+        Publish(new { FirstDay = DayOfWeek.Monday, Place = (1, 2) });
     }
 
     protected override Lot Initial() => new();
@@ -46,7 +55,8 @@ public sealed class RoomFleet : IAsyncLifetime
     public async Task InitializeAsync() => Fleet = await TestFleet.StartAsync<HubHandler>(
         2,
         services => services.AddRoom<LotRoom>().AddHubHandler(hubs => hubs.MapHub<LotHub>("/lots"))
-            .AddSignalR(options => options.EnableDetailedErrors = true).AddMessagePackProtocol(),
+            .AddSignalR(options => options.EnableDetailedErrors = true).AddMessagePackProtocol()
+            .AddJsonProtocol(json => json.PayloadSerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower),
         "connection.handshakeTimeout=1m");
 
     public Task DisposeAsync() => Fleet.DisposeAsync().AsTask();
@@ -83,6 +93,20 @@ public class RoomSpecs(RoomFleet fleet) : IClassFixture<RoomFleet>
         Assert.Equal("b 5 ann", await NextAsync(ofPacked));
 
         static Task<string> NextAsync(Channel<string> channel) => channel.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Limit);
+    }
+
+    [Fact]
+    public async Task A_text_arrives_as_a_string_and_a_value_has_the_names_of_the_hub()
+    {
+        await using var client = await fleet.ConnectAsync(fleet.Fleet.Workers[0]);
+        var received = new ConcurrentQueue<string>();
+        client.Connection.On<JsonElement, string>("lot", (value, _) => received.Enqueue(value.GetRawText()));
+        await client.CallAsync("Watch", "text");
+
+        await fleet.Fleet.Workers[0].Rooms.Get<LotRoom>("text").CallAsync(new Say("2024"));
+
+        await Eventually.EqualsAsync(2, () => received.Count, "the messages");
+        Assert.Equal(["\"2024\"", """{"first_day":1,"place":{"item1":1,"item2":2}}"""], received);
     }
 
     [Fact]

@@ -192,7 +192,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
 
     private static bool IsOrder(Message message) =>
         message is CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or InventoryRequest.RecordBackup or InventoryRequest.Retire
-            or VoterChangeRequest or ReloadRequest or RoomsRequest { Deletes: true };
+            or VoterChangeRequest or ReloadRequest or RoomsRequest { Deletes: true } or RoomsRequest { Resolve: not null };
 
     private static string DescribeMissingScope(AccessScope needed) => needed switch
     {

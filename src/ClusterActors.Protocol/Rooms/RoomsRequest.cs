@@ -15,6 +15,8 @@ public sealed record RoomsRequest : Message
     public const int MaxCount = 500;
 
     internal const int Action = 80;
+    internal const string Retry = "retry";
+    internal const string Drop = "drop";
 
     private const int MaxTypeBytes = 64;
     private const int MaxIdBytes = 256;
@@ -52,6 +54,12 @@ public sealed record RoomsRequest : Message
     /// <summary>Whether the request deletes rooms or its reply contains ids or state, which is for operators only.</summary>
     public bool RevealsRooms => Id is not null || Prefix is not null || Count > 0 || Deletes;
 
+    /// <summary>Parameter <c>resolve</c>: retries or drops the one-way calls that the room <see cref="Id"/> has set aside. Version 0.8 ignores it.</summary>
+    internal string? Resolve { get; init; }
+
+    /// <summary>Parameter <c>key</c>: selects one of those calls.</summary>
+    internal string? Key { get; init; }
+
     /// <summary>Returns why the request is invalid, or null.</summary>
     public string? WhyNot() => this switch
     {
@@ -64,7 +72,10 @@ public sealed record RoomsRequest : Message
         { Node: { } node } when !CommandRequest.IsName(node) => $"node must have 1 to {CommandRequest.MaxNameBytes} bytes and no control characters",
         { By: { } by } when !CommandRequest.IsName(by) => $"by must have 1 to {CommandRequest.MaxNameBytes} bytes and no control characters",
         { Deletes: true, Type: null } or { Deletes: true, Node: null } => "delete needs a room type and a node",
-        { Deletes: true, Type: { } type } when !type.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_') =>
+        { Resolve: not (null or Retry or Drop) } => $"resolve must be {Retry} or {Drop}",
+        { Resolve: not null } when Id is null || Deletes => "resolve needs a room type and an id, and excludes delete",
+        { Key: { } key } when key.Length != 16 || !key.All(char.IsAsciiHexDigitLower) => "the key of a call has 16 hexadecimal digits in lower case",
+        { Type: { } type } when (Deletes || Resolve is not null) && !type.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_') =>
             "a room type has only ASCII letters, digits, dots, hyphens and underscores",
         { Count: < 0 or > MaxCount } => $"count must be a whole number from 0 to {MaxCount}",
         _ => null,
@@ -90,6 +101,10 @@ public sealed record RoomsRequest : Message
                 request = request with { After = PercentCoding.DecodeText(value) ?? "" };
             else if (name.SequenceEqual("by"u8))
                 request = request with { By = PercentCoding.DecodeText(value) ?? "" };
+            else if (name.SequenceEqual("resolve"u8))
+                request = request with { Resolve = PercentCoding.DecodeText(value) ?? "" };
+            else if (name.SequenceEqual("key"u8))
+                request = request with { Key = PercentCoding.DecodeText(value) ?? "" };
             else if (name.SequenceEqual("delete"u8) && value is not [(byte)'0' or (byte)'1'])
                 return (null, $"delete {Wording.Quote(value)} must be 0 or 1");
             else if (name.SequenceEqual("delete"u8))
@@ -116,6 +131,10 @@ public sealed record RoomsRequest : Message
             parameters.Add("delete"u8, "1");
         if (After is not null)
             parameters.Add("after"u8, After);
+        if (Resolve is not null)
+            parameters.Add("resolve"u8, Resolve);
+        if (Key is not null)
+            parameters.Add("key"u8, Key);
         if (By is not null)
             parameters.Add("by"u8, By);
     }

@@ -12,6 +12,9 @@ namespace ClusterActors.Protocol.Rooms;
 [EditorBrowsable(Never)]
 public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<string> Silent, IReadOnlyList<RunningRoom> Running, SavedRoom? Stored = null)
 {
+    /// <summary>How many subscribers or one-way calls a list has at most.</summary>
+    internal const int MaxItems = 50;
+
     private const string Name = "rooms";
 
     /// <summary>The view of a fleet without rooms.</summary>
@@ -25,6 +28,14 @@ public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<
 
     /// <summary>The stored rooms with the requested prefix; null if none was requested, or no worker has listed them.</summary>
     public SavedRooms? Saved { get; init; }
+
+    /// <summary>The subscribers of the requested room; null if no worker has listed them.</summary>
+    [JsonInclude]
+    internal RoomSubscribers? Subscribers { get; set; }
+
+    /// <summary>The outcome of a retry or a drop; null if none was requested, or no worker has executed it.</summary>
+    [JsonInclude]
+    internal ResolvedCalls? Resolved { get; set; }
 
     /// <summary>Combines the views of several workers.</summary>
     /// <param name="views">The views.</param>
@@ -42,6 +53,8 @@ public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<
         {
             Deleted = views.Select(view => view.Deleted).FirstOrDefault(deleted => deleted is not null),
             Saved = views.Select(view => view.Saved).FirstOrDefault(saved => saved is not null),
+            Subscribers = views.Select(view => view.Subscribers).FirstOrDefault(subscribers => subscribers is not null),
+            Resolved = views.Select(view => view.Resolved).FirstOrDefault(resolved => resolved is not null),
         };
     }
 
@@ -129,7 +142,12 @@ public sealed record RunningRoom(string Type, string Id, string Node);
 /// <param name="Alarms">When each alarm is due.</param>
 /// <param name="Problem">Why the record or the store cannot be read.</param>
 [EditorBrowsable(Never)]
-public sealed record SavedRoom(ReadOnlyMemory<byte> State, IReadOnlyDictionary<string, DateTimeOffset> Alarms, string? Problem = null);
+public sealed record SavedRoom(ReadOnlyMemory<byte> State, IReadOnlyDictionary<string, DateTimeOffset> Alarms, string? Problem = null)
+{
+    /// <summary>Its undelivered one-way calls; null from version 0.8.</summary>
+    [JsonInclude]
+    internal RoomCalls? Calls { get; set; }
+}
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,

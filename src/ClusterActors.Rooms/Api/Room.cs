@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text;
+using System.Text.Json;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Worker;
 
@@ -33,6 +34,10 @@ public abstract class Room
     /// <exception cref="InvalidOperationException">The room overrides neither <see cref="OnSubscribedAsync"/> nor <see cref="OnUnsubscribedAsync"/>.</exception>
     protected IReadOnlyList<Subscriber> Subscribers => Turn.Subscribers;
 
+    /// <summary>The services of a scope that ends with the current call, alarm, timer or start. Get a <c>DbContext</c> from here.</summary>
+    /// <remarks>The constructor's services live as long as the room's object, so they keep the changes of a call that has failed.</remarks>
+    protected IServiceProvider CallServices => Turn.Services;
+
     private protected RoomTurn Turn => RoomTurn.Current is { IsOver: false } turn && ReferenceEquals(turn.Room, this)
         ? turn
         : throw new InvalidOperationException(
@@ -56,10 +61,24 @@ public abstract class Room
     }
 
     /// <summary>Sends a value as JSON to the subscribed clients, after the current call's changes are durable. Bytes are sent as a binary message.</summary>
+    /// <remarks>Use <see cref="PublishText"/> for a string. See <see cref="RoomOptions.PublishJson"/> for the names of members.</remarks>
     /// <exception cref="ArgumentException">The message is too long for a group.</exception>
     protected void Publish<T>(T value) => Turn.PublishValue(value, recipient: null);
 
-    /// <summary>Sends a text to the subscribed clients, after the current call's changes are durable.</summary>
+    /// <summary>Sends a text to the subscribed clients as a JSON string, so that a hub's client always receives this very string.</summary>
+    /// <exception cref="ArgumentException">The message is too long for a group.</exception>
+    protected void PublishText(string text) => Turn.Publish(MessageKind.Text, Quote(text));
+
+    /// <summary>Like <see cref="PublishText"/>, and in order with it, for one of the <see cref="Subscribers"/>.</summary>
+    /// <exception cref="ArgumentException">The message is too long for a group.</exception>
+    protected void PublishTextTo(Subscriber subscriber, string text)
+    {
+        if (IsSubscribed(subscriber))
+            Turn.Publish(MessageKind.Text, Quote(text), subscriber.ConnectionId);
+    }
+
+    /// <summary>Sends a raw text message to the subscribed clients. For the clients of a hub, use <see cref="PublishText"/>.</summary>
+    /// <remarks>A hub parses a text that is valid JSON, so its client receives <c>2024</c> as a number.</remarks>
     /// <exception cref="ArgumentException">The message is too long for a group.</exception>
     protected void Publish(string text) => Turn.Publish(MessageKind.Text, Encoding.UTF8.GetBytes(text));
 
@@ -68,11 +87,11 @@ public abstract class Room
     protected void Publish(MessageKind kind, ReadOnlySpan<byte> payload) => Turn.Publish(kind, payload.ToArray());
 
     /// <summary>Like <see cref="Publish{T}(T)"/>, and in order with it, for one of the <see cref="Subscribers"/>. It has no effect if that one has left.</summary>
+    /// <remarks>A string is sent as by <see cref="Publish(string)"/>. For the client of a hub, use <see cref="PublishTextTo"/>.</remarks>
     /// <exception cref="ArgumentException">The message is too long for a group.</exception>
     protected void PublishTo<T>(Subscriber subscriber, T value)
     {
-        ArgumentNullException.ThrowIfNull(subscriber);
-        if (!Subscribers.Any(each => each.ConnectionId == subscriber.ConnectionId))
+        if (!IsSubscribed(subscriber))
             return;
         if (value is string text)
             Turn.Publish(MessageKind.Text, Encoding.UTF8.GetBytes(text), subscriber.ConnectionId);
@@ -84,11 +103,14 @@ public abstract class Room
     /// Sends a one-way call. It is saved with the current call's changes and then takes effect once, after this room's earlier
     /// one-way calls to the same room. This room does not wait for it.
     /// </summary>
-    /// <remarks>If the target throws, the call is tried again every 5 seconds. If the target refuses it, it is dropped with a log line.</remarks>
+    /// <remarks>
+    /// If the target throws, the call is tried again after 1 s, then 2 s, and so on. After <see cref="RoomOptions.MaxSendAttempts"/> it is set
+    /// aside for an operator, and the later calls go on. If the target refuses it, it is dropped with a log line.
+    /// </remarks>
     /// <typeparam name="TRoom">The target's class.</typeparam>
     /// <param name="id">The target's id.</param>
     /// <param name="call">The call. It is serialized before this method returns.</param>
-    /// <exception cref="RoomException">The target does not handle the call, the call is too large, or 1,000 calls are undelivered.</exception>
+    /// <exception cref="RoomException">The target does not handle the call, the call is too large, or too many calls are undelivered.</exception>
     protected void Send<TRoom>(string id, IRoomCall call)
         where TRoom : Room => Turn.Send(typeof(TRoom), id, call);
 
@@ -116,6 +138,7 @@ public abstract class Room
         throw new NotSupportedException($"{GetType().Name} has the alarm \"{name}\" but does not override OnAlarmAsync.");
 
     /// <summary>Called when a timer is due. An exception is logged, and a periodic timer continues.</summary>
+    /// <remarks>A room that overrides this method starts without a call while it has subscribers, also after a move or a crash.</remarks>
     /// <param name="name">The timer's name.</param>
     /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the instance is discarded.</param>
     protected virtual ValueTask OnTimerAsync(string name, CancellationToken cancel) =>
@@ -126,8 +149,7 @@ public abstract class Room
     /// <see cref="PublishTo"/>. If the method throws or refuses, the client is not subscribed.
     /// </summary>
     /// <remarks>
-    /// A room that overrides this method or <see cref="OnUnsubscribedAsync"/> saves its <see cref="Subscribers"/>, at most 1,000, and stays
-    /// in memory while it has any.
+    /// A room that overrides this method or <see cref="OnUnsubscribedAsync"/> saves its <see cref="Subscribers"/>, at most 1,000.
     /// </remarks>
     /// <param name="subscriber">The client.</param>
     /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the instance is discarded.</param>
@@ -138,10 +160,10 @@ public abstract class Room
     protected virtual ValueTask OnUnsubscribedAsync(Subscriber subscriber, CancellationToken cancel) => default;
 
     /// <summary>Whether a room class overrides a method that is called for subscribers.</summary>
-    internal static bool KnowsSubscribers(Type room) => room.GetMethods(BindingFlags.Instance | BindingFlags.NonPublic).Any(method =>
-        method.Name is nameof(OnSubscribedAsync) or nameof(OnUnsubscribedAsync)
-        && method.DeclaringType != typeof(Room)
-        && method.GetBaseDefinition().DeclaringType == typeof(Room));
+    internal static bool KnowsSubscribers(Type room) => Overrides(room, nameof(OnSubscribedAsync)) || Overrides(room, nameof(OnUnsubscribedAsync));
+
+    /// <summary>Whether a room class can run timers.</summary>
+    internal static bool HasTimers(Type room) => Overrides(room, nameof(OnTimerAsync));
 
     /// <summary>Sets the state; <see langword="null"/> stands for the initial state.</summary>
     internal abstract void Restore(object? state);
@@ -154,12 +176,23 @@ public abstract class Room
 
     internal ValueTask RunSubscriptionAsync(Subscriber subscriber, bool begins, CancellationToken cancel) =>
         begins ? OnSubscribedAsync(subscriber, cancel) : OnUnsubscribedAsync(subscriber, cancel);
+
+    private static bool Overrides(Type room, string name) => room.GetMethods(BindingFlags.Instance | BindingFlags.NonPublic).Any(method =>
+        method.Name == name && method.DeclaringType != typeof(Room) && method.GetBaseDefinition().DeclaringType == typeof(Room));
+
+    private static byte[] Quote(string text) => JsonSerializer.SerializeToUtf8Bytes(text ?? throw new ArgumentNullException(nameof(text)));
+
+    private bool IsSubscribed(Subscriber subscriber)
+    {
+        ArgumentNullException.ThrowIfNull(subscriber);
+        return Subscribers.Any(each => each.ConnectionId == subscriber.ConnectionId);
+    }
 }
 
 /// <summary>
 /// One live object per id in the whole fleet, with durable state. Give your class a <see cref="RoomAttribute"/> and a public
 /// method <c>Handle</c> or <c>HandleAsync</c> for each call, and register it with <c>services.AddRoom</c>. Its constructor can take
-/// any service. If it is disposable, it is disposed when the room stops.
+/// any service; get one that must not outlive a call from <see cref="Room.CallServices"/>. If it is disposable, it is disposed when the room stops.
 /// </summary>
 /// <typeparam name="TState">The saved state. It is stored as JSON. Prefer an immutable record.</typeparam>
 public abstract class Room<TState> : Room
@@ -219,14 +252,14 @@ public interface IRoomAlarms
     DateTimeOffset? Get(string name);
 }
 
-/// <summary>The named timers of a room. They cost no write, end with the object, and do not keep an idle room in memory.</summary>
+/// <summary>The named timers of a room. They cost no write, end with the object, and do not keep a room without subscribers in memory.</summary>
 [EditorBrowsable(Advanced)]
 public interface IRoomTimers
 {
     /// <summary>Starts a timer, or restarts the one of that name.</summary>
     /// <param name="name">1 to 64 characters. A room can have 100 timers.</param>
     /// <param name="delay">The time until the first tick.</param>
-    /// <param name="period">The time between ticks, at least 1 ms; <see langword="null"/> for one tick. Missed ticks are skipped.</param>
+    /// <param name="period">The time between ticks, at least 1 ms; <see langword="null"/> for one tick. Ticks over 100 ms late are skipped.</param>
     void Start(string name, TimeSpan delay, TimeSpan? period = null);
 
     /// <summary>Stops a timer. It does not tick again.</summary>

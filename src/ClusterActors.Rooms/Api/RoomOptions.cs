@@ -12,7 +12,7 @@ public sealed class RoomOptions
     /// <remarks>A call that starts while a debugger is attached may take 30 minutes instead, so that it survives a breakpoint.</remarks>
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a room stays in memory after its last call or alarm; 100 ms to 30 days. The default is 2 minutes.</summary>
+    /// <summary>How long a room without subscribers stays in memory after its last call or alarm; 100 ms to 30 days. The default is 2 minutes.</summary>
     public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromMinutes(2);
 
     /// <summary>How many calls may wait for one room, 1 to 10,000. The default is 1,000.</summary>
@@ -24,9 +24,26 @@ public sealed class RoomOptions
     /// <summary>The maximum size of a room's state as JSON, 1 byte to 512 KiB. The default is 512 KiB.</summary>
     public int MaxStateBytes { get; set; } = 512 * 1024;
 
-    /// <summary>Serializes state, calls, replies and published values. The default is a copy of <see cref="JsonSerializerOptions.Web"/>.</summary>
-    /// <remarks>For state, calls and replies, rooms add fields, private setters, get-only properties and derived types to these options.</remarks>
+    /// <summary>How often a one-way call may fail in its target before it is set aside, at least 1. The default is 10, which takes about 9 minutes.</summary>
+    /// <remarks>Attempts that do not reach the target are not counted. With <see cref="int.MaxValue"/>, later calls always keep their order.</remarks>
+    public int MaxSendAttempts { get; set; } = 10;
+
+    /// <summary>Serializes state, calls and replies. The default is a copy of <see cref="JsonSerializerOptions.Web"/>.</summary>
+    /// <remarks>
+    /// Rooms add fields, private setters, get-only properties and derived types to these options. A saved state keeps its names when you change
+    /// the naming policy. To shape what clients receive, set <see cref="PublishJson"/> or the hubs' options instead.
+    /// </remarks>
     public JsonSerializerOptions Json { get; set; } = new(JsonSerializerOptions.Web);
+
+    /// <summary>Serializes published values, exactly as you set it. It has no effect on what is stored.</summary>
+    /// <remarks>
+    /// The default, <see langword="null"/>, stands for the options of the hubs' JSON protocol. Without hubs, or if you have changed
+    /// <see cref="Json"/>, it stands for <see cref="Json"/>. Public fields are added to both.
+    /// </remarks>
+    public JsonSerializerOptions? PublishJson { get; set; }
+
+    /// <summary>The options of the hubs' JSON protocol; <see langword="null"/> without hubs.</summary>
+    internal JsonSerializerOptions? HubJson { get; set; }
 
     /// <summary>The limit for what starts now. A debugger can attach at any time.</summary>
     internal TimeSpan CurrentCallTimeout => Debugger.IsAttached ? DebuggerCallTimeout : CallTimeout;
@@ -39,6 +56,7 @@ public sealed class RoomOptions
         Check(nameof(MailboxSize), MailboxSize, 1, 10_000),
         Check(nameof(MaxCallBytes), MaxCallBytes, 1, 100_000),
         Check(nameof(MaxStateBytes), MaxStateBytes, 1, 512 * 1024),
+        Check(nameof(MaxSendAttempts), MaxSendAttempts, 1, int.MaxValue),
         Json is null ? "RoomOptions.Json must not be null." : null,
     }.OfType<string>();
 

@@ -49,6 +49,9 @@ internal sealed class RoomContracts(IReadOnlyCollection<Assembly> assemblies)
     public JsonSerializerOptions Extend(JsonSerializerOptions options) => new(options)
     {
         IncludeFields = true,
+
+        // The policy changes keys when they are written, and nothing changes them back.
+        DictionaryKeyPolicy = null,
         NumberHandling = options.NumberHandling | JsonNumberHandling.AllowNamedFloatingPointLiterals,
 
         // A release that knows no derived type keeps the discriminator as an unknown member, after its own ones.

@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
@@ -22,15 +23,20 @@ internal sealed class RoomJson
     /// <param name="configured">The user's options, which must be read-only.</param>
     /// <param name="rooms">The room classes. Derived types are looked for in their assemblies and in those of their states and calls.</param>
     public RoomJson(JsonSerializerOptions configured, IEnumerable<RoomClass> rooms)
+        : this(configured, new RoomContracts(AssembliesOf(rooms)))
     {
-        var types = rooms.SelectMany(room => room.Calls.Values.SelectMany(handler => new[] { handler.Call, handler.Reply }).OfType<Type>().Append(room.State).Append(room.Type));
+    }
+
+    private RoomJson(JsonSerializerOptions configured, RoomContracts contracts)
+    {
         Configured = configured;
-        Options = new RoomContracts([.. types.Where(type => !RoomContracts.IsFramework(type)).Select(type => type.Assembly).Distinct()]).Extend(configured);
+        Options = contracts.Extend(configured);
         Options.MakeReadOnly();
         Strict = new JsonSerializerOptions(Options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
         Strict.MakeReadOnly();
         Comparer = new ValueComparer(Options);
         Immutable = new ImmutableTypes(configured, Options);
+        Dialects = new JsonDialects(this, other => new RoomJson(other, contracts));
     }
 
     /// <summary>The user's options, with which version 0.7 stored its states.</summary>
@@ -46,14 +52,25 @@ internal sealed class RoomJson
 
     public ImmutableTypes Immutable { get; }
 
+    public JsonDialects Dialects { get; }
+
     public static JsonNode? Parse(byte[] json) => JsonNode.Parse(json, documentOptions: Deep);
+
+    private static Assembly[] AssembliesOf(IEnumerable<RoomClass> rooms) =>
+    [
+        .. rooms
+            .SelectMany(room => room.Calls.Values.SelectMany(handler => new[] { handler.Call, handler.Reply }).Append(room.State).Append(room.Type))
+            .OfType<Type>()
+            .Where(type => !RoomContracts.IsFramework(type))
+            .Select(type => type.Assembly)
+            .Distinct(),
+    ];
 }
 
 /// <summary>Writes the values of one type so that they come back unchanged, and reads them without overlooking a member. Thread-safe.</summary>
 internal sealed class JsonCarrier
 {
     private readonly RoomJson _json;
-    private readonly JsonTypeInfo _strict;
     private readonly string _role;
     private readonly bool _isPlain;
     private readonly Func<object?, long>? _maxBytes;
@@ -65,7 +82,7 @@ internal sealed class JsonCarrier
     public JsonCarrier(RoomJson json, Type type, string role, bool checksEveryValue = false)
     {
         (_json, _role) = (json, role);
-        (Contract, _strict) = (json.Options.GetTypeInfo(type), json.Strict.GetTypeInfo(type));
+        Contract = json.Options.GetTypeInfo(type);
         _isPlain = !checksEveryValue && json.Comparer.IsPlain(type);
         _maxBytes = checksEveryValue ? null : json.Immutable.CompileMaxBytes(type);
     }
@@ -96,21 +113,11 @@ internal sealed class JsonCarrier
 
     /// <summary>Reads a value.</summary>
     /// <param name="bytes">The JSON.</param>
-    /// <param name="unknown">The members that the type does not have, with their paths; <see langword="null"/> if there are none.</param>
-    public object? Read(byte[] bytes, out IEnumerable<(string Path, JsonNode? Value)>? unknown)
+    /// <param name="unknown">The members that the type does not have, with their paths.</param>
+    public object? Read(byte[] bytes, out IEnumerable<(string Path, JsonNode? Value)> unknown)
     {
-        unknown = null;
-        try
-        {
-            return JsonSerializer.Deserialize(bytes, _strict);
-        }
-        catch (JsonException)
-        {
-            // For any other cause, this throws again.
-            var value = JsonSerializer.Deserialize(bytes, Contract);
-            unknown = UnknownMembers.Find(RoomJson.Parse(bytes), Contract);
-            return value;
-        }
+        (var value, _, unknown) = _json.Dialects.Read(bytes, Contract.Type);
+        return value;
     }
 
     // The writer replaces half of a surrogate pair with U+FFFD. A reply that is declared as object always arrives as a JsonElement.

@@ -86,11 +86,16 @@ internal static class RoomReports
         var worker = new RoomWorker(node, hasLease, runtime.OverdueAlarms, [.. types]) { Problem = runtime.Hosting.State.Problem };
         if (request.Deletes)
             return new RoomsView([worker], [], []) { Deleted = readsStore ? await DeleteAsync(runtime, request).ConfigureAwait(false) : null };
+        if (request.Resolve is not null)
+            return new RoomsView([worker], [], []) { Resolved = readsStore ? await SetAsideCalls.ResolveAsync(runtime, request).ConfigureAwait(false) : null };
         if (request is { Type: { } type, Id: { } id })
         {
             var key = new RoomKey(type, id);
-            return new RoomsView(
-                [worker], [], runtime.IsLive(key) ? [new RunningRoom(type, id, node)] : [], readsStore ? await ReadAsync(runtime, key).ConfigureAwait(false) : null);
+            var view = new RoomsView([worker], [], runtime.IsLive(key) ? [new RunningRoom(type, id, node)] : []);
+            if (!readsStore)
+                return view;
+            var subscribers = SubscribersAsync(runtime, key);
+            return view with { Stored = await ReadAsync(runtime, key).ConfigureAwait(false), Subscribers = await subscribers.ConfigureAwait(false) };
         }
 
         var running = (request.Count == 0 ? [] : runtime.LiveRooms)
@@ -116,7 +121,7 @@ internal static class RoomReports
         try
         {
             return await runtime.InspectAsync(key, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false) is { } stored
-                ? new SavedRoom(Encoding.UTF8.GetBytes(stored.State ?? ""), stored.Alarms, stored.Problem)
+                ? new SavedRoom(Encoding.UTF8.GetBytes(stored.State ?? ""), stored.Alarms, stored.Problem) { Calls = SetAsideCalls.Describe(stored.Relations) }
                 : null;
         }
         catch (Exception failure)
@@ -125,6 +130,17 @@ internal static class RoomReports
         }
 
         static SavedRoom Unreadable(string reason) => new(default, new Dictionary<string, DateTimeOffset>(), $"The room store cannot be read: {reason}");
+    }
+
+    private static async Task<RoomSubscribers?> SubscribersAsync(RoomRuntime runtime, RoomKey key)
+    {
+        // The node has not started.
+        if (runtime.Monitor is null)
+            return null;
+        var members = await runtime.Node.Audience.MembersAsync(key, isCountOnly: false).ConfigureAwait(false);
+        return new RoomSubscribers(
+            [.. members.Connections.Take(RoomsView.MaxItems).Select(member => new RoomSubscriber(member.ConnectionId, member.User))],
+            members.Unanswered.Count == 0 ? members.Count : null);
     }
 
     private static async Task<SavedRooms> ListAsync(RoomRuntime runtime, RoomListing listing)

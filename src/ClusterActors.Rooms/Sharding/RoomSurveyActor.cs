@@ -61,7 +61,8 @@ internal sealed class RoomSurveyActor : UntypedActor, IWithTimers
                 .Tell(RoomReportActor.Query(_request, readsStore: member.Address.Equals(_storeReader)), Self);
         }
 
-        Timers.StartSingleTimer(nameof(TimedOut), new TimedOut(), _request.Deletes ? RoomDeletion.Timeout + TimeSpan.FromSeconds(1) : Timeout);
+        var writes = _request.Deletes || _request.Resolve is not null;
+        Timers.StartSingleTimer(nameof(TimedOut), new TimedOut(), writes ? RoomDeletion.Timeout + TimeSpan.FromSeconds(1) : Timeout);
         StopIfComplete();
     }
 

@@ -23,6 +23,8 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
             ? $"The room's worker may not run it, because {problem}."
             : "The room's worker may have been removed from the cluster.";
 
+        public bool MovesRooms => true;
+
         public object Passivate { get; } = new Passivate(StopRoom.Instance);
     }
 

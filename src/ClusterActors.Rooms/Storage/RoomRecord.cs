@@ -27,6 +27,9 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>The version of <see cref="State"/>; <see langword="null"/> if there is none, or version 0.7 has written the record.</summary>
     public int? StateVersion { get; init; }
 
+    /// <summary>The <see cref="Json.JsonDialects.SampleOf"/> the naming policy of <see cref="State"/>. Version 0.8 drops it.</summary>
+    public string? Naming { get; init; }
+
     /// <summary>When messages were last committed that may not have been sent, in Unix milliseconds; 0 if all were. See <see cref="LostMessages"/>.</summary>
     public long PublishedAt { get; init; }
 
@@ -45,6 +48,9 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>When the first alarm is due; <see cref="long.MaxValue"/> if there is none.</summary>
     public long FirstDue => Alarms.IsEmpty ? long.MaxValue : Alarms.Min(alarm => alarm.Value.Due);
 
+    /// <summary>Returns the milliseconds until an alarm or a one-way call is tried again: 1 s, then 2 s, and so on up to 5 minutes.</summary>
+    public static long RetryDelay(int earlierFailures) => Math.Min(1000L << Math.Clamp(earlierFailures, 0, 16), 5 * 60 * 1000);
+
     /// <summary>Returns the record with the index entry that its alarms, one-way calls and subscribers need.</summary>
     /// <remarks>An entry that is too early is kept until it is due, so that postponing an alarm costs no further write.</remarks>
     /// <param name="now">The current time.</param>
@@ -56,7 +62,7 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
             return Indexed is null ? this : this with { Indexed = null };
         var needed = FirstDue > now ? FirstDue : Math.Max(recheckAt, now);
         if (Relations.NeedsWake)
-            needed = Math.Min(needed, now + (isMoving ? 0 : Relations.Outgoing.IsEmpty ? SubscriberCheckDelay : OneWayRetryDelay));
+            needed = Math.Min(needed, isMoving ? now : Relations.NextWake(now));
         var isUseful = Indexed is { } entry && entry.Due <= needed && (entry.Due > now || needed == now);
         return isUseful ? this : this with { Indexed = new IndexPosition(needed, Random.Shared.NextInt64(1, long.MaxValue)) };
     }

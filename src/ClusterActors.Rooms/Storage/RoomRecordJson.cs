@@ -8,7 +8,8 @@ namespace ClusterActors.Actors.Rooms.Storage;
 /// <summary>Reads and writes the stored form of a room.</summary>
 /// <remarks>
 /// <code>
-/// { "format": 1, "state": ..., "stateVersion": 1, "published": time, "alarms": { "name": [due, failures] }, "indexed": [due, token],
+/// { "format": 1, "state": ..., "stateVersion": 1, "naming": sample, "published": time,
+///   "alarms": { "name": [due, failures] }, "indexed": [due, token],
 ///   "relations": { "outgoing": [...], "incoming": [...], "forgottenUpTo": time, "subscriptions": [...] },
 ///   "forgotten": [sentAt, resentAt],
 ///   "calls": [[caller, slot, sequence, sentAt, resentAt, 0, reply], [..., status, error, errorType]],
@@ -45,6 +46,8 @@ internal static class RoomRecordJson
 
             if (record.StateVersion is { } version)
                 json.WriteNumber("stateVersion"u8, version);
+            if (record.Naming is { } naming)
+                json.WriteString("naming"u8, naming);
             if (record.PublishedAt != 0)
                 json.WriteNumber("published"u8, record.PublishedAt);
             if (!record.Alarms.IsEmpty)
@@ -86,6 +89,8 @@ internal static class RoomRecordJson
                 record = record with { State = Raw(state) };
             if (root.TryGetProperty(part = "stateVersion", out var version))
                 record = record with { StateVersion = version.GetInt32() };
+            if (root.TryGetProperty(part = "naming", out var naming))
+                record = record with { Naming = naming.GetString() };
             if (root.TryGetProperty(part = "published", out var published))
                 record = record with { PublishedAt = Time(published) };
             if (root.TryGetProperty(part = "alarms", out var alarms))

@@ -5,22 +5,6 @@ using ClusterActors.Rooms;
 
 namespace ClusterActors.Actors.Rooms.Storage;
 
-/// <summary>A one-way call that its target has not confirmed yet.</summary>
-/// <param name="Type">The target's room type.</param>
-/// <param name="Id">The target's id.</param>
-/// <param name="Call">The name of the call; empty for the end of a stream.</param>
-/// <param name="Json">The call as JSON.</param>
-/// <param name="Stream">A random number that the consecutive calls to one target share.</param>
-/// <param name="Sequence">Counts the calls of the stream.</param>
-internal sealed record OneWayCall(string Type, string Id, string Call, byte[] Json, long Stream = 0, long Sequence = 0)
-{
-    [JsonIgnore]
-    public RoomKey Target => new(Type, Id);
-
-    [JsonIgnore]
-    public bool IsEnd => Call.Length == 0;
-}
-
 /// <summary>The last one-way call of a stream that has taken effect.</summary>
 /// <param name="Stream">The stream.</param>
 /// <param name="Sequence">The call.</param>
@@ -47,7 +31,7 @@ internal sealed record Subscription(string ConnectionId, string? User, long Tick
 /// A sender repeats a one-way call until it is confirmed, and the target recognizes a repetition by its position in the stream.
 /// Once the confirmation of the last call is durable, the sender ends the stream, and the target can forget it.
 /// </remarks>
-/// <param name="Outgoing">The one-way calls to deliver, in order.</param>
+/// <param name="Outgoing">The one-way calls that are set aside, and then those to deliver, each in order.</param>
 /// <param name="Incoming">The streams of one-way calls from other rooms.</param>
 /// <param name="ForgottenUpTo">The latest end of a forgotten stream. An attempt that began before it may be a repetition.</param>
 /// <param name="Subscriptions">The subscriptions, oldest first.</param>
@@ -60,6 +44,12 @@ internal sealed record RoomRelations(
     /// <summary>The limit for the relations and the state together. The rest of a record's 1 MiB is for receipts and alarms.</summary>
     public const int MaxBytesWithState = 576 * 1024;
 
+    // The calls to failing targets leave the rest of the record to the state and the other targets.
+    private const int MaxStuckBytes = 256 * 1024;
+
+    // The calls that store why they have failed.
+    private const int MaxProblems = 100;
+
     // In milliseconds. An ended stream is kept for a while, so that the slow attempts of other streams are not refused.
     private const long KeepEnded = 10_000;
     private const int MaxEnded = 1000;
@@ -70,13 +60,48 @@ internal sealed record RoomRelations(
 
     /// <summary>Whether the room has work to do even if nothing calls it.</summary>
     [JsonIgnore]
-    public bool NeedsWake => !Outgoing.IsEmpty || !Subscriptions.IsEmpty;
+    public bool NeedsWake => !Subscriptions.IsEmpty || (!Outgoing.IsEmpty && Outgoing.Exists(call => !call.IsSetAside));
+
+    /// <summary>The first call of each stream that is being delivered.</summary>
+    [JsonIgnore]
+    public IEnumerable<OneWayCall> Heads => Outgoing.Where(call => !call.IsSetAside).DistinctBy(call => call.Stream);
 
     /// <summary>Whether anything would be lost if the record expired.</summary>
     [JsonIgnore]
-    public bool IsInUse => NeedsWake || Incoming.Exists(position => position.EndedAt == 0);
+    public bool IsInUse => !Outgoing.IsEmpty || !Subscriptions.IsEmpty || Incoming.Exists(position => position.EndedAt == 0);
 
     public Subscription? FindSubscription(string connectionId) => Subscriptions.Find(each => each.ConnectionId == connectionId);
+
+    /// <summary>Returns when the room must be woken for its one-way calls and subscribers.</summary>
+    public long NextWake(long now) => Heads
+        .Select(call => call.RetryAt > now ? call.RetryAt : now + RoomRecord.OneWayRetryDelay)
+        .Append(Subscriptions.IsEmpty ? long.MaxValue : now + RoomRecord.SubscriberCheckDelay)
+        .Min();
+
+    /// <summary>Returns why a further one-way call does not fit, or <see langword="null"/>. Failing and working targets have separate limits.</summary>
+    /// <param name="sent">The calls that the running turn has sent already.</param>
+    /// <param name="added">The further call.</param>
+    public string? WhyFull(IEnumerable<OneWayCall> sent, OneWayCall added)
+    {
+        var failed = Outgoing.Where(call => call is { IsEnd: false, Failures: > 0 } or { IsEnd: false, RetryAt: not 0 }).ToLookup(call => call.Target);
+        var isStuck = failed.Contains(added.Target);
+        var alike = Outgoing.Concat(sent).Where(call => !call.IsEnd && failed.Contains(call.Target) == isStuck);
+        if (!isStuck)
+        {
+            // A target that hangs has not failed yet, and must not use up the limit of the others either.
+            var count = alike.CountBy(call => call.Target)
+                .Where(backlog => backlog.Key == added.Target || backlog.Value <= MaxOutgoing / 2)
+                .Sum(each => each.Value);
+            return count >= MaxOutgoing || alike.Count() >= 2 * MaxOutgoing
+                ? $"has {MaxOutgoing} one-way calls that are not delivered yet, which is the limit. The call to {added.Target} does not fit."
+                : null;
+        }
+
+        var limit = alike.Count(call => call.Target == added.Target) >= MaxOutgoing ? $"{MaxOutgoing} one-way calls to it are undelivered"
+            : alike.Append(added).Sum(call => call.Bytes) > MaxStuckBytes ? $"the calls to failing targets would exceed {MaxStuckBytes} bytes"
+            : null;
+        return limit is null ? null : $"cannot send to {added.Target}, because that room fails and {limit}. See 'clusteractors rooms show' for the sender.";
+    }
 
     /// <summary>Whether a one-way call has taken effect; <see langword="null"/> if that is no longer known.</summary>
     public bool? HasReceived(RoomRequest call) => Incoming.Find(each => each.Stream == call.OneWay.Stream) is { } position
@@ -96,7 +121,7 @@ internal sealed record RoomRelations(
     /// <summary>Appends a one-way call to the open stream to its target, or begins one.</summary>
     public RoomRelations WithOutgoing(OneWayCall call)
     {
-        var last = Outgoing.FindLast(each => !each.IsEnd && each.Target == call.Target);
+        var last = Outgoing.FindLast(each => each is { IsEnd: false, IsSetAside: false } && each.Target == call.Target);
         return this with { Outgoing = Outgoing.Add(call with { Stream = last?.Stream ?? Random.Shared.NextInt64(), Sequence = (last?.Sequence ?? 0) + 1 }) };
     }
 
@@ -105,7 +130,26 @@ internal sealed record RoomRelations(
     {
         var rest = Outgoing.Remove(call);
         var isOpen = call.IsEnd || rest.Exists(each => each.Stream == call.Stream);
-        return this with { Outgoing = isOpen ? rest : rest.Add(call with { Call = "", Json = [] }) };
+        return this with { Outgoing = isOpen ? rest : rest.Add(new OneWayCall(call.Type, call.Id, "", [], call.Stream, call.Sequence)) };
+    }
+
+    /// <summary>Replaces a call with its copy that describes a failure.</summary>
+    public RoomRelations WithFailed(OneWayCall call, OneWayCall failed) => this with { Outgoing = Outgoing.Replace(call, Fitted(call, failed)) };
+
+    /// <summary>Takes a call out of its stream, so that the later ones are delivered.</summary>
+    /// <remarks>It stays in <see cref="Outgoing"/>, which version 0.8 keeps. It goes to the front, because 0.8 appends to the last stream.</remarks>
+    public RoomRelations WithSetAside(OneWayCall call, OneWayCall aside)
+    {
+        var rest = WithoutOutgoing(call).Outgoing;
+        return this with { Outgoing = rest.Insert(rest.FindLastIndex(each => each.IsSetAside) + 1, Fitted(call, aside)) };
+    }
+
+    /// <summary>Drops calls that are set aside, or appends them to their targets' streams. They keep their failures, so they get one attempt.</summary>
+    public (RoomRelations Relations, int Count) Resolved(Resolution resolution)
+    {
+        var calls = Outgoing.FindAll(call => call.IsSetAside && (resolution.Key ?? call.Key) == call.Key);
+        var rest = calls.IsEmpty ? this : this with { Outgoing = Outgoing.RemoveRange(calls) };
+        return (resolution.Drops ? rest : calls.Aggregate(rest, (all, call) => all.WithOutgoing(call with { IsSetAside = false })), calls.Count);
     }
 
     /// <summary>Forgets the streams that ended long ago, and the oldest of too many.</summary>
@@ -125,6 +169,9 @@ internal sealed record RoomRelations(
         if (Outgoing.Contains(null!) || Incoming.Contains(null!) || Subscriptions.Contains(null!))
             throw new FormatException("A list contains null.");
     }
+
+    private OneWayCall Fitted(OneWayCall before, OneWayCall failed) =>
+        before.Problem is not null || Outgoing.Count(each => each.Problem is not null) < MaxProblems ? failed : failed with { Problem = null };
 
     private RoomRelations WithEnded(long stream, long time) =>
         this with { Incoming = Incoming.ConvertAll(each => each.Stream == stream ? each with { EndedAt = time } : each) };

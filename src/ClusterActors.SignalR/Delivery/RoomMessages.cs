@@ -1,7 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Rooms;
+using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace ClusterActors.SignalR.Delivery;
 
@@ -9,6 +13,10 @@ namespace ClusterActors.SignalR.Delivery;
 internal static class RoomMessages
 {
     private const string Prefix = "$rooms/";
+
+    /// <summary>Lets rooms publish values with the options of the hubs' JSON protocol.</summary>
+    public static void AddTo(IServiceCollection services) =>
+        services.AddOptions<RoomOptions>().Configure<IOptions<JsonHubProtocolOptions>>((rooms, hubs) => rooms.HubJson = hubs.Value.PayloadSerializerOptions);
 
     /// <summary>Whether a group holds the subscribers of a room, and its name contains the room's type and id instead of their hash.</summary>
     public static bool IsRoom([NotNullWhen(true)] string? group) =>

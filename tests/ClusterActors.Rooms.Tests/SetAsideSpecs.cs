@@ -1,0 +1,178 @@
+using System.Collections.Concurrent;
+using System.Text;
+using System.Text.RegularExpressions;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Actors.Rooms.Sharding;
+using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Rooms;
+using ClusterActors.Testing;
+using ClusterActors.TestSupport;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.Rooms.Tests;
+
+/// <summary>One-way calls whose target fails.</summary>
+public sealed class SetAsideSpecs : IAsyncLifetime
+{
+    private readonly Script _script = new();
+    private readonly ConcurrentQueue<int> _attempts = new();
+    private readonly TestRoom _room;
+    private readonly Run _poison;
+    private volatile bool _isBroken = true;
+
+    public SetAsideSpecs()
+    {
+        _room = TestRoom.Start<ScriptRoom>("a", services => services.AddSingleton(_script).Configure<RoomOptions>(options => options.MaxSendAttempts = 4));
+        _poison = _script.Step(room =>
+        {
+            _attempts.Enqueue(room.Now.Second);
+            room.Save(_isBroken ? throw new FormatException("broken") : new Tally { Text = room.State.Text + "!" });
+        });
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => _room.DisposeAsync().AsTask();
+
+    [Fact]
+    public async Task A_failing_call_backs_off_and_is_set_aside_so_that_later_calls_go_on()
+    {
+        await SendAsync("b", _poison, Append("1"), Append("2"));
+        var waiting = await CallsAsync();
+        Assert.Equal((3, 1, "b"), (waiting.WaitingCount, waiting.Waiting[0].Failures, waiting.Waiting[0].Id));
+        Assert.Contains("broken", waiting.Waiting[0].Problem, StringComparison.Ordinal);
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => _room.AdvanceAsync(TimeSpan.FromSeconds(50)));
+        await _room.RestartAsync();
+        await SendAsync("b", Append("3"));
+
+        Assert.Equal([0, 1, 3, 7], _attempts);
+        Assert.Equal("123", await TextOfAsync("b"));
+        var calls = await CallsAsync();
+        Assert.Equal((0, 1, 4), (calls.WaitingCount, calls.SetAsideCount, calls.SetAside[0].Failures));
+    }
+
+    [Fact]
+    public async Task An_operator_retries_and_drops_calls_that_are_set_aside()
+    {
+        await SendAsync("b", _poison, _poison);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => _room.AdvanceAsync(TimeSpan.FromSeconds(50)));
+
+        Assert.Equal(new ResolvedCalls(2), await ResolveAsync(RoomsRequest.Retry, key: null));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => _room.AdvanceAsync(TimeSpan.Zero));
+        var again = (await CallsAsync()).SetAside;
+        Assert.Equal([5, 5], again.Select(call => call.Failures));
+
+        _isBroken = false;
+        Assert.Equal(new ResolvedCalls(1), await ResolveAsync(RoomsRequest.Drop, again[0].Key));
+        Assert.Equal(new ResolvedCalls(0), await ResolveAsync(RoomsRequest.Retry, again[0].Key));
+        Assert.Equal(new ResolvedCalls(1), await ResolveAsync(RoomsRequest.Retry, again[1].Key));
+        await _room.AdvanceAsync(TimeSpan.Zero);
+
+        Assert.Equal("!", await TextOfAsync("b"));
+        Assert.Equal(0, (await CallsAsync()).SetAsideCount);
+    }
+
+    [Theory]
+    [InlineData(999, 1, "1000 one-way calls to it")]
+    [InlineData(3, 60_000, "262144 bytes")]
+    public async Task The_backlog_of_a_failing_target_does_not_hold_back_other_targets(int count, int length, string limit)
+    {
+        var filler = new Run(new string('x', length));
+        await SendAsync("b", _poison);
+        await SendAsync("b", [.. Enumerable.Repeat(filler, count)]);
+
+        var failure = await Assert.ThrowsAsync<RoomException>(() => SendAsync("b", filler));
+        await SendAsync("c", Append("hello"));
+
+        Assert.Matches($"cannot send to script/b.*{limit}", failure.Message);
+        Assert.Equal("hello", await TextOfAsync("c"));
+    }
+
+    [Fact]
+    public void The_backlog_of_a_target_that_has_not_replied_yet_does_not_hold_back_other_targets()
+    {
+        var (slow, other) = (new OneWayCall("t", "slow", "call", []), new OneWayCall("t", "other", "call", []));
+        var backlog = Enumerable.Repeat(slow, 1000).ToList();
+
+        Assert.Contains("t/slow", RoomRelations.None.WhyFull(backlog, slow), StringComparison.Ordinal);
+        Assert.Null(RoomRelations.None.WhyFull(backlog, other));
+        Assert.NotNull(RoomRelations.None.WhyFull([.. backlog, .. Enumerable.Repeat(other, 1000)], other with { Id = "third" }));
+    }
+
+    [Fact]
+    public async Task An_outage_sets_no_call_aside()
+    {
+        await using var rooms = new RoomHarness(script: _script, options: options => options.MaxSendAttempts = 1, route: router => new Relay(request =>
+        {
+            if (request.Kind == RoomRequestKind.OneWay)
+                request.ReplyTo!.OnReply(RoomReply.Of(request, RoomStatus.Refused, "This node is stopping."));
+            else
+                router.Send(request);
+        }));
+
+        await rooms.RunAsync(room => room.Send("b", _poison));
+
+        await Eventually.HoldsAsync(() => OutgoingOf(rooms) is [{ RetryAt: > 0, Failures: 0, IsSetAside: false }], "the call waits for another attempt");
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_call_that_hangs_in_its_target_is_set_aside()
+    {
+        await using var rooms = new RoomHarness(script: _script, options: options => options.MaxSendAttempts = 1).WithKeeper();
+        var hang = _script.Step(async (_, cancel) =>
+        {
+            await Task.Delay(Timeout.Infinite, cancel);
+            return "";
+        });
+        await rooms["b"].CallAsync(new Count());
+        var gate = RoomHarness.Gate();
+        var sent = rooms.RunAsync(async (room, _) =>
+        {
+            await gate.Task;
+            room.Send("b", hang);
+            return "";
+        });
+        rooms.Runtime.Options.CallTimeout = TimeSpan.FromSeconds(3);
+        gate.SetResult();
+        await sent;
+
+        await Eventually.HoldsAsync(() => OutgoingOf(rooms) is [{ IsSetAside: true }], "the call is set aside");
+    }
+
+    [Fact]
+    public void Version_0_8_finds_a_set_aside_call_among_those_to_deliver()
+    {
+        var relations = RoomRelations.None.WithOutgoing(new("t", "b", "first", [1])).WithOutgoing(new("t", "b", "second", [2]));
+        var first = relations.Outgoing[0];
+        var record = RoomRecord.Empty with { Relations = relations.WithSetAside(first, first.AfterFailure(0, "broken", counts: true).SetAside()) };
+
+        var json = Encoding.UTF8.GetString(RoomRecordJson.Write(record, new CallReceipts()).Span);
+        var rewritten = Regex.Replace(json, ",\"(failures|problem|isSetAside)\":[^,}]+", "");
+
+        Assert.StartsWith("""{"format":2,""", json, StringComparison.Ordinal);
+        Assert.Equal(["first", "second"], RoomRecordJson.Read(Encoding.UTF8.GetBytes(rewritten), out _).Relations.Heads.Select(call => call.Call));
+    }
+
+    private static OneWayCall[] OutgoingOf(RoomHarness rooms) => [.. rooms.Runtime.InspectAsync(RoomHarness.Key, default).Result?.Relations.Outgoing ?? []];
+
+    private Run Append(string text) => _script.Step(room => room.Save(new Tally { Text = room.State.Text + text }));
+
+    private Task<string> SendAsync(string target, params Run[] calls) =>
+        _room.CallAsync(_script.Step(room => Array.ForEach(calls, call => room.Send(target, call))));
+
+    private Task<string> TextOfAsync(string id) => _room.Rooms.Get<ScriptRoom>(id).CallAsync(_script.Step((room, _) => Task.FromResult(room.State.Text)));
+
+    private async Task<RoomCalls> CallsAsync() => (await AskAsync(new RoomsRequest())).Stored?.Calls ?? RoomCalls.None;
+
+    private async Task<ResolvedCalls?> ResolveAsync(string action, string? key) => (await AskAsync(new RoomsRequest { Resolve = action, Key = key })).Resolved;
+
+    /// <summary>Both directions pass through their wire format.</summary>
+    private async Task<RoomsView> AskAsync(RoomsRequest request)
+    {
+        Assert.True(MessageReader.TryRead(RoomReportActor.Query(request with { Type = "script", Id = "a" }, true).AsSpan(1), out var read, out _));
+        return RoomsView.Parse((await RoomReports.OfAsync((RoomRuntime)_room.Rooms, "node", hasLease: true, (RoomsRequest)read!, readsStore: true)).ToJson())!;
+    }
+}
