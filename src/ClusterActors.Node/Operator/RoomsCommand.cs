@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using ClusterActors.Client;
 using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Messages;
@@ -18,10 +19,12 @@ internal static class RoomsCommand
     private const int UsualCount = 20;
 
     private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions Web = new(JsonSerializerOptions.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
 
-    public static Command Create(OperatorConsole console) => new("rooms", "Show where rooms run and their state, or delete rooms.")
+    public static Command Create(OperatorConsole console) => new("rooms", "Show where rooms run and their state, delete rooms, or resolve their failed calls.")
     {
-        CreateList(console), CreateShow(console), DeleteRoomsCommand.Create(console),
+        CreateList(console), CreateShow(console), DeleteRoomsCommand.Create(console), SetAsideCallsCommand.CreateRetry(console),
+        SetAsideCallsCommand.CreateDrop(console),
     };
 
     /// <summary>Reports an invalid request as an error of the command line.</summary>
@@ -50,7 +53,7 @@ internal static class RoomsCommand
     {
         var type = new Argument<string>("TYPE") { Description = "The room's type, as in its [Room] attribute." };
         var id = new Argument<string>("ID") { Description = "The room's id." };
-        var command = new Command("show", "Show where a room runs, its saved state and its alarms. The room is not started.") { type, id };
+        var command = new Command("show", "Show where a room runs, its state, alarms, subscribers and one-way calls. The room is not started.") { type, id };
         command.Validators.Add(result =>
         {
             if (result.GetResult(type) is { Tokens: [var typeToken] } && result.GetResult(id) is { Tokens: [var idToken] })
@@ -123,7 +126,7 @@ internal static class RoomsCommand
 
     private static int Show(OperatorConsole console, RoomsRequest request, RoomsView view, bool json)
     {
-        if (view is { Stored: null, Running: [] })
+        if (view is { Stored: null, Running: [], Subscribers: null or { First: [] } })
         {
             if (view.Workers.All(worker => worker.Types.Count == 0))
                 return ReportUnknownType(console, request);
@@ -133,10 +136,14 @@ internal static class RoomsCommand
 
         var (state, alarms) = (StateOf(view.Stored), (view.Stored?.Alarms ?? new Dictionary<string, DateTimeOffset>()).OrderBy(alarm => alarm.Value).ToList());
         var worker = view.Running is [var first, ..] ? first.Node : null;
+        var calls = view.Stored?.Calls ?? RoomCalls.None;
         if (json)
         {
             var due = new JsonObject(alarms.Select(alarm => KeyValuePair.Create(alarm.Key, (JsonNode?)alarm.Value)));
             var room = new JsonObject { ["type"] = request.Type, ["id"] = request.Id, ["node"] = worker, ["state"] = state, ["alarms"] = due, ["problem"] = view.Stored?.Problem };
+            (room["subscriberCount"], room["subscribers"]) = (view.Subscribers?.Count, JsonSerializer.SerializeToNode(view.Subscribers?.First ?? [], Web));
+            (room["waitingCount"], room["waiting"]) = (calls.WaitingCount, JsonSerializer.SerializeToNode(calls.Waiting, Web));
+            (room["setAsideCount"], room["setAside"]) = (calls.SetAsideCount, JsonSerializer.SerializeToNode(calls.SetAside, Web));
             console.WriteLine(room.ToJsonString());
         }
         else
@@ -144,6 +151,8 @@ internal static class RoomsCommand
             console.WriteLine($"{request.Type}/{request.Id}  {(worker is null ? "not running (it starts with its next call or alarm)" : $"running on {worker}")}");
             foreach (var (name, due) in alarms)
                 console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"alarm {name} is due at {due.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC"));
+            foreach (var line in Describe(view.Subscribers).Concat(Describe(calls)))
+                console.WriteLine(line);
             foreach (var line in (state?.ToJsonString(Indented) ?? (view.Stored?.Problem is null ? "no saved state" : "")).Split('\n', StringSplitOptions.RemoveEmptyEntries))
                 console.WriteLine(line.TrimEnd('\r'));
         }
@@ -152,6 +161,31 @@ internal static class RoomsCommand
             return ExitCodes.Success;
         console.WriteError(problem);
         return ExitCodes.Failed;
+    }
+
+    private static IEnumerable<string> Describe(RoomSubscribers? subscribers) => subscribers is null or { Count: 0 } ? [] :
+    [
+        $"subscribers: {(subscribers.Count is { } count ? HumanUnits.Count(count) : "not all workers have replied")}",
+        .. subscribers.First.Select(subscriber => $"  {subscriber.ConnectionId}  {subscriber.User}".TrimEnd()),
+    ];
+
+    private static IEnumerable<string> Describe(RoomCalls calls)
+    {
+        return Section("one-way calls that wait", calls.WaitingCount, calls.Waiting)
+            .Concat(Section("one-way calls set aside", calls.SetAsideCount, calls.SetAside));
+
+        static IEnumerable<string> Section(string title, int count, IEnumerable<RoomCall> first) =>
+            count == 0 ? [] : first.SelectMany(LinesOf).Prepend($"{title}: {HumanUnits.Count(count)}");
+
+        static IEnumerable<string> LinesOf(RoomCall call)
+        {
+            yield return $"  {(call.Key is null ? "" : $"{call.Key}  ")}{call.Call} to {call.Type}/{call.Id}  {call.Json}";
+            var next = call.RetryAt is { } at
+                ? FormattableString.Invariant($", next attempt at {DateTimeOffset.FromUnixTimeMilliseconds(at):HH:mm:ss} UTC")
+                : "";
+            if (call.Failures > 0 || call.RetryAt is not null)
+                yield return $"    failures: {HumanUnits.Count(call.Failures)}{next}. {call.Problem}".TrimEnd();
+        }
     }
 
     private static int ReportUnknownType(OperatorConsole console, RoomsRequest request)

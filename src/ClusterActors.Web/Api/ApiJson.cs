@@ -29,6 +29,7 @@ internal static class ApiJson
 [JsonSerializable(typeof(SessionJson)), JsonSerializable(typeof(HistoryJson)), JsonSerializable(typeof(LostJson))]
 [JsonSerializable(typeof(Problem)), JsonSerializable(typeof(JsonNode)), JsonSerializable(typeof(DataJson)), JsonSerializable(typeof(RoomsJson))]
 [JsonSerializable(typeof(RoomListJson)), JsonSerializable(typeof(RoomJson)), JsonSerializable(typeof(RebalanceBody)), JsonSerializable(typeof(RebalanceJson))]
+[JsonSerializable(typeof(SetAsideCallsBody)), JsonSerializable(typeof(ResolvedCallsJson))]
 [JsonSerializable(typeof(Dictionary<string, string>)), JsonSerializable(typeof(WireArrays))]
 [JsonSerializable(typeof(PushBody)), JsonSerializable(typeof(PushDisconnectBody)), JsonSerializable(typeof(PushResult)), JsonSerializable(typeof(Presence))]
 internal sealed partial class ApiJsonContext : JsonSerializerContext;

@@ -1,16 +1,18 @@
 using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using System.Text;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Rooms.Sharding;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
+using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace ClusterActors.Web.Api;
 
-/// <summary>Serves the counts of rooms to viewers, and their ids and states to operators. It starts no room.</summary>
+/// <summary>Serves the counts of rooms to viewers, and their ids and states to operators. It runs no code of a room.</summary>
 internal static class RoomsEndpoint
 {
     private static readonly QueryParameter
@@ -32,8 +34,35 @@ internal static class RoomsEndpoint
                 context, new RoomsRequest { Prefix = Prefix.TextIn(context) ?? "", After = After.TextIn(context), Count = RoomsRequest.MaxCount })));
         routes.MapQuery<RoomJson>(
             "/api/v1/rooms/show",
-            new("showRoom", "Returns where a room runs, its saved state and its alarms. Requires operator access.", Type, Id),
+            new("showRoom", "Returns where a room runs, its state, alarms, subscribers and one-way calls. Requires operator access.", Type, Id),
             async context => RoomJson.Of(await AskForTypeAsync(context, new RoomsRequest { Id = Id.TextIn(context) ?? throw Input.Invalid(Id.Name, "a room's id") })));
+        routes.MapCommand<SetAsideCallsBody, ResolvedCallsJson>(
+            "/api/v1/rooms/retry",
+            new("retryRoomCalls", "Gives one-way calls that a room has set aside one more attempt."),
+            (context, body) => ResolveAsync(context, body, RoomsRequest.Retry));
+        routes.MapCommand<SetAsideCallsBody, ResolvedCallsJson>(
+            "/api/v1/rooms/drop",
+            new("dropRoomCalls", "Drops one-way calls that a room has set aside."),
+            (context, body) => ResolveAsync(context, body, RoomsRequest.Drop));
+
+        async Task<ResolvedCallsJson?> ResolveAsync(HttpContext context, SetAsideCallsBody body, string action)
+        {
+            var request = new RoomsRequest
+            {
+                Type = body.Type.Required(),
+                Id = body.Id.Required(),
+                Key = body.Key.Optional(),
+                Resolve = action,
+                By = ApiEndpoints.By(context),
+            };
+            if (request.Key is null != body.All.IsSet())
+                throw new ArgumentException("Name either one call with key, or all with \"all\": true.");
+            var resolved = (await AskAsync(managers, node, request, context.RequestAborted)).Resolved ?? ResolvedCalls.NotDone;
+            if (resolved.Problem is null)
+                return new ResolvedCallsJson(resolved.Count);
+            await Problem.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, FailureCode.Unreachable, resolved.Problem);
+            return null;
+        }
 
         Task<RoomsView> AskForTypeAsync(HttpContext context, RoomsRequest request) =>
             AskAsync(managers, node, request with { Type = Type.TextIn(context) ?? throw Input.Invalid(Type.Name, "a room type") }, context.RequestAborted);
@@ -110,12 +139,47 @@ internal sealed record RoomJson(
     [Description("The saved state as JSON text; missing if there is none.")] string? State,
     [Description("When each alarm is due, as Unix time in milliseconds.")] Dictionary<string, long> Alarms,
     [Description("Node ids of the workers that did not reply. The room may run on one of them.")] string[] Silent,
-    [Description("Why the record or the state cannot be read.")] string? Problem)
+    [Description("Why the record or the state cannot be read.")] string? Problem,
+    [Description("How many clients are subscribed; missing if that is unknown.")] int? SubscriberCount,
+    [Description("Up to 50 of them.")] SubscriberJson[] Subscribers,
+    [Description("How many one-way calls wait for their delivery.")] int WaitingCount,
+    [Description("Up to 50 of them. Those that have failed come first.")] OneWayCallJson[] Waiting,
+    [Description("How many one-way calls are set aside.")] int SetAsideCount,
+    [Description("The oldest 50 of them.")] OneWayCallJson[] SetAside)
 {
     public static RoomJson Of(RoomsView view) => new(
         view.Running is [var running, ..] ? running.Node : null,
         view.Stored is { State: { IsEmpty: false } state } ? Encoding.UTF8.GetString(state.Span) : null,
         view.Stored?.Alarms.ToDictionary(alarm => alarm.Key, alarm => alarm.Value.ToUnixTimeMilliseconds()) ?? [],
         [.. view.Silent],
-        view.Stored?.Problem);
+        view.Stored?.Problem,
+        view.Subscribers?.Count,
+        [.. view.Subscribers?.First.Select(subscriber => new SubscriberJson(subscriber.ConnectionId, subscriber.User)) ?? []],
+        view.Stored?.Calls?.WaitingCount ?? 0,
+        [.. view.Stored?.Calls?.Waiting.Select(OneWayCallJson.Of) ?? []],
+        view.Stored?.Calls?.SetAsideCount ?? 0,
+        [.. view.Stored?.Calls?.SetAside.Select(OneWayCallJson.Of) ?? []]);
 }
+
+internal sealed record SubscriberJson(string ConnectionId, [Description("Missing for an anonymous client.")] string? User);
+
+internal sealed record OneWayCallJson(
+    [Description("Identifies a call that is set aside.")] string? Key,
+    [Description("The target's room type.")] string Type,
+    [Description("The target's id.")] string Id,
+    [Description("The name of the call.")] string Call,
+    [Description("The first 256 characters of the call's JSON.")] string Json,
+    [Description("How often the target has failed to handle it.")] int Failures,
+    [Description("When it is tried again, as Unix time in milliseconds.")] long? RetryAt,
+    [Description("Why the last attempt has failed.")] string? Problem)
+{
+    public static OneWayCallJson Of(RoomCall call) => new(call.Key, call.Type, call.Id, call.Call, call.Json, call.Failures, call.RetryAt, call.Problem);
+}
+
+internal sealed record SetAsideCallsBody(
+    [Required, Description("The type of the room that has sent the calls.")] Input<string> Type,
+    [Required, Description("That room's id.")] Input<string> Id,
+    [Description("The key of one call.")] Input<string> Key,
+    [Description("Selects all calls that the room has set aside.")] Input<bool?> All);
+
+internal sealed record ResolvedCallsJson([Description("How many calls were found.")] int Count);

@@ -123,6 +123,9 @@ public sealed class ApiSpecs
         Assert.Equal("""{"saved":[],"unreadable":[],"running":{},"silent":[]}""", (await GetAsync(node, "/api/v1/rooms/list?type=counter&prefix=b")).GetRawText());
         Assert.Equal("[]", (await GetAsync(node, "/api/v1/rooms/list?type=counter&after=a")).GetProperty("saved").GetRawText());
         Assert.StartsWith("""{"value":1,""", (await GetAsync(node, "/api/v1/rooms/show?type=counter&id=a")).GetProperty("state").GetString(), StringComparison.Ordinal);
+        Assert.Equal("[]", (await GetAsync(node, "/api/v1/rooms/show?type=counter&id=a")).GetProperty("setAside").GetRawText());
+        using var retried = await node.SendAsync("POST", "/api/v1/rooms/retry", """{"type":"counter","id":"a","all":true}""");
+        Assert.Equal("""{"count":0}""", await retried.Content.ReadAsStringAsync());
     }
 
     [Fact]

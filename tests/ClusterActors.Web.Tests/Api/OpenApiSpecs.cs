@@ -38,6 +38,8 @@ public sealed class OpenApiSpecs
             ("get", "/api/v1/rooms/show?type=cart&id=a", null, 200, "alarms"),
             ("get", "/api/v1/rooms/show?type=cart", null, 400, "detail"),
             ("get", "/api/v1/rooms/list?type=cart&prefix=%0A", null, 400, "detail"),
+            ("post", "/api/v1/rooms/retry", """{"type":"cart","id":"a"}""", 400, "detail"),
+            ("post", "/api/v1/rooms/drop", """{"type":"cart","id":"a","key":"nope"}""", 400, "detail"),
             ("get", "/api/v1/history", null, 200, "times"),
             ("get", "/api/v1/log", null, 200, "manager"),
             ("post", "/api/v1/log", """{"part":"manager","level":"warning"}""", 200, "manager"),

@@ -45,6 +45,14 @@ public sealed class RoomOperatorSpecs
         var list = new RoomsRequest { Type = "counter", Prefix = "", After = "room-5" };
         await Fleet.HoldsAsync(async () => await fleet.AskAsync(list) is { Saved: { Ids: ["room-6", "room-7"], Next: null } }, () => $"the saved rooms are listed\n{fleet.Output}");
 
+        Assert.Equal((0, 0), (shown.GetProperty("waitingCount").GetInt32(), shown.GetProperty("setAside").GetArrayLength()));
+        Assert.Contains("Name either one call", (await RunAsync(2, "retry", "counter", "room-7")).Errors, StringComparison.Ordinal);
+        Assert.Contains("16 hexadecimal digits", (await RunAsync(2, "retry", "counter", "room-7", "nope")).Errors, StringComparison.Ordinal);
+        Assert.Contains("use --yes", (await RunAsync(1, "drop", "counter", "room-7", "--all")).Errors, StringComparison.Ordinal);
+        Assert.Contains("tried again: 0", (await RunAsync(0, "retry", "counter", "room-7", "--all")).Output, StringComparison.Ordinal);
+        var missing = await RunAsync(1, "drop", "counter", "room-7", "0123456789abcdef", "--yes");
+        Assert.Contains("has no set-aside call", missing.Errors, StringComparison.Ordinal);
+
         Assert.Contains("use --yes", (await RunAsync(1, "delete", "counter", "room-7")).Errors, StringComparison.Ordinal);
         Assert.Contains("Name either one room", (await RunAsync(2, "delete", "counter", "--yes")).Errors, StringComparison.Ordinal);
         Assert.Contains("Name either one room", (await RunAsync(2, "delete", "counter", "room-7", "--all", "--yes")).Errors, StringComparison.Ordinal);
