@@ -105,17 +105,46 @@ public class CallAnalyzerSpecs
         }
         """;
 
+    // A line that ends with the id of a rule must be reported, and no other.
+    private const string Traps = """
+        namespace Microsoft.EntityFrameworkCore { public class DbContext; public interface IDbContextFactory<T>; }
+        namespace ClusterActors.SignalR { public static class RoomSubscriptions; }
+        public sealed class ShopDb : Microsoft.EntityFrameworkCore.DbContext;
+        public sealed class Report(ShopDb db);
+        public sealed class Careful(Microsoft.EntityFrameworkCore.IDbContextFactory<ShopDb> factory) : Shared;
+        public sealed class Careless(ShopDb db) : Shared // CLA002
+        {
+            public void Run(string text, Subscriber one)
+            {
+                Publish(text); // CLA003
+                Publish($"{text}"); // CLA003
+                PublishTo(one, text); // CLA003
+                PublishText(text);
+                PublishTextTo(one, text);
+                PublishTo(one, 1);
+                Publish("closed");
+                Publish($"welcome {text}");
+                Publish("welcome " + text);
+                Publish(System.Text.Json.JsonSerializer.Serialize(text));
+            }
+        }
+        """;
+
+    [Fact]
+    public async Task A_shared_DbContext_and_an_ambiguous_text_are_warnings()
+    {
+        var all = await Compile(Traps).WithAnalyzers([new RoomClassAnalyzer()]).GetAnalyzerDiagnosticsAsync();
+
+        var lines = Traps.ReplaceLineEndings("\n").Split('\n').Index().Where(line => line.Item.Contains("// CLA", StringComparison.Ordinal));
+        Assert.Equal(
+            lines.Select(line => (line.Index, line.Item[^6..], DiagnosticSeverity.Warning)),
+            all.Select(each => (each.Location.GetLineSpan().StartLinePosition.Line, each.Id, each.Severity)).Order());
+    }
+
     [Fact]
     public async Task Exactly_the_calls_that_certainly_go_to_the_wrong_room_are_build_errors()
     {
-        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(path => MetadataReference.CreateFromFile(path));
-        var compilation = CSharpCompilation.Create(
-            "Program",
-            new[] { Usings, Rooms, Callers }.Select(source => CSharpSyntaxTree.ParseText(source)),
-            references,
-            new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, nullableContextOptions: NullableContextOptions.Enable));
-
-        var all = await compilation.WithAnalyzers([new RoomCallAnalyzer()]).GetAllDiagnosticsAsync();
+        var all = await Compile(Callers).WithAnalyzers([new RoomCallAnalyzer()]).GetAllDiagnosticsAsync();
 
         var lines = Callers.ReplaceLineEndings("\n").Split('\n');
         var errors = all.Where(each => each.Severity == DiagnosticSeverity.Error || each.Id == "AD0001").OrderBy(each => each.Location.SourceSpan.Start).ToList();
@@ -125,4 +154,10 @@ public class CallAnalyzerSpecs
             "The room Lot does not handle Other. Send the call to another room, or add the method 'public string Handle(Other call)'.",
             errors[0].GetMessage(CultureInfo.InvariantCulture));
     }
+
+    private static CSharpCompilation Compile(string code) => CSharpCompilation.Create(
+        "Program",
+        new[] { Usings, Rooms, code }.Select(source => CSharpSyntaxTree.ParseText(source)),
+        ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(path => MetadataReference.CreateFromFile(path)),
+        new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, nullableContextOptions: NullableContextOptions.Enable));
 }
