@@ -1,3 +1,4 @@
+using System.Globalization;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Testing;
@@ -64,20 +65,23 @@ public class SubscribedRoomSpecs
         Tick(Second / 10, _ => $"{_script.CountOf("start")}");
         var store = new MemoryRoomStore();
         await using var fleet = await TestFleet.StartAsync<WatchHandler>(
-            3, services => services.AddRoom<ScriptRoom>().AddSingleton(_script).AddSingleton<IRoomStore>(store));
+            3, services => services.AddRoom<ScriptRoom>().AddSingleton(_script).AddSingleton<IRoomStore>(store), "worker.groups.closeOnGap=off");
         await fleet.Workers[0].Rooms.Get<ScriptRoom>("a").CallAsync(new Count());
         await using var client = await fleet.Workers[0].ConnectAsync();
         await using var other = await fleet.Workers[1].ConnectAsync();
         await Task.WhenAll(client.SendAsync("a"), other.SendAsync("a"));
         await Task.WhenAll(client.ReceiveAsync(Eventually.Limit), other.ReceiveAsync(Eventually.Limit));
-        await fleet.Workers[0].Rooms.Get<ScriptRoom>("a").CallAsync(new Count());
-        var (home, starts) = (fleet.WorkerOf<ScriptRoom>("a"), $"{_script.CountOf("start")}");
+        var starts = _script.CountOf("start");
+        TestFleetWorker? home = null;
+        await Eventually.HoldsAsync(
+            () => (home = fleet.Workers.FirstOrDefault(worker => ((RoomRuntime)worker.Rooms).IsLive(RoomHarness.Key))) is not null, "the room is running");
         var staying = home == fleet.Workers[0] ? other : client;
 
-        await (dies ? home.KillAsync() : home.StopAsync());
+        await (dies ? home!.KillAsync() : home!.StopAsync());
 
-        for (var tick = ""; string.CompareOrdinal(tick, starts) <= 0;)
-            tick = await staying.ReceiveAsync(Eventually.Limit);
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        while (int.Parse(await staying.ReceiveAsync(Eventually.Limit), CultureInfo.InvariantCulture) <= starts)
+            limit.Token.ThrowIfCancellationRequested();
     }
 
     private void Tick(TimeSpan period, Func<ScriptRoom, string> text)
