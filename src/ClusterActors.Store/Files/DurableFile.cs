@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace ClusterActors.Store.Files;
 
@@ -53,7 +54,7 @@ public sealed class DurableFile(string path, int maxBytes)
         using (var file = OwnerFiles.Create(temporary, FileAccess.Write, FileShare.Read))
         {
             file.Write(bytes);
-            file.Flush(flushToDisk: true);
+            FileSync.Sync(file);
         }
 
         File.Move(temporary, FilePath, overwrite: true);
@@ -158,11 +159,8 @@ internal static partial class DirectorySync
         var descriptor = OpenFile(path, OpenReadOnly);
         if (descriptor < 0)
             throw new IOException($"cannot open the directory {path} (error {Marshal.GetLastPInvokeError()})");
-        var failed = Sync(descriptor) != 0;
-        var error = Marshal.GetLastPInvokeError();
-        _ = CloseFile(descriptor);
-        if (failed)
-            throw new IOException($"cannot sync the directory {path} to disk (error {error})");
+        using var directory = new SafeFileHandle(descriptor, ownsHandle: true);
+        FileSync.Sync(directory, path);
     }
 
     /// <summary>Durably creates a directory and any missing parents.</summary>
@@ -190,10 +188,4 @@ internal static partial class DirectorySync
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int OpenFile(string path, int flags);
-
-    [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
-    private static partial int Sync(int descriptor);
-
-    [LibraryImport("libc", EntryPoint = "close")]
-    private static partial int CloseFile(int descriptor);
 }

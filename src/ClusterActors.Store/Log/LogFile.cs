@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ClusterActors.Store.Files;
 using Microsoft.Win32.SafeHandles;
 
 namespace ClusterActors.Store.Log;
@@ -7,6 +8,7 @@ namespace ClusterActors.Store.Log;
 internal sealed partial class LogFile(string path, SafeFileHandle handle) : ILogFile
 {
     private const int Interrupted = 4;
+    private const int DontNeed = 4;
 
     private TailWriter? _tail;
 
@@ -91,7 +93,7 @@ internal sealed partial class LogFile(string path, SafeFileHandle handle) : ILog
             if (OperatingSystem.IsLinux())
                 SyncData();
             else
-                RandomAccess.FlushToDisk(handle);
+                FileSync.Sync(handle, path);
             _isUnsynced = false;
         }
         catch (Exception failure) when (LogDisk.IsRefusal(failure))
@@ -134,10 +136,17 @@ internal sealed partial class LogFile(string path, SafeFileHandle handle) : ILog
         while (DataSync(handle) != 0)
         {
             var error = Marshal.GetLastPInvokeError();
-            if (error != Interrupted)
-                throw new IOException(new Win32Exception(error).Message);
+            if (error == Interrupted)
+                continue;
+
+            // Linux keeps the pages that it could not write, as clean ones. The next opening must read what the disk has.
+            _ = Advise(handle, 0, 0, DontNeed);
+            throw new IOException(new Win32Exception(error).Message);
         }
     }
+
+    [LibraryImport("libc", EntryPoint = "posix_fadvise")]
+    private static partial int Advise(SafeFileHandle descriptor, nint offset, nint length, int advice);
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     private static partial int DataSync(SafeFileHandle descriptor);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ClusterActors.Store.Files;
 
 namespace ClusterActors.Store.Tests.Files;
@@ -31,6 +32,21 @@ public sealed class DurableFileSpecs : IDisposable
 
         Assert.Equal("2nd"u8.ToArray(), _file.Read());
         Assert.Equal([_file.FilePath], System.IO.Directory.GetFileSystemEntries(Directory));
+    }
+
+    [SkippableFact]
+    public void A_failed_sync_fails_the_write_and_keeps_the_old_content()
+    {
+        Requires.Linux("a named pipe, which accepts writes but cannot be synced");
+        _file.Write("old"u8);
+        using (var mkfifo = Process.Start("mkfifo", [_file.FilePath + ".tmp"]))
+            mkfifo.WaitForExit();
+
+        // Linux opens a pipe for both directions without waiting for a peer.
+        using var reader = File.OpenHandle(_file.FilePath + ".tmp", FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+
+        Assert.Contains("cannot sync", Assert.Throws<IOException>(() => _file.Write("new"u8)).Message, StringComparison.Ordinal);
+        Assert.Equal("old"u8.ToArray(), _file.Read());
     }
 
     [Fact]

@@ -82,19 +82,19 @@ internal sealed class EntryFileWriter : IAsyncDisposable
     }
 
     /// <summary>Writes the checksum of a fleet's backup, flushes the file to disk and renames it.</summary>
-    /// <exception cref="IOException">The write failed, or the final name is now in use.</exception>
+    /// <exception cref="IOException">The write or the sync failed, or the final name is now in use.</exception>
     public async Task CompleteAsync(CancellationToken cancellation)
     {
         if (_fleet is not null)
             await SealAsync(FileHeader.Seal(_fleet.Sections, _fleetHash.GetHashAndReset()), cancellation);
-        _file.Flush(flushToDisk: true);
+        FileSync.Sync(_file);
         await _file.DisposeAsync();
         File.Move(_file.Name, _path);
         try
         {
             new DurableFile(Path.GetFullPath(_path), maxBytes: 0).Settle();
         }
-        catch (IOException)
+        catch (IOException failure) when (!FileSync.IsDiskFailure(failure))
         {
             // Some file systems cannot sync a directory. After a power failure the complete file may then have its temporary name.
         }
