@@ -41,9 +41,10 @@ internal sealed class ActiveSegment : IDisposable
     {
         Span<byte> id = stackalloc byte[16];
         RandomNumberGenerator.Fill(id);
-        var header = new SegmentHeader(before.Sequence + 1, before.Term, BinaryPrimitives.ReadUInt128LittleEndian(id));
+        var size = Math.Max(segmentBytes, (long)SegmentHeader.Bytes + batchBytes + SegmentMark.Bytes);
+        var header = new SegmentHeader(before.Sequence + 1, before.Term, BinaryPrimitives.ReadUInt128LittleEndian(id), size);
         var unfinished = header.Name + Unfinished;
-        var file = Reserve(disk, unfinished, Math.Max(segmentBytes, (long)SegmentHeader.Bytes + batchBytes + SegmentMark.Bytes));
+        var file = Reserve(disk, unfinished, size);
         try
         {
             file.Write(header.Write(), 0);
@@ -134,6 +135,9 @@ internal sealed class Segment(SegmentHeader header)
     /// <summary>Where the next item goes.</summary>
     public long End { get; private set; } = SegmentHeader.Bytes;
 
+    /// <summary>The offset after the last record.</summary>
+    public long RecordsEnd { get; private set; } = SegmentHeader.Bytes;
+
     public LogSegment View => new(Name, Header.First, Last.Sequence, End);
 
     /// <summary>Indexes a record at the end of the segment.</summary>
@@ -142,7 +146,7 @@ internal sealed class Segment(SegmentHeader header)
         if (End - _offsets[^1].Offset >= Stride)
             _offsets.Add((point.Sequence, End));
         Last = point;
-        End += bytes;
+        RecordsEnd = End += bytes;
     }
 
     /// <summary>Accounts for a mark at the end of the segment.</summary>

@@ -14,6 +14,7 @@ namespace ClusterActors.Store.Log;
 internal sealed class LogRecovery(ILogDisk disk, LogOptions options, long committed)
 {
     private readonly List<Segment> _segments = [];
+    private readonly List<Segment> _unsealed = [];
     private readonly ImmutableArray<LogPoint>.Builder _terms = ImmutableArray.CreateBuilder<LogPoint>();
 
     public LogOpening Run()
@@ -74,6 +75,8 @@ internal sealed class LogRecovery(ILogDisk disk, LogOptions options, long commit
                 header.Name, scan.Segment.End, $"{scan.Wrong ?? "data is missing"}; the next file starts after {next.Before}, but this one is readable only up to {scan.Segment.Last}");
         }
 
+        if (!SegmentSeal.IsSet(file, scan.Segment))
+            _unsealed.Add(scan.Segment);
         Add(scan);
         return null;
     }
@@ -85,6 +88,10 @@ internal sealed class LogRecovery(ILogDisk disk, LogOptions options, long commit
         var last = scan.Segment.Last;
         var tail = SegmentTail.Inspect(file, header.Id, scan.Segment.End);
         var reason = scan.Wrong ?? "data is missing";
+        if (file.Length < header.Size)
+            return Damaged(header.Name, file.Length, $"the file ends there, but was created with {header.Size} bytes");
+        if (SegmentSeal.IsSet(file, scan.Segment))
+            return Damaged(header.Name, scan.Segment.End, $"the next file, {(header with { First = last.Sequence + 1 }).Name}, is missing");
         if (tail.Durable > last.Sequence)
             return Damaged(header.Name, scan.Segment.End, $"{reason}; records through {tail.Durable} were durable, but the file is readable only up to {last}");
         if (committed > last.Sequence)
@@ -101,6 +108,8 @@ internal sealed class LogRecovery(ILogDisk disk, LogOptions options, long commit
         // The previous process may have stopped before it synced the file.
         file.Sync();
         disk.SyncNames();
+        foreach (var segment in _unsealed)
+            SegmentSeal.Write(disk, segment, isSet: true);
         var active = new ActiveSegment(file, scan.Segment, scan.Durable);
         active.Mark(last.Sequence);
         var index = new LogIndex { Base = headers[0].Before, Terms = _terms.DrainToImmutable(), Last = last, Durable = last.Sequence };
@@ -177,7 +186,7 @@ internal sealed class LogTruncator(ILogDisk disk)
     public ActiveSegment Shorten(Segment segment, long end)
     {
         using var old = disk.OpenRead(segment.Name);
-        var file = disk.Create(segment.Name + ActiveSegment.Unfinished, old.Length);
+        var file = disk.Create(segment.Name + ActiveSegment.Unfinished, Math.Max(old.Length, segment.Header.Size));
         try
         {
             Copy(old, file, end);

@@ -175,6 +175,8 @@ public sealed class OriginLog : IStoreLog, IDisposable
                 aside = LogTruncator.SetAside(setAside, this.After(sequence));
             var newer = _segments.Skip(kept + 1).Select(segment => segment.Name).Reverse().ToArray();
             _active.Dispose();
+            foreach (var segment in _segments.Skip(kept).SkipLast(1))
+                SegmentSeal.Write(_disk, segment, isSet: false);
             _truncator.Delete(newer);
             _active = _truncator.Shorten(_segments[kept], end);
             _segments.RemoveRange(kept, _segments.Count - kept);
@@ -257,12 +259,15 @@ public sealed class OriginLog : IStoreLog, IDisposable
         }
 
         var next = ActiveSegment.Create(_disk, Index.Last, _options.SegmentBytes, groupBytes, previous: _active);
-
-        // An empty segment was replaced, because the new one has the same name.
-        if (_active.Segment.Last == _active.Segment.Header.Before)
-            _segments.Remove(_active.Segment);
+        var previous = _active.Segment;
         _active = next;
         _segments.Add(next.Segment);
+
+        // An empty segment was replaced, because the new one has the same name.
+        if (previous.Last == previous.Header.Before)
+            _segments.Remove(previous);
+        else
+            SegmentSeal.Write(_disk, previous, isSet: true);
     }
 
     private int SegmentOf(long sequence) => _segments.FindLastIndex(segment => segment.Header.First <= sequence);

@@ -193,7 +193,7 @@ internal static class SegmentMark
 /// 12  u32      crc32c of bytes 0-11 and 16-63
 /// 16  i64      sequence of the first record
 /// 24  i64 i64  ownership and start of the record before it
-/// 40  i64      0
+/// 40  i64      size of the file; 0 before version 0.9
 /// 48  16 bytes the segment's random id
 /// </code>
 /// Records (<see cref="RecordLayout"/>) and marks (<see cref="SegmentMark"/>) follow, then zeros to the end of the file. A
@@ -202,7 +202,8 @@ internal static class SegmentMark
 /// <param name="First">Sequence of the first record.</param>
 /// <param name="Previous">Term of the record before it.</param>
 /// <param name="Id">Random, so that a client cannot write a value that passes for a mark of this segment.</param>
-internal readonly record struct SegmentHeader(long First, LogTerm Previous, UInt128 Id)
+/// <param name="Size">The size that the file was created with. No crash makes it shorter.</param>
+internal readonly record struct SegmentHeader(long First, LogTerm Previous, UInt128 Id, long Size)
 {
     public const int Bytes = 64;
 
@@ -210,6 +211,7 @@ internal readonly record struct SegmentHeader(long First, LogTerm Previous, UInt
     private const int FirstAt = 16;
     private const int OwnershipAt = 24;
     private const int StartAt = 32;
+    private const int SizeAt = 40;
     private const int IdAt = 48;
     private const int FormatAt = 6;
     private const ushort Format = 1;
@@ -234,6 +236,7 @@ internal readonly record struct SegmentHeader(long First, LogTerm Previous, UInt
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(FirstAt), First);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(OwnershipAt), Previous.Ownership);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(StartAt), Previous.Start);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(SizeAt), Size);
         BinaryPrimitives.WriteUInt128LittleEndian(bytes.AsSpan(IdAt), Id);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(ChecksumAt), Checksum(bytes));
         return bytes;
@@ -257,7 +260,8 @@ internal readonly record struct SegmentHeader(long First, LogTerm Previous, UInt
         header = new SegmentHeader(
             BinaryPrimitives.ReadInt64LittleEndian(bytes[FirstAt..]),
             new LogTerm(BinaryPrimitives.ReadInt64LittleEndian(bytes[OwnershipAt..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[StartAt..])),
-            BinaryPrimitives.ReadUInt128LittleEndian(bytes[IdAt..]));
+            BinaryPrimitives.ReadUInt128LittleEndian(bytes[IdAt..]),
+            BinaryPrimitives.ReadInt64LittleEndian(bytes[SizeAt..]));
         return true;
     }
 

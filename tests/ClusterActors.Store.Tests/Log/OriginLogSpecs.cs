@@ -53,6 +53,60 @@ public sealed class OriginLogSpecs : IDisposable
         Assert.Throws<InvalidOperationException>(() => OriginLog.Create(_directory, LogExamples.Small, LogPoint.Beginning));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_log_without_its_newest_files_is_damaged_and_opens_when_they_are_back(int missing)
+    {
+        var content = Fill(groups: 40);
+        string[] files = [.. _log.Segments.TakeLast(missing).Select(segment => Path.Combine(_directory, segment.Name))];
+        _log.Dispose();
+        Array.ForEach(files, file => File.Move(file, file + ".aside"));
+
+        var damaged = Assert.IsType<LogOpening.Damaged>(OriginLog.Open(_directory, LogExamples.Small, 0));
+
+        Assert.Equal($"the next file, {Path.GetFileName(files[0])}, is missing", damaged.Damage.Reason);
+        Array.ForEach(files, file => File.Move(file + ".aside", file));
+        Reopen();
+        Assert.Equal(content, LogExamples.Content(_log));
+    }
+
+    [Fact]
+    public void A_newest_file_that_was_cut_short_is_damaged_and_stays_as_it_is()
+    {
+        Fill(groups: 40);
+        var newest = _log.Segments[^1];
+        var path = Path.Combine(_directory, newest.Name);
+        _log.Dispose();
+        var whole = File.ReadAllBytes(path);
+
+        foreach (var length in new[] { SegmentHeader.Bytes, SegmentHeader.Bytes + 10, (int)newest.Bytes - SegmentMark.Bytes - 1 })
+        {
+            File.WriteAllBytes(path, whole[..length]);
+
+            var damaged = Assert.IsType<LogOpening.Damaged>(OriginLog.Open(_directory, LogExamples.Small, 0));
+
+            Assert.Equal(new LogDamage(path, length, $"the file ends there, but was created with {whole.Length} bytes"), damaged.Damage);
+            Assert.Equal(whole[..length], File.ReadAllBytes(path));
+        }
+    }
+
+    [Fact]
+    public void Opening_seals_the_files_that_an_older_version_wrote()
+    {
+        var content = Fill(groups: 40);
+        string[] files = [.. _log.Segments.Select(segment => Path.Combine(_directory, segment.Name))];
+        foreach (var file in files[..^1])
+            File.WriteAllBytes(file, [.. File.ReadAllBytes(file)[..^SegmentMark.Bytes], .. new byte[SegmentMark.Bytes]]);
+
+        Reopen();
+
+        Assert.Equal(content, LogExamples.Content(_log));
+        _log.Dispose();
+        File.Delete(files[^1]);
+        Assert.IsType<LogOpening.Damaged>(OriginLog.Open(_directory, LogExamples.Small, 0));
+    }
+
     [Fact]
     public void Appended_records_are_readable_before_sync_after_sync_and_after_reopening()
     {
