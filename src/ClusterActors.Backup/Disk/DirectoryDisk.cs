@@ -12,7 +12,7 @@ internal sealed class DirectoryDisk : StoreDisk
     private readonly WorkThread _thread;
     private readonly SpaceReclaimer _reclaimer;
 
-    // Log segments that existed when the last flush of the entries started, and still exist.
+    // Log segments that the entries had reached when their last flush started, and that still exist.
     private int _segments;
     private bool _isFlushing;
 
@@ -65,7 +65,7 @@ internal sealed class DirectoryDisk : StoreDisk
         _isFlushing = Log.SegmentCount > Math.Max(_segments, 1) && free >= Place.MemoryBytes / 2;
         if (!_isFlushing)
             return;
-        _segments = Log.SegmentCount;
+        _segments = _log.Segments.Count(segment => segment.First <= Entries.Applied.Sequence + 1);
         Applier.Begin(() => Entries.Flush());
     }
 
