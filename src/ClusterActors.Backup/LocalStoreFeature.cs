@@ -115,7 +115,8 @@ internal sealed class LocalStoreFeature(OriginStores stores) : INodeFeature
     private void StartStores(NodeContext node)
     {
         var options = OptionsOf(node) with { Loop = new StoreLoop(node.GetActor<IoActor>()) };
-        StoreInstruments.RegisterData(node.Metrics.Meter, options.Origins, () => options.FreeBytes(options.Directory));
+        StoreInstruments.RegisterData(node.Metrics.Meter, options.Origins);
+        StoreInstruments.RegisterDisk(node.Metrics.Meter, options.Origins, () => options.FreeBytes(options.Directory));
         var backup = node.StartActor<WorkerContracts.ILocalStores>(BackupActor.Props(options), "backup");
         node.System.EventStream.Subscribe(backup, typeof(PeerLinkEvents.ServeAlone));
         node.Get<RequestRoutes>().Add<BackupStreamRequest>((stream, source) => IsLocal(stream) ? StreamTo(backup, stream, source) : null);

@@ -75,9 +75,10 @@ internal sealed class FleetStoreFeature : INodeFeature
         loop.Attach(node.Loops);
         if (router.Partitions.IsUsed && settings.ClustersSwitch)
             readiness.StoreProblem = "this server is waiting for the leader to send the placement of the fleet store";
+        var stores = LocalStoreFeature.OptionsOf(node);
         var options = new PartitionsOptions
         {
-            Stores = LocalStoreFeature.OptionsOf(node),
+            Stores = stores,
             Partitions = router.Partitions,
             Count = settings.FleetStore.Partitions,
             MemoryBytes = settings.FleetStore.Memory,
@@ -89,6 +90,7 @@ internal sealed class FleetStoreFeature : INodeFeature
             Address = () => gate.Newest?.State.Self.Node,
             LockDirectory = RuntimeFeature.LocksAtStartup(node) ? () => { } : () => RuntimeFeature.LockFolder(node),
             SetReadiness = problem => readiness.StoreProblem = problem,
+            WatchDisk = () => WatchDisk(node, stores),
             Loop = loop,
             Links = links,
         };
@@ -106,6 +108,16 @@ internal sealed class FleetStoreFeature : INodeFeature
             readiness.BeginHandOver();
             return moved;
         });
+    }
+
+    private static void WatchDisk(NodeContext node, BackupActorOptions stores)
+    {
+        // The local stores watch the same disk already.
+        if (node.Handler is { UsesData: true })
+            return;
+        StoreInstruments.RegisterDisk(node.Metrics.Meter, stores.Origins, () => stores.FreeBytes(stores.Directory));
+        if (DiskWatchdogOptions.Of(stores) is { } watchdog)
+            node.System.ActorOf(DiskWatchdogActor.Props(watchdog), "disk-watchdog");
     }
 
     private static void StartPlanning(NodeContext node, IActorRef leadership)

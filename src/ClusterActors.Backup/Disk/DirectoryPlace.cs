@@ -91,6 +91,12 @@ internal sealed record DirectoryPlace(string Directory, long SegmentBytes, long 
         }
     }
 
+    /// <summary>Opens the entries without changing a file; null if there are none.</summary>
+    /// <exception cref="EntriesDamagedException">A file is corrupt or missing.</exception>
+    public EntryStore? InspectEntries() => EntryStore.Exists(EntriesIn(Directory))
+        ? EntryStore.Open(EntriesIn(Directory), Entries with { IsReadOnly = true, VerifyAtOpen = false })
+        : null;
+
     /// <summary>Opens the log, which must reach the last applied record.</summary>
     public OriginLog OpenLog(LogPoint applied, ILoggingAdapter log)
     {

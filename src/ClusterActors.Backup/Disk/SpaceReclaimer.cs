@@ -11,6 +11,12 @@ namespace ClusterActors.Actors.Backup;
 /// <param name="directory">The directory of their store.</param>
 internal sealed class SpaceReclaimer(EntryStore entries, string directory) : IDisposable
 {
+    // After RocksDB has run out of space, it skips compactions without an error until its next check, up to 5 s later.
+    private const int Rounds = 8;
+
+    private static readonly TimeSpan RoundInterval = TimeSpan.FromSeconds(1);
+
+    private readonly CancellationTokenSource _disposal = new();
     private Thread? _thread;
     private long _reclaimedRemovals;
     private volatile bool _isDisposed;
@@ -23,13 +29,13 @@ internal sealed class SpaceReclaimer(EntryStore entries, string directory) : IDi
     /// <param name="disk">The store.</param>
     public static long MinFreeBytes(long reserveBytes, StorePlace disk) => Math.Min(reserveBytes, disk.MemoryBytes) / 2;
 
-    /// <summary>Starts a compaction, unless one is running or nothing was removed since the last one.</summary>
+    /// <summary>Starts to compact for some seconds, unless that is running or nothing was removed since it last started.</summary>
     /// <param name="freeBytes">Returns the free bytes on the disk of a directory. Called on another thread.</param>
     /// <param name="minFreeBytes">The compaction stops when fewer bytes are free.</param>
     /// <param name="log">Receives the result.</param>
     public void Start(Func<string, long> freeBytes, long minFreeBytes, ILoggingAdapter log)
     {
-        if (_thread is { IsAlive: true } || entries.Removals == _reclaimedRemovals)
+        if (_isDisposed || _thread is { IsAlive: true } || entries.Removals == _reclaimedRemovals)
             return;
         _reclaimedRemovals = entries.Removals;
         _thread = new Thread(() => Compact(freeBytes, minFreeBytes, log)) { Name = "reclaim", IsBackground = true };
@@ -39,15 +45,27 @@ internal sealed class SpaceReclaimer(EntryStore entries, string directory) : IDi
     /// <summary>Stops the compaction and waits for it, so that the entries can be closed.</summary>
     public void Dispose()
     {
+        if (_isDisposed)
+            return;
         _isDisposed = true;
+        _disposal.Cancel();
         _thread?.Join();
+        _disposal.Dispose();
     }
 
     private void Compact(Func<string, long> freeBytes, long minFreeBytes, ILoggingAdapter log)
     {
         try
         {
-            if (entries.Compact(() => _isDisposed || freeBytes(directory) < minFreeBytes))
+            // A round has nothing to do unless the one before was skipped, or more entries were removed meanwhile.
+            var isComplete = true;
+            for (var round = 0; round < Rounds && isComplete; round++)
+            {
+                isComplete = (round == 0 || !_disposal.Token.WaitHandle.WaitOne(RoundInterval))
+                    && entries.Compact(() => _isDisposed || freeBytes(directory) < minFreeBytes);
+            }
+
+            if (isComplete)
             {
                 log.Info("Compacted {Directory} after removals. {Free} bytes are free", directory, freeBytes(directory));
             }

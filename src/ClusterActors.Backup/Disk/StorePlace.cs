@@ -27,6 +27,9 @@ internal abstract record StorePlace(string Directory, long SegmentBytes, long Me
     /// <inheritdoc cref="Receive"/>
     public abstract string SetAside();
 
+    /// <summary>Has the files closed and opened again after a failure. Returns false if only a restart of the node does that.</summary>
+    public virtual bool TryReopen(string reason) => false;
+
     /// <summary>Creates an empty store atomically, so that a store with missing parts never passes for a new one.</summary>
     /// <inheritdoc cref="Receive"/>
     public StoreDisk Create(StoreMetadata file)

@@ -1,8 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
-using Akka.Event;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
@@ -10,19 +8,18 @@ namespace ClusterActors.Actors.Backup;
 
 /// <summary>
 /// Drives a <see cref="StoreEngine"/> with one timer for all its primaries and replicas, so that an idle worker wakes once for all
-/// their heartbeats. A disk failure stops the node. The actor has one behavior. Its parent closes the engine after it has stopped.
+/// their heartbeats. The actor has one behavior. Its parent closes the engine after it has stopped, and after a disk failure.
 /// </summary>
-internal sealed class EngineActor(StoreEngine engine, TimeSpan beatInterval, Startup startup) : UntypedActor, IWithTimers
+internal sealed class EngineActor(StoreEngine engine, TimeSpan beatInterval) : UntypedActor, IWithTimers
 {
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly TimeSpan _interval = beatInterval < StoreTicks.MaintenanceInterval ? beatInterval : StoreTicks.MaintenanceInterval;
     private TimeSpan _sinceMaintenance;
     private long _beatEndedAt;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(StoreEngine engine, TimeSpan beatInterval, Startup startup) =>
-        Akka.Actor.Props.Create(() => new EngineActor(engine, beatInterval, startup)).WithDispatcher(StoreLoopDispatcher.Name);
+    public static Props Props(StoreEngine engine, TimeSpan beatInterval) =>
+        Akka.Actor.Props.Create(() => new EngineActor(engine, beatInterval)).WithDispatcher(StoreLoopDispatcher.Name);
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(StoreTicks.Beat), StoreTicks.Beat.Instance, _interval);
 
@@ -64,10 +61,7 @@ internal sealed class EngineActor(StoreEngine engine, TimeSpan beatInterval, Sta
         }
         catch (IOException failure)
         {
-            _log.Error("The store in {Directory} is broken, so this server is stopping: {Reason}", engine.Options.Directory, failure.Message);
-            Timers.CancelAll();
-            startup.StoreBroken(failure.Message);
-            CoordinatedShutdown.Get(Context.System).Run(new StoreBrokenReason(failure.Message));
+            engine.Options.Failed(engine, failure.Message);
         }
     }
 }

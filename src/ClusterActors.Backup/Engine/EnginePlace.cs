@@ -62,6 +62,12 @@ internal sealed record EnginePlace(StoreEngine Engine, string Name)
 
     public override string SetAside() => Engine.SetAside(Name);
 
+    public override bool TryReopen(string reason)
+    {
+        Engine.Options.Failed(Engine, reason);
+        return true;
+    }
+
     public override void Offload(Action work, Action? wake = null) => Engine.Offload(work + wake);
 
     public override void StartTicks(IActorRef actor, ITimerScheduler timers, TimeSpan? beatInterval) => Engine.Subscribers[actor] = beatInterval is not null;

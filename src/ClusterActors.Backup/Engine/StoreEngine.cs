@@ -59,7 +59,10 @@ internal sealed class StoreEngine : IDisposable
         var files = options.Files;
         if (!files.HasStore())
         {
-            OriginLog.Create(DirectoryPlace.LogIn(DirectoryMove.UnfinishedOf(files.Directory)), files.Log, LogPoint.Beginning).Dispose();
+            // Both parts are built aside, so that a full disk leaves nothing that looks like damage.
+            var unfinished = files with { Directory = DirectoryMove.UnfinishedOf(files.Directory) };
+            OriginLog.Create(DirectoryPlace.LogIn(unfinished.Directory), files.Log, LogPoint.Beginning).Dispose();
+            unfinished.OpenEntries().Dispose();
             DirectoryMove.Finish(files.Directory);
         }
 
@@ -68,6 +71,8 @@ internal sealed class StoreEngine : IDisposable
         {
             var log = SharedLog.Open(files.OpenLog(LogPoint.Beginning, logger));
             opened = log;
+            if (options.Required is { } required)
+                CheckComplete(files, log, required);
             var engine = new StoreEngine(options, log, new SharedEntries(files.OpenEntries()), logger);
             opened = engine;
             engine.Load();
@@ -208,6 +213,25 @@ internal sealed class StoreEngine : IDisposable
         _entries.Dispose();
     }
 
+    private static void CheckComplete(DirectoryPlace files, SharedLog log, IReadOnlyList<string[]> required)
+    {
+        using var entries = files.InspectEntries() is { } database ? new SharedEntries(database) : null;
+
+        // The stores of a new engine are yet to be created, and a crash may have left the empty entries of one.
+        var unnamed = entries?.Generations().Except(log.Parts.Values.Select(part => part.Generation)) ?? [];
+        var isUsed = log.IsTrimmed || unnamed.Any(generation => AppliedOf(generation).Sequence > 0);
+        if (isUsed && required.FirstOrDefault(names => !names.Any(log.Parts.ContainsKey)) is { } lost)
+            throw new StoreBrokenException($"a file is missing from {DirectoryPlace.LogIn(files.Directory)}: the log does not have the store {lost[0]}");
+        foreach (var part in required.SelectMany(names => names).Where(log.Parts.ContainsKey).Select(name => log.Parts[name]))
+            StoreDisk.CheckConsistent(part.Index, AppliedOf(part.Generation));
+
+        LogPoint AppliedOf(long generation)
+        {
+            using var store = entries?.Open(generation);
+            return store?.Applied ?? LogPoint.Beginning;
+        }
+    }
+
     // Entries without a store are what a crash left of a snapshot, or of a deletion.
     private void Load()
     {
@@ -271,11 +295,20 @@ internal sealed record EngineOptions(string Directory, long SegmentBytes, long M
     /// <summary>Returns the free bytes on the disk.</summary>
     public required Func<long> FreeBytes { get; init; }
 
+    /// <summary>
+    /// The stores that have no other copy, each with the names that it may have; null if all have one. The engine does not open,
+    /// and deletes nothing, if its log has lost one of them or some of its records.
+    /// </summary>
+    public IReadOnlyList<string[]>? Required { get; init; }
+
     /// <summary>Receives the duration of each sync.</summary>
     public Action<TimeSpan> Synced { get; init; } = static _ => { };
 
     /// <summary>Called on any thread when corruption is found. It may affect every store of the engine.</summary>
     public Action<StoreEngine, string> Damaged { get; init; } = static (_, _) => { };
+
+    /// <summary>Called on the store loop when a write or sync has failed. The engine must be closed, and can then be opened again.</summary>
+    public Action<StoreEngine, string> Failed { get; init; } = static (_, _) => { };
 
     /// <summary>The directory with the log and the RocksDB.</summary>
     public DirectoryPlace Files => new(Path.Combine(Directory, "engine"), SegmentBytes, MemoryBytes);

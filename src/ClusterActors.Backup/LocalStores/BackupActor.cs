@@ -231,12 +231,8 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     private void Start()
     {
         Become(Running);
-        if (_options.StallTimeout is { } timeout)
-        {
-            var probe = DiskProbeActor.Props(_options.Directory, _options.FreeBytes);
-            _watchdog = Context.ActorOf(DiskWatchdogActor.Props(new DiskWatchdogOptions(_options.Node, _options.Directory, timeout, _options.Origins, probe)), "watchdog");
-        }
-
+        if (DiskWatchdogOptions.Of(_options) is { } watchdog)
+            _watchdog = Context.ActorOf(DiskWatchdogActor.Props(watchdog), "watchdog");
         StartPrimary(_options.Node, "origin", _options.Stores.Own, _options.Startup);
         if (_options.Rules.IsStandalone)
             return;

@@ -95,7 +95,8 @@ internal sealed class DiskWatchdogActor : UntypedActor, IWithTimers
         else
         {
             _log.Error(
-                "The disk of {Directory} is stalled: an operation has not completed within {Seconds} s (store.stallTimeout). This worker gets no new clients until the disk responds",
+                "The disk of {Directory} is stalled: an operation has not completed within {Seconds} s (store.stallTimeout). "
+                + "This worker cannot store data until the disk responds",
                 _options.Directory, seconds);
         }
     }
@@ -119,7 +120,13 @@ internal sealed class DiskWatchdogActor : UntypedActor, IWithTimers
 /// <param name="Timeout">How long a disk operation may take.</param>
 /// <param name="Origins">Shows the progress of the primaries, and receives the state of the disk.</param>
 /// <param name="Probe">Creates the actor that answers <see cref="DiskProbeActor.Run"/>.</param>
-internal sealed record DiskWatchdogOptions(string Node, string Directory, TimeSpan Timeout, OriginStatusTable Origins, Props Probe);
+internal sealed record DiskWatchdogOptions(string Node, string Directory, TimeSpan Timeout, OriginStatusTable Origins, Props Probe)
+{
+    /// <summary>Returns the options for the disk of a worker's stores; null if <c>store.stallTimeout</c> is off.</summary>
+    public static DiskWatchdogOptions? Of(BackupActorOptions stores) => stores.StallTimeout is { } timeout
+        ? new DiskWatchdogOptions(stores.Node, stores.Directory, timeout, stores.Origins, DiskProbeActor.Props(stores.Directory, stores.FreeBytes))
+        : null;
+}
 
 /// <summary>Makes test writes for the watchdog. It has its own thread, because a stalled disk blocks it.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes of the probe.")]

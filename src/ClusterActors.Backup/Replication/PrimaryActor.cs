@@ -455,12 +455,16 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
 
     private void Break(string reason)
     {
-        _log.Error("The store in {Directory} is broken, so this server is stopping: {Reason}", _options.Disk.Directory, reason);
+        var reopens = _options.Disk.TryReopen(reason);
+        if (!reopens)
+            _log.Error("The store in {Directory} is broken, so this server is stopping: {Reason}", _options.Disk.Directory, reason);
         var refusal = DataRefusal.Unavailable($"the store of this server is broken: {reason}");
         _primary?.End(refusal);
         _primary = null;
         Become(HandleCommon);
         Refuse(refusal, new OriginView(_options.Origin, OriginState.Broken) { Why = reason });
+        if (reopens)
+            return;
         _options.Startup?.StoreBroken(reason);
         CoordinatedShutdown.Get(Context.System).Run(new StoreBrokenReason(reason));
     }

@@ -65,6 +65,9 @@ internal sealed record PrimaryOptions
     /// <summary>Counts a repair.</summary>
     public Action<StoreRepair> Repaired { get; init; } = static _ => { };
 
+    /// <summary>The planner's view of full disks. Nothing changes it for a local store.</summary>
+    public PartitionSpace Space { get; init; } = new();
+
     /// <summary>The id of the fleet store that a partition belongs to; null for a local store.</summary>
     public string? Fleet { get; init; }
 

@@ -19,6 +19,9 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
     // A batch is held in memory and written with one call.
     private const int MaxBatchBytes = 4 * 1024 * 1024;
     private const int MaxExpiredPerScan = 1000;
+    private const int MaxNetRemovals = 1000;
+
+    private const string ReplicasFull = "the disks of its replicas are full (store.reserve); remove entries or free other space there";
 
     /// <summary>The refusal for writes whose outcome is unknown.</summary>
     public static readonly DataRefusal Unknown = DataRefusal.Timeout(
@@ -47,10 +50,13 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
     private string? _full;
     private long _freeBytes;
 
+    // By how many the latest removals outnumber the latest puts.
+    private int _netRemovals;
+
     /// <summary>Why puts are rejected; null while they are accepted.</summary>
     public string? Refusal => _full ?? QuorumRefusal;
 
-    /// <summary>Whether the disk is too full for puts. Removals may still use the reserve.</summary>
+    /// <summary>Whether the disk, or those of the replicas, are too full for puts. Removals may still use the reserve.</summary>
     public bool IsFull => _full is not null;
 
     /// <summary>Why writes are rejected although the disk has space; null otherwise.</summary>
@@ -159,9 +165,12 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
         var free = _freeBytes = options.FreeBytes(options.Disk.Directory);
         var key = _neededBytes == options.ReserveBytes ? "store.reserve" : "store.segmentSize";
         var refusal = free < _neededBytes ? $"the disk of this server is full: {free} bytes are free and {_neededBytes} are needed ({key})" : null;
-        if ((refusal is null) == (_full is null))
+        refusal ??= options.Space.StopsPuts ? ReplicasFull : null;
+        if ((refusal is null, refusal is ReplicasFull) == (_full is null, _full is ReplicasFull))
             return false;
-        if (refusal is not null)
+        if (refusal is ReplicasFull)
+            log.Error("{Origin} accepts only removals, because {Reason}", options.Origin, refusal);
+        else if (refusal is not null)
             log.Error("The disk of {Directory} is full: {Free} bytes are free and {Needed} are needed ({Key}); only removals are accepted until there is space", options.Disk.Directory, free, _neededBytes, key);
         else
             log.Info("The disk of {Directory} has space again: {Free} bytes are free; writes are accepted", options.Disk.Directory, free);
@@ -231,6 +240,9 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
             origin.Write(records);
             _inFlight.Add(batch, records, LeaseNow);
             replicas.Wrote(records);
+            for (var i = 0; i < batch.Changes.Count; i++)
+                _netRemovals = Math.Clamp(_netRemovals + (batch.Changes[i].Kind == DataChangeKind.Put ? -1 : 1), 0, MaxNetRemovals);
+            options.Space.IsShrinking = _netRemovals > 0;
             return true;
         }
         catch (LogNoRoomException failure)

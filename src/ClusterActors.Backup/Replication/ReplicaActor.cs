@@ -316,7 +316,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     private void HandleAppend(IActorRef link, BackupMessage.Append append)
     {
-        _space.Check(append.Records.Span);
+        _space.CheckAppend(append.Records.Span, hasAllCommitted: _disk.Log.Index.Last.Sequence >= append.Commit);
         if (!AcceptsTerm(link, append.Term.ToLog(), append.Sent))
             return;
         var after = append.After.ToLog();
@@ -432,7 +432,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private void HandleSnapshot(IActorRef link, BackupMessage.Snapshot part)
     {
         var (term, point) = (part.Term.ToLog(), part.Point.ToLog());
-        _space.Check(part.Records.Span);
+        _space.CheckSnapshot(part.Records.Span);
         if (!AcceptsTerm(link, term, part.Sent))
             return;
         if (part.Part == 0)
@@ -517,6 +517,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     private void RunMaintenance()
     {
+        _silence.IsInTheWay = _space.IsFull && _options.Space.HasShrunk;
         _silence.ReadRegisterIfDue(_state, Now);
         _disk.BeginToApply(_state.Committed);
         _space.Measure();

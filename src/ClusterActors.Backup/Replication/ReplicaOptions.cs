@@ -30,6 +30,9 @@ internal sealed record ReplicaOptions
     /// <summary>The lease clock. It counts through suspend.</summary>
     public required TimeProvider Clock { get; init; }
 
+    /// <summary>The planner's view of full disks. Nothing changes it for a local store.</summary>
+    public PartitionSpace Space { get; init; } = new();
+
     /// <summary>The id of the fleet store that a partition belongs to; null for a local store.</summary>
     public string? Fleet { get; init; }
 

@@ -15,14 +15,19 @@ internal sealed class SilentReplica(ReplicaOptions plan, IActorRef self)
     private readonly RegisterClient _register = new(plan.Gateway, plan.Origin, self, plan.Fleet);
     private TimeSpan _askAt;
 
-    private TimeSpan AskAfter => plan.AdoptAfter is { } after && after < ForgottenAfter ? after : ForgottenAfter;
+    /// <summary>Whether the replica fills its disk with entries that were removed, so that it is deleted sooner (rule B17).</summary>
+    public bool IsInTheWay { get; set; }
+
+    private TimeSpan DeleteAfter => IsInTheWay ? plan.Rules.Lease : ForgottenAfter;
+
+    private TimeSpan AskAfter => plan.AdoptAfter is { } after && after < DeleteAfter ? after : DeleteAfter;
 
     /// <summary>Reads the register when a check is due.</summary>
     public void ReadRegisterIfDue(ReplicaState state, TimeSpan now)
     {
         if (now < _askAt || SilenceOf(state, now) < AskAfter)
             return;
-        _askAt = now + AskAfter;
+        _askAt = now + (IsInTheWay ? plan.Rules.RegisterPollInterval : AskAfter);
         _register.Read();
     }
 
@@ -42,7 +47,7 @@ internal sealed class SilentReplica(ReplicaOptions plan, IActorRef self)
         var silence = SilenceOf(state, now);
         if (active is not null && active.Set.Has(new ReplicaId(plan.Node, state.Store)))
             return silence >= plan.AdoptAfter ? new ReplicaEvents.Orphaned(plan.Origin, active.Primary.Node) : null;
-        return silence >= ForgottenAfter ? new ReplicaEvents.Released(plan.Origin) : null;
+        return silence >= DeleteAfter ? new ReplicaEvents.Released(plan.Origin) : null;
     }
 
     private TimeSpan SilenceOf(ReplicaState state, TimeSpan now) => now - state.LeaseUntil + plan.Rules.Lease;

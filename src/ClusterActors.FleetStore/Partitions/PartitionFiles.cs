@@ -8,7 +8,7 @@ namespace ClusterActors.Actors.Backup.Partitions;
 
 /// <summary>
 /// A worker's directory of the fleet store: <c>placement.json</c>, and the <see cref="StoreEngine"/> with the partitions.
-/// Not thread-safe; every method blocks on the disk.
+/// Not thread-safe; every method but <see cref="BeginSave"/> blocks on the disk.
 /// </summary>
 internal sealed class PartitionFiles(string directory)
 {
@@ -20,6 +20,15 @@ internal sealed class PartitionFiles(string directory)
     private const int EngineFormat = 2;
 
     private readonly DurableFile _file = new(Path.Combine(directory, "placement.json"), MaxBytes);
+    private readonly WorkThread _writer = new("placement");
+
+    // The newest content that the writer has not taken yet.
+    private byte[]? _next;
+    private bool _hasBegun;
+    private volatile bool _hasFailed;
+
+    /// <summary>Whether the latest <see cref="BeginSave"/> has failed.</summary>
+    public bool HasFailed => _hasFailed;
 
     public string Directory => directory;
 
@@ -45,6 +54,7 @@ internal sealed class PartitionFiles(string directory)
     /// <exception cref="InvalidDataException">There are partitions, but the file is missing or damaged.</exception>
     public PlacementTable? Load()
     {
+        Settle();
         (HasLostTable, IsInEngineFormat) = (false, false);
         if (!System.IO.Directory.Exists(directory))
             return null;
@@ -66,7 +76,7 @@ internal sealed class PartitionFiles(string directory)
             ? null
             : throw new InvalidDataException(
                 $"{_file.FilePath} {(stored is Stored<Content>.Damaged damaged ? $"cannot be used: {damaged.Reason}" : "is missing")}. It names the store that the partitions "
-                + "beside it belong to. Unless the leader recognizes them, copy it from another worker of this fleet, and restart");
+                + "beside it belong to. Unless the leader recognizes them, restore it or copy it from another worker of this fleet");
     }
 
     /// <summary>Stores a table without its orders, which are valid only when they arrive.</summary>
@@ -74,14 +84,68 @@ internal sealed class PartitionFiles(string directory)
     /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public void Save(PlacementTable table)
     {
-        DirectorySync.Create(directory);
-        _file.Write(Write(new Content(EngineFormat, PlacementJson.Write(table with
-        {
-            Rows = [.. table.Rows.Select(row => new PartitionRow { Primary = row.Primary, Holders = row.Holders, Register = row.Register })],
-            IsRepairing = false,
-        }))));
-        IsInEngineFormat = true;
+        Settle();
+        _file.Write(Write(table));
+        (IsInEngineFormat, _hasFailed) = (true, false);
     }
+
+    /// <summary>Stores a table on another thread, so that a worker with a stalled disk still reports. A newer table replaces one that waits.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="failed">Receives the reason of a failure, on that thread.</param>
+    public void BeginSave(PlacementTable table, Action<string> failed)
+    {
+        (_hasBegun, _hasFailed) = (true, false);
+        if (Interlocked.Exchange(ref _next, Write(table)) is not null)
+            return;
+        _writer.Run(() =>
+        {
+            try
+            {
+                _file.Write(Interlocked.Exchange(ref _next, null));
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                _hasFailed = true;
+                failed(failure.Message);
+            }
+        });
+    }
+
+    /// <summary>Waits for the saves that have begun.</summary>
+    public void Settle()
+    {
+        if (!_hasBegun)
+            return;
+        using var idle = new ManualResetEventSlim();
+        _writer.Run(idle.Set);
+        idle.Wait();
+    }
+
+    /// <summary>Waits for the saves that have begun, and ends their thread.</summary>
+    public void Close() => _writer.Join();
+
+    /// <summary>Returns a number that changes when a file is added, removed or written.</summary>
+    public int Fingerprint()
+    {
+        Settle();
+        try
+        {
+            return new DirectoryInfo(directory).EnumerateFiles("*", SearchOption.AllDirectories)
+                .Aggregate(0, (all, file) => all ^ HashCode.Combine(file.FullName, file.Length, file.LastWriteTimeUtc));
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // The directory is gone or unreadable, which is a state like any other.
+            return 0;
+        }
+    }
+
+    private static byte[] Write(PlacementTable table) => Write(new Content(EngineFormat, PlacementJson.Write(table with
+    {
+        Rows = [.. table.Rows.Select(row => new PartitionRow { Primary = row.Primary, Holders = row.Holders, Register = row.Register })],
+        IsRepairing = false,
+        Healthy = null,
+    })));
 
     private static byte[] Write(Content content) => SealedJson.Write(content.Format, json => json.WriteString("table", content.Table));
 }

@@ -37,8 +37,9 @@ internal sealed class PartitionMigration(StoreEngine engine, long reserveBytes, 
     private void Copy(StoreDisk disk, EnginePlace target)
     {
         var bytes = new DirectoryInfo(disk.Place.Directory).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
-        if (engine.Options.FreeBytes() is var free && free < bytes + (reserveBytes / 2))
-            throw new IOException($"moving {disk.Place.Directory} into the storage engine needs {bytes + (reserveBytes / 2)} free bytes, but the disk has {free}. Free space, and restart");
+        var needed = bytes + (reserveBytes / 2);
+        if (engine.Options.FreeBytes() is var free && free < needed)
+            throw new IOException($"moving {disk.Place.Directory} into the storage engine needs {needed} free bytes, but the disk has {free}. Free some space");
         if (target.Exists)
             log.Error("{Directory} replaces another store of that name, which is moved to {Aside}", disk.Place.Directory, target.SetAside());
         try

@@ -43,6 +43,7 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
     private readonly string _origin = FleetPartitions.NameOf(number);
     private readonly EnginePlace _primaryPlace = engine.PlaceOf(PartitionFiles.PrimaryOf(number));
     private readonly EnginePlace _replicaPlace = engine.PlaceOf(PartitionFiles.ReplicaOf(number));
+    private readonly PartitionSpace _space = new();
     private IActorRef? _primary;
     private Role _role;
     private Ownership? _ownership;
@@ -50,6 +51,7 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
     private ReplicaPulse _pulse = new();
     private bool _isReleased;
     private bool _isClosed;
+    private bool _isShrinking;
 
     // The primary's store is on the disk, and has not been opened yet.
     private bool _mustOpen;
@@ -98,6 +100,12 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
     /// <summary>Passes the planner's choice of replicas to the primary, and starts a takeover if it is ordered.</summary>
     public void Follow(PartitionRow row, ImmutableArray<BackupPeer> peers, Redundancy redundancy, OriginView? status)
     {
+        _space.StopsPuts = row.IsFull && options.NeedsTwoDisks(redundancy);
+
+        // One rebuild per shrinking, so that a disk that is still too small does not rebuild for ever.
+        if (row.IsShrinking && !_isShrinking)
+            _space.HasShrunk = true;
+        _isShrinking = row.IsShrinking;
         var holders = row.IsRecovering ? _known.Holders!.Value : row.Holders;
         if (!holders.SequenceEqual(_known.Holders!.Value) || !peers.SequenceEqual(_known.Peers) || redundancy != _known.Redundancy)
         {
@@ -225,6 +233,7 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
             Copies = [.. status?.Copies ?? []],
             ScrubbedMs = status?.ScrubbedMs,
             Repaired = status?.Repaired,
+            IsShrinking = _space.IsShrinking,
             Scrubbing = _role == Role.Registered ? status?.ProgressDone : null,
             Register = isRegisterLost && _role == Role.Registered ? new OriginRegister(_ownership!.Number, _ownership).Write() : null,
         };
@@ -255,12 +264,13 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
             LocalReplica = ReportReplica() is { } local ? new LocalReplica(_replica!, local.Store, !local.IsUnconfirmed) : null,
             FreeBytes = _ => engine.Options.FreeBytes(),
             Repaired = metrics.CountRepair,
+            Space = _space,
             Fleet = options.Partitions.Table.Store!.Id,
             Time = stores.Time,
             Clock = stores.Clock,
         });
         _primary = Start(props, "primary", isPrimary: true);
-        (_role, _ownership, _mustOpen) = (Role.Starting, null, false);
+        (_role, _ownership, _mustOpen, _space.IsShrinking) = (Role.Starting, null, false, false);
         options.Partitions[number].Bind(_primary);
         _primary.Tell(_known);
     }
@@ -284,6 +294,7 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
             Clock = options.Stores.Clock,
             Fleet = options.Partitions.Table.Store!.Id,
             Pulse = _pulse,
+            Space = _space,
         });
         return _replica = Start(props, "replica", isPrimary: false);
     }
@@ -339,7 +350,7 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
     {
         if (_replica is null)
             return;
-        _isReleased = true;
+        (_isReleased, _space.HasShrunk) = (true, false);
         _replica.Tell(new ReplicaCommands.Delete());
     }
 }

@@ -44,6 +44,13 @@ internal sealed class PartitionStores(string node, TimeProvider clock)
         set => _hasHeld = value;
     }
 
+    /// <summary>The free bytes on the disk when the engine last measured them.</summary>
+    public long FreeBytes
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = long.MaxValue;
+
     /// <summary>The workers with partitions that the router has been unable to reach, and since when. Only the router sets it.</summary>
     public ImmutableDictionary<string, TimeSpan> Unreachable
     {

@@ -28,15 +28,22 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
 {
     private sealed record Report : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    private sealed record Reopen : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     private static readonly TimeSpan ExpeditedInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
+    private readonly LogThrottle _throttle = LogThrottle.Of(Context.System);
     private readonly PartitionsOptions _options;
     private readonly PartitionFiles _files;
     private readonly PartitionEngine _engine;
     private readonly RememberedRegisters _registers = new();
     private PartitionSlot[] _slots = [];
     private PlacementTable? _saved;
+
+    // The leader's latest table, whether or not it could be applied.
+    private PlacementTable? _offered;
+    private RepairWatch _repair;
     private PartitionEvents.Placed _placed = new(PlacementTable.Unused, null, IsRefused: false);
     private string? _tableHash;
     private PartitionHandOver? _handOver;
@@ -49,12 +56,17 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
     private bool _isEvacuating;
     private bool _isReady;
     private bool _isFull;
+    private bool _isLocked;
+    private bool _isWatching;
 
     // The leader's table while the files here cannot be used for its store; otherwise null.
     private PlacementTable? _refused;
 
     // Why the engine is damaged, until its partitions have closed and it is set aside.
     private string? _damage;
+
+    // Why a write or sync of the engine has failed, until its partitions have closed.
+    private string? _failure;
 
     public PartitionsActor(PartitionsOptions options)
     {
@@ -85,7 +97,11 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         SendReport();
     }
 
-    protected override void PostStop() => _engine.Close();
+    protected override void PostStop()
+    {
+        _files.Close();
+        _engine.Close();
+    }
 
     protected override void OnReceive(object message)
     {
@@ -93,6 +109,9 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         {
             case Report:
                 SendReport();
+                break;
+            case Reopen:
+                ReopenIfDue();
                 break;
             case GatewayEvents.PlacementAnswered answered:
                 HandleAnswer(answered.Reply);
@@ -112,6 +131,10 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
             case PartitionEngine.Damaged damaged:
                 if (damaged.Engine == _engine.Current)
                     _damage ??= damaged.Reason;
+                break;
+            case PartitionEngine.Failed failed:
+                if (failed.Engine == _engine.Current)
+                    _failure ??= failed.Reason;
                 break;
             case PartitionCommands.HandOver order:
                 BeginHandOver(order.Done);
@@ -143,16 +166,22 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
                 break;
         }
 
-        if (_damage is { } damage && TryCloseSlots())
-            TryFiles(() => ReplaceEngine(damage));
+        if ((_damage ?? _failure) is null || !TryCloseSlots())
+            return;
+        TryFiles(CloseEngine);
+        ExpediteReport();
     }
 
-    private void ReplaceEngine(string damage)
+    /// <summary>Replaces a damaged engine. One that has failed is refused until it opens again, and then recovers as after a crash.</summary>
+    private void CloseEngine()
     {
-        (_slots, _damage) = ([], null);
-        _engine.SetAside(damage);
+        var (damage, failure) = (_damage, _failure);
+        (_slots, _damage, _failure) = ([], null, null);
+        _engine.Close();
+        if (damage is null)
+            throw new IOException(failure);
+        _engine.SetAside(Table, damage);
         Apply(Table, _placed.Problem);
-        ExpediteReport();
     }
 
     /// <summary>Stops all primaries and replicas. Returns false until they have stopped.</summary>
@@ -175,13 +204,44 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
 
     private void OpenStandalone()
     {
-        _options.LockDirectory();
+        if (!_isLocked)
+            _options.LockDirectory();
+        _isLocked = true;
         _saved = _files.Load();
         if (_saved is { Addresses.Count: > 0 })
             throw new InvalidDataException($"{_files.Directory} is a part of a fleet's store, so a standalone server cannot serve it. Set clustersSwitch = on, or move the directory away");
+        if (_files.IsInEngineFormat && !_engine.Exists && !_placed.IsRefused)
+            _log.Error("{Directory} has no directory 'engine', so the fleet store starts empty. To undo that, stop and put it back", _files.Directory);
         var store = _saved?.Store ?? StoreIdentity.New(_options.Count);
         var row = new PartitionRow { Primary = _options.Stores.Node, Holders = [_options.Stores.Node] };
         Apply(new PlacementTable { Store = store, Rows = [.. Enumerable.Repeat(row, store.Partitions)] }, null);
+    }
+
+    /// <summary>Tries again to use files that were refused, because the disk may have space now or the files may be back.</summary>
+    private void ReopenIfDue()
+    {
+        if (!_placed.IsRefused)
+            return;
+        var fingerprint = Fingerprint();
+        var isDue = _repair.IsDue(fingerprint);
+        _repair = _repair with { Seen = fingerprint };
+        if (isDue)
+            TryFiles(_options.Rules.IsStandalone ? OpenStandalone : OpenInFleet);
+        if (_placed.IsRefused)
+            Timers.StartSingleTimer(nameof(Reopen), new Reopen(), RepairWatch.Interval);
+    }
+
+    // A table that names other copies ends the refusal of damaged files too.
+    private int Fingerprint() => HashCode.Combine(_files.Fingerprint(), _engine.IsOnlyCopy(_offered ?? _saved ?? Table));
+
+    private void OpenInFleet()
+    {
+        _registers.Add(_saved ??= _files.Load());
+        _repair = default;
+        if (_offered is { Store: not null } || _saved is null)
+            ApplyIfOwn(_offered ?? Table);
+        else if (_saved.Addresses.Count > 0)
+            Apply(_saved, null);
     }
 
     /// <summary>Reports sooner, because something has changed or a request is waiting.</summary>
@@ -216,7 +276,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
 
         var (statuses, free) = (Statuses(), _slots.Length > 0 ? FreeBytes() : null);
         SetFull(free);
-        var claims = _registers.ClaimsFor(Table);
+        var (claims, isStalled) = (_registers.ClaimsFor(Table), _options.Stores.Origins.Disk.Stall is not null);
         string[] unreachable = [.. _options.Partitions.Unreachable.Where(peer => Now - peer.Value >= _options.Planner.CutAfter).Select(peer => peer.Key)];
         _options.Stores.Gateway.Tell(new GatewayCommands.AskPlacement(PlacementJson.Write(new PartitionsReport(_options.Stores.Node, address)
         {
@@ -229,7 +289,8 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
             Ranks = _registers.Ranks(_placed.IsRefused ? 0 : _saved?.Rows.Length ?? 0),
             Claims = claims.Length > 0 ? claims : null,
             Named = claims.Length > 0 || _refused is not null ? _registers.Workers : null,
-            IsFull = _isFull,
+            IsFull = _isFull || isStalled,
+            IsStalled = isStalled,
             FreeBytes = free,
             Table = _tableHash,
             Primaries = [.. _slots.Select((slot, number) => slot.ReportPrimary(statuses.GetValueOrDefault(number), Table.Rows[number].Primary is null)).OfType<PrimaryReport>()],
@@ -272,7 +333,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
     {
         try
         {
-            var table = json is null ? _refused ?? Table : PlacementJson.ReadTable(json);
+            var table = _offered = json is null ? _offered ?? Table : PlacementJson.ReadTable(json);
             _tableHash = json is null ? _tableHash : PlacementJson.HashOf(json);
 
             // The leader is about to register the store that this worker reported.
@@ -317,7 +378,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
 
     /// <summary>Whether a table's registers name one of the stores here, which proves that they belong to its store.</summary>
     private bool NamesStoreHere(PlacementTable table) =>
-        _engine.StoreIds(table.Rows.Length).Overlaps(table.Rows.SelectMany(row => row.Register?.Members ?? []).Select(member => member.Store));
+        _engine.StoreIds(table).Overlaps(table.Rows.SelectMany(row => row.Register?.Members ?? []).Select(member => member.Store));
 
     /// <summary>Moves the directory away. Returns false while its partitions are closing.</summary>
     private bool TrySetAside(string reason)
@@ -325,6 +386,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         if (!TryCloseSlots())
             return false;
         _engine.Close();
+        _files.Settle();
         NodeMetrics.Of(Context.System).CountRepair(_saved is null ? StoreRepair.Damaged : StoreRepair.Diverged);
         _log.Error("{Directory} was moved to {Aside}, because {Reason}", _files.Directory, DirectoryMove.SetAside(_files.Directory), reason);
         (_slots, _saved, _refused) = ([], _files.Load(), null);
@@ -337,19 +399,28 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         var isFirst = table.Store is not null && _slots.Length == 0;
         if (isFirst)
             EntryStore.CheckLibrary();
-        if (table.Store is not null && !ReferenceEquals(table, Table))
+        if (table.Store is not null && (!ReferenceEquals(table, Table) || _files.HasFailed))
             Save(table);
 
         // The engine must not exist beside a table that version 0.7 accepts.
         if (isFirst && !_files.IsInEngineFormat)
             _files.Save(_registers.Into(_saved!));
+        if (isFirst)
+            WatchDisk();
+
+        // Calls are forwarded while the engine opens, unless it has failed before.
+        var engine = isFirst && _placed.IsRefused ? _engine.Start(table) : null;
         _options.Partitions.Table = table;
         if (_placed.IsRefused)
+        {
+            _log.Info("This server can use the fleet store again");
             _options.SetReadiness(null);
+        }
+
         Publish(new PartitionEvents.Placed(table, problem, IsRefused: false));
         if (isFirst)
         {
-            var engine = _engine.Start(table.Rows.Length);
+            engine ??= _engine.Start(table);
             _slots = [.. Enumerable.Range(0, table.Rows.Length).Select(number => new PartitionSlot(number, _options, engine, Context, _log))];
             foreach (var slot in _slots)
                 slot.Open();
@@ -367,6 +438,15 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
             _slots[number].Follow(table.Rows[number], peers, redundancy, statuses.GetValueOrDefault(number));
     }
 
+    private void WatchDisk()
+    {
+        if (_isWatching)
+            return;
+        _isWatching = true;
+        _options.WatchDisk();
+        Context.ActorOf(DiskHealthActor.Props(_options), "disk-health");
+    }
+
     /// <summary>The first save names the store, and must precede its partitions. Later ones only help after a restart.</summary>
     private void Save(PlacementTable table)
     {
@@ -375,28 +455,23 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         // A table with planned moves is about to change again, and the sync would lengthen their pause.
         if (_saved is not null && table.Rows.Any(row => row.IsRecovering || (row.Successor is not null && row.IsPlanned)))
             return;
-        Write(table);
+        if (_saved is null)
+            _files.Save(_registers.Into(table));
+        else
+            _files.BeginSave(_registers.Into(table), LogUnsaved);
+        _saved = table;
     }
 
     /// <summary>A lost register would otherwise be restored to name a primary that has deleted its store.</summary>
     private void Remember(int partition, Ownership successor)
     {
         _registers.Add(partition, successor);
-        Write(_saved!);
+        _files.BeginSave(_registers.Into(_saved!), LogUnsaved);
+        _files.Settle();
     }
 
-    private void Write(PlacementTable table)
-    {
-        try
-        {
-            _files.Save(_registers.Into(table));
-            _saved = table;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException && _saved is not null)
-        {
-            LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, "placement", "Cannot save the placement table for the next start: {Reason}", failure.Message);
-        }
-    }
+    private void LogUnsaved(string reason) =>
+        _throttle.Log(_log, LogLevel.WarningLevel, "placement", "Cannot save the placement table for the next start: {Reason}", reason);
 
     private void TryFiles(Action action)
     {
@@ -407,10 +482,19 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         catch (Exception failure) when (failure is IOException or InvalidDataException or UnauthorizedAccessException or StartupException or EntriesLibraryException)
         {
             var problem = $"{_options.Stores.Node} cannot use the fleet store: {failure.Message}";
-            if (problem != _placed.Problem)
-                _log.Error("This server cannot use the fleet store: {Reason}", failure.Message);
+            const string Template = "This server cannot use the fleet store: {Reason}";
+
+            // Each attempt on a full disk fails at another file.
+            if (failure is IOException && _placed.IsRefused)
+                _throttle.Log(_log, LogLevel.ErrorLevel, "fleet store files", Template, failure.Message);
+            else if (problem != _placed.Problem)
+                _log.Error(Template, failure.Message);
             Publish(new PartitionEvents.Placed(Table, problem, IsRefused: true));
             _options.SetReadiness(_options.Partitions.IsUsed ? _placed.Problem : null);
+            if (Timers.IsTimerActive(nameof(Reopen)))
+                return;
+            _repair = failure is InvalidDataException && Fingerprint() is var fingerprint ? new RepairWatch(fingerprint, fingerprint) : default;
+            Timers.StartSingleTimer(nameof(Reopen), new Reopen(), RepairWatch.Interval);
         }
     }
 

@@ -39,6 +39,9 @@ internal sealed record PartitionsOptions
     /// <summary>Sets why this worker is not ready yet; null once it is.</summary>
     public required Action<string?> SetReadiness { get; init; }
 
+    /// <summary>Called once, when the directory exists. Starts to detect a stalled disk, and to measure it.</summary>
+    public required Action WatchDisk { get; init; }
+
     /// <summary>Runs the primaries and replicas.</summary>
     public required StoreLoopDispatcher Loop { get; init; }
 
@@ -54,6 +57,9 @@ internal sealed record PartitionsOptions
     public BackupRules Rules => Stores.Rules with { IsPlaced = true };
 
     public PlannerRules Planner => new(Stores.Rules.Lease, Stores.Rules.Replicas);
+
+    /// <summary>Whether a primary refuses writes rather than continue without a replica.</summary>
+    public bool NeedsTwoDisks(Redundancy redundancy) => redundancy.KeepsReplica || !Stores.Rules.Degrades;
 
     /// <summary>Returns what this worker's settings leave of the planner's aim. A leader of version 0.7 has none.</summary>
     public Redundancy RedundancyOf(PlacementTable? table) => table?.Redundancy is { } planned
@@ -77,7 +83,7 @@ internal static class PartitionEvents
     /// <summary>The placement has changed, or the reason why it cannot be refreshed.</summary>
     /// <param name="Table">The latest table.</param>
     /// <param name="Problem">Why the leader has not confirmed it; null if it has.</param>
-    /// <param name="IsRefused">Whether the problem lasts until an operator acts, so that requests need not wait.</param>
+    /// <param name="IsRefused">Whether the problem lasts until the files are repaired or the disk has space, so that requests need not wait.</param>
     public sealed record Placed(PlacementTable Table, string? Problem, bool IsRefused) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>This worker is stopping, and all its primaries have moved.</summary>

@@ -66,15 +66,18 @@ internal sealed class PartitionDraft
     /// <summary>Whether the partition is served exactly where it should be, so that it is free to move.</summary>
     public bool IsSteady => IsServed && Successor is null && Holders.Count == Members.Length && Holders.TrueForAll(node => Members.Contains(node) && _facts.IsEligible(node));
 
-    /// <summary>The in-sync replicas that are alive and still have the store that the register names.</summary>
+    /// <summary>The in-sync replicas that are alive, can write, and still have the store that the register names.</summary>
     public IEnumerable<(string Node, TimeSpan Silence)> Survivors =>
         from replica in Register.Active?.Set.Replicas ?? []
         let report = _facts.ReplicaAt(replica.Node, Number)
-        where report?.Store == replica.Store
+        where report?.Store == replica.Store && !_facts.IsStalled(replica.Node)
         select (replica.Node, TimeSpan.FromMilliseconds(report.SilentMs));
 
     /// <summary>Whether enough replicas survive to replace the primary without losing an acknowledged write (rule B7).</summary>
     public bool CanFailOver => Register.Active is { Set: { Needed: > 0 } set } && Survivors.Count() >= set.FencesNeeded;
+
+    /// <summary>Whether full disks leave fewer members than a put needs (rule B17).</summary>
+    public bool IsFull => Members.Any(_facts.IsFull) && Members.Count(node => _facts.IsLive(node) && !_facts.IsFull(node)) <= Register.Active!.Set.Needed;
 
     public void Hold(IEnumerable<string> holders) => Holders = [.. holders.Distinct().Take(_facts.Rules.Copies + 1)];
 

@@ -24,6 +24,8 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
         Successor = draft.Successor,
         IsPlanned = draft.IsPlanned,
         IsRecovering = draft.IsRecovering,
+        IsFull = draft.IsFull,
+        IsShrinking = draft.Report is { IsShrinking: true } && facts.Workers.Keys.Any(facts.IsFull),
         Relieves = [.. draft.Members.Append(draft.Successor).OfType<string>().Distinct().Where(node => facts.IsLeaving(node) && CanMoveOff(draft, node, eligible))],
     };
 

@@ -64,7 +64,8 @@ internal sealed class PartitionPlanner
         if (isPlanned && IsPrimaryPartlyUnreachable(draft))
             return _facts.IsEligible(successor);
         return isPlanned
-            ? draft.HasRunningPrimary && _facts.IsEligible(successor) && (_facts.Rules.Copies == 0 || Responds(draft, successor))
+            ? draft.HasRunningPrimary && !IsLost(draft) && _facts.IsEligible(successor)
+                && (_facts.Rules.Copies == 0 || Responds(draft, successor))
             : IsLost(draft) && draft.Survivors.Any(replica => replica.Node == successor);
     }
 
@@ -73,12 +74,17 @@ internal sealed class PartitionPlanner
         ? _facts.Workers.Keys.FirstOrDefault(node => node != draft.Primary && IsTakingOver(draft, node))
         : null;
 
-    private bool IsTakingOver(PartitionDraft draft, string node) => _facts.PrimaryAt(node, draft.Number) is { State: OriginState.Restoring };
+    private bool IsTakingOver(PartitionDraft draft, string node) =>
+        _facts.PrimaryAt(node, draft.Number) is { State: OriginState.Restoring } && !_facts.IsStalled(node);
 
     // A leaving primary cannot wait for a replica that may be restarting.
     private bool Keeps(PartitionDraft draft, string node) => !_facts.IsLeaving(node)
         && !(_facts.IsCut(draft.Primary, node) && _eligible.Any(other => !draft.Members.Contains(other) && !_facts.IsCut(draft.Primary, other)))
-        && (_facts.IsEligible(node) || (_facts.IsLive(node) ? draft.Members.Contains(node) : _facts.IsBrieflyAbsent(node) && !_facts.IsLeaving(draft.Primary!)));
+        && (_facts.IsEligible(node)
+            || (_facts.IsLive(node) ? IsIrreplaceable(draft, node) : _facts.IsBrieflyAbsent(node) && !_facts.IsLeaving(draft.Primary!)));
+
+    // A member with a full or stalled disk stays only if no other worker can take its place.
+    private bool IsIrreplaceable(PartitionDraft draft, string node) => draft.Members.Contains(node) && _eligible.All(draft.Members.Contains);
 
     private static bool Responds(PartitionDraft draft, string node) =>
         draft.InSync.Contains(node) && draft.Report?.Copies.Any(copy => copy.Node == node && copy.IsThere) == true;
@@ -86,7 +92,12 @@ internal sealed class PartitionPlanner
     // An unconfirmed replica would wait for the store of a primary that is checking itself against that replica.
     private bool IsLost(PartitionDraft draft) => draft.CanFailOver
         && !(draft.Report is { State: OriginState.Restoring } && draft.Survivors.Any(replica => _facts.ReplicaAt(replica.Node, draft.Number)!.IsUnconfirmed))
-        && draft.Survivors.Min(replica => replica.Silence) >= (draft.Report is null or { State: OriginState.Broken } ? _facts.Rules.FailOverAfter : _facts.Rules.FailOverStalledAfter);
+        && draft.Survivors.Min(replica => replica.Silence) >= SilenceOfLost(draft);
+
+    // A primary with a stalled disk may still send heartbeats, but it cannot commit or hand over.
+    private TimeSpan SilenceOfLost(PartitionDraft draft) => _facts.IsStalled(draft.Primary!) ? TimeSpan.Zero
+        : draft.Report is null or { State: OriginState.Broken } ? _facts.Rules.FailOverAfter
+        : _facts.Rules.FailOverStalledAfter;
 
     /// <summary>Whether a replica still hears the primary, but neither the leader nor some other worker can reach it.</summary>
     private bool IsPrimaryPartlyUnreachable(PartitionDraft draft) => draft.Primary is { } primary && _facts.AbsentFor(primary) >= _facts.Rules.ReplaceAfter
@@ -107,13 +118,15 @@ internal sealed class PartitionPlanner
             string[] survivors = [.. draft.Survivors.Select(replica => replica.Node)];
             draft.Order(FewestPrimaries(draft, survivors.Where(_facts.IsEligible)) ?? survivors[0], isPlanned: false, survivors.Where(_facts.IsEligible));
         }
-        else if (draft.HasRunningPrimary && !_facts.IsEligible(draft.Primary))
+        else if (draft.HasRunningPrimary && !_facts.IsEligible(draft.Primary) && !_facts.IsStalled(draft.Primary))
         {
             HandOver(draft, _eligible.Where(node => _facts.Rules.Copies == 0 || Responds(draft, node)));
         }
         else if (draft.HasRunningPrimary && _facts.CutsOf(draft.Primary) is > 0 and var cuts)
         {
-            HandOver(draft, _eligible.Where(node => Responds(draft, node) && _facts.CutsOf(node) < cuts));
+            // A primary that no replica hears is blocked rather than cut off, and a planned move would only delay its failover.
+            var hearing = draft.Survivors.Where(replica => replica.Silence < _facts.Rules.CutAfter / 2).Select(replica => replica.Node).ToHashSet();
+            HandOver(draft, _eligible.Where(node => Responds(draft, node) && hearing.Contains(node) && _facts.CutsOf(node) < cuts));
         }
         else if (IsPrimaryPartlyUnreachable(draft))
         {

@@ -38,8 +38,11 @@ internal sealed record PartitionsReport(string Node, string Address)
     /// <summary>The workers that its entries name. Sent with claims, and while the leader has another store.</summary>
     public string[]? Named { get; init; }
 
-    /// <summary>Whether its disk is below the reserve.</summary>
+    /// <summary>Whether its disk is below the reserve. A stalled disk sets it too, so that a leader of version 0.8 avoids the worker.</summary>
     public bool IsFull { get; init; }
+
+    /// <summary>Whether its disk does not complete writes, so that it can be neither fenced nor promoted.</summary>
+    public bool IsStalled { get; init; }
 
     /// <summary>Free bytes on its disk; null if that is unknown.</summary>
     public long? FreeBytes { get; init; }
@@ -81,6 +84,10 @@ internal sealed record PrimaryReport(int Partition, OriginState State)
 
     /// <summary>Entries compared so far; null unless a scrub is running.</summary>
     public long? Scrubbing { get; init; }
+
+    /// <summary>Whether it has lately written more removals than puts.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsShrinking { get; init; }
 
     /// <summary>Its replicas, including those that are not in sync yet.</summary>
     public ImmutableArray<CopyView> Copies { get; init; } = [];

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
+using System.Text.Json.Serialization;
 using ClusterActors.Actors.Backup.Rules;
 
 namespace ClusterActors.Actors.Backup.Planner;
@@ -24,6 +25,9 @@ internal sealed record PlacementTable
 
     /// <summary>Whether missing replicas are being rebuilt.</summary>
     public bool IsRepairing { get; init; }
+
+    /// <summary>The running workers that can store data; null unless the disk of one is full or stalled.</summary>
+    public string[]? Healthy { get; init; }
 
     /// <summary>The number of replicas per partition, and whether the fleet has three workers by plan; null if that is not known.</summary>
     public Redundancy? Redundancy { get; init; }
@@ -63,4 +67,12 @@ internal sealed record PartitionRow
 
     /// <summary>Whether the voters have lost the newest entry, so that the workers should send theirs.</summary>
     public bool IsRecovering { get; init; }
+
+    /// <summary>Whether full disks leave too few copies to acknowledge a put (rule B17).</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsFull { get; init; }
+
+    /// <summary>Whether entries are being removed while the disk of some worker is full.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsShrinking { get; init; }
 }

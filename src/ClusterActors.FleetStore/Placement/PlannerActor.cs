@@ -187,6 +187,7 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
             Addresses = facts.Workers.Where(worker => named.Contains(worker.Key) || worker.Value.Replicas.Count > 0 || worker.Value.Primaries.Count > 0)
                 .ToImmutableSortedDictionary(worker => worker.Key, worker => worker.Value.Report.Address, StringComparer.Ordinal),
             IsRepairing = plan.IsRepairing,
+            Healthy = facts.Workers.Keys.Any(node => facts.IsFull(node) || facts.IsStalled(node)) ? [.. facts.Workers.Keys.Where(facts.IsEligible)] : null,
             Redundancy = plan.Rows.Any(row => row.IsRecovering) ? null : new Redundancy(facts.Rules.Copies, facts.Rules.KeepsReplica),
         };
     }

@@ -29,7 +29,8 @@ internal sealed record PlannerFacts
     /// <summary>Adds a report that has just arrived.</summary>
     public PlannerFacts With(PartitionsReport report)
     {
-        var facts = this with { Workers = Workers.SetItem(report.Node, new SeenWorker(report, Now, IsLive(report.Node) ? Workers[report.Node].LiveSince : Now)) };
+        var liveSince = IsLive(report.Node) && !IsStalled(report.Node) ? Workers[report.Node].LiveSince : Now;
+        var facts = this with { Workers = Workers.SetItem(report.Node, new SeenWorker(report, Now, liveSince)) };
         var silent = from primary in report.Primaries
                      from copy in primary.Copies
                      where copy is { Counts: true, IsThere: false } && ReplicaAt(copy.Node, primary.Partition)?.SilentMs >= Rules.CutAfter.TotalMilliseconds
@@ -68,7 +69,11 @@ internal sealed record PlannerFacts
     public bool IsLeaving(string node) => Workers.GetValueOrDefault(node) is { Report.IsLeaving: true };
 
     /// <summary>Whether a worker may be given a partition.</summary>
-    public bool IsEligible(string node) => IsLive(node) && Workers[node].Report is { IsLeaving: false, IsFull: false };
+    public bool IsEligible(string node) => IsLive(node) && Workers[node].Report is { IsLeaving: false, IsFull: false, IsStalled: false };
+
+    public bool IsFull(string node) => IsLive(node) && Workers[node].Report is { IsFull: true, IsStalled: false };
+
+    public bool IsStalled(string node) => IsLive(node) && Workers[node].Report.IsStalled;
 
     /// <summary>Returns the machine of a worker. A worker that has not reported counts as a machine of its own.</summary>
     public string HostOf(string node) => Workers.GetValueOrDefault(node)?.Host ?? node;
@@ -86,7 +91,7 @@ internal sealed record PlannerFacts
 /// <summary>A worker's latest report, indexed by partition.</summary>
 /// <param name="Report">The report.</param>
 /// <param name="At">When it arrived.</param>
-/// <param name="LiveSince">Since when the worker has reported without a long pause.</param>
+/// <param name="LiveSince">Since when the worker has reported without a long pause or a stalled disk.</param>
 internal sealed record SeenWorker(PartitionsReport Report, TimeSpan At, TimeSpan LiveSince)
 {
     public string Host { get; } = HostAndPort.TryParse(Report.Address, out var address) ? address.Host : Report.Node;

@@ -210,7 +210,8 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
         {
             DataCode.Timeout => StoreStatus.Unknown,
             DataCode.BadRequest => StoreStatus.Invalid,
-            DataCode.Unavailable when partitions[request.Partition].FullReason is not null => StoreStatus.Unavailable,
+            DataCode.Unavailable when request.Operation != StoreOperation.Remove && partitions[request.Partition].FullReason is not null =>
+                StoreStatus.Unavailable,
             _ => StoreStatus.Retry,
         };
         var response = StoreResponse.Failed(request.Id, status, status == StoreStatus.Invalid ? refusal.Msg : $"{partitions.Node}: {refusal.Msg}");

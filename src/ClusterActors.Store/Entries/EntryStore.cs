@@ -387,4 +387,7 @@ public sealed record EntriesOptions
 
     /// <summary>Whether to verify all checksums at opening. Otherwise corruption is found when the data is read.</summary>
     public bool VerifyAtOpen { get; init; } = true;
+
+    /// <summary>Whether to leave all files as they are. Otherwise RocksDB deletes the tables that a truncated manifest does not list.</summary>
+    internal bool IsReadOnly { get; init; }
 }

@@ -60,7 +60,7 @@ internal sealed partial class Rocks
             nint error = 0;
             RocksApi.ReadOptions(defaults, TextOf(options, create), chosen, ref error);
             Check("open", directory, error);
-            var database = RocksApi.Open(chosen, directory, ref error);
+            var database = options.IsReadOnly ? RocksApi.OpenReadOnly(chosen, directory, 0, ref error) : RocksApi.Open(chosen, directory, ref error);
             Check("open", directory, error);
             return new Rocks(directory, database, chosen, options.WriteBufferBytes);
         }
@@ -308,6 +308,9 @@ internal sealed partial class Rocks
         create ? "create_if_missing=true;error_if_exists=true" : "create_if_missing=false",
         "paranoid_checks=true",
         "compression=kLZ4Compression",
+
+        // Preallocating a whole output file can take the last free byte before a compaction is stopped.
+        "allow_fallocate=false",
 
         // Small memtables fit in the CPU cache, where an insert takes two thirds of the time.
         $"write_buffer_size={options.WriteBufferBytes / BufferParts}",

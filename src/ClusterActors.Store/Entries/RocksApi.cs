@@ -16,6 +16,9 @@ internal static partial class RocksApi
     [LibraryImport(Library, EntryPoint = "rocksdb_open", StringMarshalling = StringMarshalling.Utf8)]
     public static partial nint Open(nint options, string path, ref nint error);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_open_for_read_only", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial nint OpenReadOnly(nint options, string path, byte failIfLogExists, ref nint error);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_close")]
     public static partial void Close(nint database);
 

@@ -39,6 +39,9 @@ internal sealed class SharedLog : IDisposable
 
     public int SegmentCount { get; private set; }
 
+    /// <summary>Whether the first segment that the log ever had is gone.</summary>
+    public bool IsTrimmed => _log.Index.Base.Sequence > 0;
+
     /// <summary>Whether frames wait for a sync that has not begun.</summary>
     public bool HasUnsynced => _unsynced.Count > 0;
 

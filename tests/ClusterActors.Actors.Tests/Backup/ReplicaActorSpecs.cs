@@ -25,6 +25,7 @@ public sealed class ReplicaActorSpecs : TestKit
 
     private readonly TemporaryFiles _files = new();
     private readonly SetClock _clock = new();
+    private readonly PartitionSpace _space = new();
     private long _sent;
     private int _copies;
     private long _free = long.MaxValue;
@@ -148,9 +149,7 @@ public sealed class ReplicaActorSpecs : TestKit
     {
         var copy = Start();
         await AskAsync(copy, Append(Term, Written(Term, 1, 5), 1, 5));
-        Volatile.Write(ref _free, Reserve - 1);
-        var before = Volatile.Read(ref _measurements);
-        await Eventually.HoldsAsync(() => Volatile.Read(ref _measurements) >= before + 3, "the replica has measured the free space");
+        await LeaveAsync(Reserve - 1);
         var writer = new GroupWriter(Term, 6);
         writer.Remove("key-2"u8);
         writer.Put("key-2"u8, "again"u8, 0);
@@ -163,6 +162,39 @@ public sealed class ReplicaActorSpecs : TestKit
         Assert.Equal((null, 6), (removal.Refused, removal.Through));
         Assert.Equal((AckRefusal.Broken, AckRefusal.Broken), (put.Refused, heartbeat.Refused));
         Assert.Contains("is full", put.Why, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData(Reserve - 1, 7, true)]
+    [InlineData((Reserve / 2) + 1, 5, true)]
+    [InlineData((Reserve / 2) + 1, 7, false)]
+    [InlineData((Reserve / 2) - 1, 5, false)]
+    public async Task A_full_replica_catches_up_from_its_reserve_once_all_puts_have_stopped(long free, long committed, bool accepts)
+    {
+        var (copy, log) = (Start(), Written(Term, 1, 7));
+        await AskAsync(copy, Append(Term, log, 1, 5));
+        await LeaveAsync(free);
+        Assert.Equal(AckRefusal.Broken, (await AskAsync(copy, Append(Term, log, 6, 7))).Refused);
+
+        _space.StopsPuts = true;
+        var again = await AskAsync(copy, Append(Term, log, 6, 7) with { Commit = committed });
+
+        Assert.Equal(accepts, again is { Refused: null, Through: 7 });
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_replica_accepts_removals_again_after_a_compaction_has_returned_the_reserve()
+    {
+        var (copy, log) = (Start(), Written(Term, 1, 5));
+        await AskAsync(copy, Append(Term, log, 1, 5));
+        await LeaveAsync(0);
+        Assert.Equal(AckRefusal.Broken, (await AskAsync(copy, Append(Term, log, 6, 5))).Refused);
+
+        await LeaveAsync(Reserve - 1);
+
+        Assert.Null((await AskAsync(copy, Append(Term, log, 6, 5))).Refused);
     }
 
     protected override void Dispose(bool disposing)
@@ -186,6 +218,13 @@ public sealed class ReplicaActorSpecs : TestKit
         0,
         ++_sent,
         first > last ? default : log.From(first).Through(last).Bytes);
+
+    private Task LeaveAsync(long freeBytes)
+    {
+        Volatile.Write(ref _free, freeBytes);
+        var before = Volatile.Read(ref _measurements);
+        return Eventually.HoldsAsync(() => Volatile.Read(ref _measurements) >= before + 3, "the replica has measured the free space");
+    }
 
     private async Task AnswerAsync(IActorRef copy, ReplicaSet set)
     {
@@ -212,6 +251,7 @@ public sealed class ReplicaActorSpecs : TestKit
                 return Volatile.Read(ref _free);
             },
             Clock = _clock,
+            Space = _space,
         });
         var copy = isWatched ? ChildActorOf(props) : Sys.ActorOf(props);
         copy.Tell(new PeerLinkEvents.Opened(TestActor, "worker-1"));

@@ -47,8 +47,14 @@ internal sealed class EngineKit(ActorSystem system) : IDisposable
 
     public string NewDirectory() => Path.Combine(_files.Root, $"fleet-{++_directories}");
 
-    public StoreEngine Open(string directory) =>
-        StoreEngine.Open(new EngineOptions(directory, SegmentBytes, MemoryBytes, _loop) { FreeBytes = () => FreeBytes }, NoLogger.Instance);
+    public StoreEngine Open(string directory, params string[] required) =>
+        StoreEngine.Open(
+            new EngineOptions(directory, SegmentBytes, MemoryBytes, _loop)
+            {
+                FreeBytes = () => FreeBytes,
+                Required = [.. required.Select(name => new[] { name })],
+            },
+            NoLogger.Instance);
 
     /// <summary>Returns a copy of a directory as a power loss leaves it now: with the synced log, and without RocksDB's write buffers.</summary>
     public string LosePower(StoreEngine engine)

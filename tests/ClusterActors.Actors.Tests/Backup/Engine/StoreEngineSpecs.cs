@@ -173,6 +173,78 @@ public sealed class StoreEngineSpecs : TestKit
         Assert.Contains(segment, Assert.Throws<StoreBrokenException>(() => _kit.Open(copy)).Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("primary-0")]
+    [InlineData("primary-1")]
+    public void The_only_copy_does_not_open_without_its_oldest_log_file_and_loses_nothing(string required)
+    {
+        using (var idle = Create("primary-0"))
+            Write(idle, ["kept"]);
+        using (var busy = Create("primary-1"))
+        {
+            Fill(busy);
+            busy.Save(busy.File);
+        }
+
+        var copy = _kit.LosePower(_engine);
+        var oldest = Directory.GetFiles(Path.Combine(copy, "engine", "log")).Min(StringComparer.Ordinal)!;
+        File.Move(oldest, oldest + ".aside");
+
+        Assert.Throws<StoreBrokenException>(() => _kit.Open(copy, required));
+
+        File.Move(oldest + ".aside", oldest);
+        using var restarted = _kit.Open(copy, "primary-0", "primary-1");
+        Assert.Equal(["kept"], KeysOf(restarted.PlaceOf("primary-0")));
+        Assert.Equal(100, KeysOf(restarted.PlaceOf("primary-1")).Length);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_only_copy_changes_no_file_while_its_entries_are_incomplete(bool areMissing)
+    {
+        var directory = _kit.NewDirectory();
+        var entries = Path.Combine(directory, "engine", "entries");
+        FileInfo manifest;
+        int emptyBytes;
+        using (var engine = _kit.Open(directory))
+        using (var store = engine.PlaceOf("primary-0").Create(NewMetadata()))
+        {
+            manifest = new DirectoryInfo(entries).GetFiles("MANIFEST-*").MaxBy(file => file.Name, StringComparer.Ordinal)!;
+            emptyBytes = File.ReadAllBytes(manifest.FullName).Length;
+            Fill(store);
+            store.Save(store.File);
+        }
+
+        // The entries were flushed when they closed, so the oldest log file is no longer needed.
+        File.Delete(Directory.GetFiles(Path.Combine(directory, "engine", "log")).Min(StringComparer.Ordinal)!);
+        var whole = File.ReadAllBytes(manifest.FullName);
+        File.WriteAllBytes(manifest.FullName, whole[..emptyBytes]);
+        if (areMissing)
+            Directory.Move(entries, entries + ".aside");
+        var files = Directory.GetFiles(directory, "*", SearchOption.AllDirectories).ToHashSet();
+
+        Assert.Throws<StoreBrokenException>(() => _kit.Open(directory, "primary-0"));
+
+        Assert.Equal(files, Directory.GetFiles(directory, "*", SearchOption.AllDirectories).ToHashSet());
+        if (areMissing)
+            Directory.Move(entries + ".aside", entries);
+        File.WriteAllBytes(manifest.FullName, whole);
+        using var restarted = _kit.Open(directory, "primary-0");
+        Assert.Equal(100, KeysOf(restarted.PlaceOf("primary-0")).Length);
+    }
+
+    [Fact]
+    public void The_only_copy_opens_after_a_crash_while_its_first_store_was_created()
+    {
+        using var incoming = _engine.PlaceOf("primary-0").Receive();
+        incoming.EndEntries(LogPoint.Beginning);
+
+        using var restarted = _kit.Open(_kit.LosePower(_engine), "primary-0");
+
+        Assert.False(restarted.Has("primary-0"));
+    }
+
     protected override void AfterAll()
     {
         _engine.Close();

@@ -142,6 +142,57 @@ public class PartitionPlannerSpecs
         Assert.Equal(creator, PartitionPlanner.Plan(facts, []).Rows.Single().Successor);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_worker_with_a_stalled_disk_loses_its_primaries_and_gets_its_share_back(bool reportsStall)
+    {
+        for (var seed = 0; seed < 10; seed++)
+        {
+            var fleet = new PlannedFleet(seed, partitions: 16, copies: 2, workers: 3);
+            fleet.Settle();
+
+            (fleet.Stalled, fleet.ReportsStall) = ("w1", reportsStall);
+            fleet.Run(PlannedFleet.Lease * 4);
+            Assert.DoesNotContain(fleet.Members, members => members.Contains("w1"));
+
+            fleet.Stalled = null;
+            fleet.Run(PlannedFleet.Lease * 4);
+            fleet.Settle();
+            AssertEven(fleet, copies: 2, $"seed {seed}");
+        }
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    [InlineData(3, true)]
+    public void Puts_stop_when_fewer_than_two_of_three_disks_have_space(int full, bool stops)
+    {
+        var fleet = new PlannedFleet(seed: 1, partitions: 6, copies: 2, workers: 3);
+        fleet.Settle();
+
+        fleet.Full.UnionWith(fleet.Running.Take(full));
+        fleet.Settle();
+
+        Assert.All(fleet.Plan.Rows, row => Assert.Equal(stops, row.IsFull));
+    }
+
+    [Fact]
+    public void New_workers_take_the_place_of_replicas_whose_disks_are_full()
+    {
+        var fleet = new PlannedFleet(seed: 1, partitions: 6, copies: 2, workers: 3);
+        fleet.Settle();
+        fleet.Full.UnionWith(["w2", "w3"]);
+        fleet.Settle();
+
+        fleet.Add();
+        fleet.Settle();
+
+        Assert.All(fleet.Members, members => Assert.Contains("w4", members));
+        Assert.DoesNotContain(fleet.Plan.Rows, row => row.IsFull);
+    }
+
     private static void AssertEven(PlannedFleet fleet, int copies, string when)
     {
         Assert.True(fleet.Members.All(members => members.Length == copies + 1 && members.All(fleet.Running.Contains)), $"{when}: a replica is missing");

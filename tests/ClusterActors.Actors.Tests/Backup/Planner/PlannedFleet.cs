@@ -20,6 +20,7 @@ internal sealed class PlannedFleet
     private readonly Dictionary<string, string> _hosts = [];
     private PlannerFacts _facts;
     private TimeSpan _now;
+    private TimeSpan _stalledAt;
     private int _names;
 
     public PlannedFleet(int seed, int partitions, int copies, int workers, int hosts = int.MaxValue)
@@ -38,6 +39,18 @@ internal sealed class PlannedFleet
 
     /// <summary>Two workers that cannot reach each other.</summary>
     public string[] Cut { get; set; } = [];
+
+    public HashSet<string> Full { get; } = [];
+
+    /// <summary>A worker whose disk blocks its primaries and replicas. It keeps reporting the state that they had.</summary>
+    public string? Stalled
+    {
+        get;
+        set => (field, _stalledAt) = (value, _now);
+    }
+
+    /// <summary>Whether that worker has noticed.</summary>
+    public bool ReportsStall { get; set; }
 
     public PartitionPlan Plan { get; private set; } = PartitionPlan.Empty;
 
@@ -80,6 +93,10 @@ internal sealed class PlannedFleet
 
     private bool Reaches(string node, string other) => node == other || !Cut.Contains(node) || !Cut.Contains(other);
 
+    private bool Works(string node) => Running.Contains(node) && node != Stalled;
+
+    private long SilentMs(string node, int number) => (long)(_now - (node == Stalled ? _stalledAt : _heardAt[number])).TotalMilliseconds;
+
     private void Step()
     {
         _now += Lease / 10;
@@ -100,34 +117,38 @@ internal sealed class PlannedFleet
         return new PartitionsReport(node, $"{_hosts[node]}:{7000 + int.Parse(node[1..], System.Globalization.CultureInfo.InvariantCulture)}")
         {
             IsLeaving = Leaving.Contains(node),
+            IsFull = Full.Contains(node),
+            IsStalled = node == Stalled && ReportsStall,
             Unreachable = [.. Cut.Where(other => !Reaches(node, other))],
             Primaries =
             [
                 .. actives.Where(one => one.Active!.Primary.Node == node).Select(one => new PrimaryReport(one.Number, OriginState.Serving)
                 {
-                    Copies = [.. one.Active!.Set.Replicas.Select(replica => new CopyView(replica.Node, true, 0, 0, Running.Contains(replica.Node) && Reaches(node, replica.Node)))],
+                    Copies = [.. one.Active!.Set.Replicas.Select(replica => new CopyView(replica.Node, true, 0, 0, Responds(replica.Node)))],
                 }),
             ],
-            Replicas = [.. actives.Where(one => one.Active!.Set.Has(node)).Select(one => new ReplicaReport(one.Number, node, (long)(_now - _heardAt[one.Number]).TotalMilliseconds))],
+            Replicas = [.. actives.Where(one => one.Active!.Set.Has(node)).Select(one => new ReplicaReport(one.Number, node, SilentMs(node, one.Number)))],
         };
+
+        bool Responds(string replica) => Works(replica) && Reaches(node, replica);
     }
 
     private void Act(int number, PartitionRow row)
     {
         var members = _registers[number].Active is { } active ? MembersOf(active) : [];
-        var isServed = members.Length > 0 && Running.Contains(members[0]);
+        var isServed = members.Length > 0 && Works(members[0]);
         _heardAt[number] = isServed ? _now : _heardAt[number];
         if (_random.Next(2) == 0)
             return;
-        if (row.Successor is { } successor && Running.Contains(successor) && (isServed || !row.IsPlanned))
+        if (row.Successor is { } successor && Works(successor) && (isServed || !row.IsPlanned))
         {
             Assert.True(members.Length == 0 || members.Contains(successor) || (isServed && _copies == 0), $"{successor} is not in sync");
-            Assert.True(!isServed || _copies == 0 || members.Where(Running.Contains).All(row.Holders.Contains), "a planned move drops a replica");
-            Set(number, [.. row.Holders.Where(node => node == successor || members.Length == 0 || (Running.Contains(node) && members.Contains(node)))]);
+            Assert.True(!isServed || _copies == 0 || members.Where(Works).All(row.Holders.Contains), "a planned move drops a replica");
+            Set(number, [.. row.Holders.Where(node => node == successor || members.Length == 0 || (Works(node) && members.Contains(node)))]);
         }
         else if (isServed && row.Successor is null)
         {
-            string[] next = [.. row.Holders.Concat(members).Where(Running.Contains).Distinct().Take(_copies + 1)];
+            string[] next = [.. row.Holders.Concat(members).Where(Works).Distinct().Take(_copies + 1)];
             if (next.Length != members.Length || next.Except(members).Any())
                 Set(number, next);
         }
@@ -139,6 +160,7 @@ internal sealed class PlannedFleet
         Moves += before is null ? 0 : members.Except(before).Count() + (before[0] == members[0] ? 0 : 1);
         ImmutableArray<ReplicaId> replicas = [.. members.Skip(1).Select(node => new ReplicaId(node, node))];
         var issued = _registers[number].Issued + 1;
+        _heardAt[number] = _now;
         _registers[number] = new OriginRegister(issued, new Ownership(issued, new ReplicaId(members[0], members[0]), new ReplicaSet(issued, Math.Min(1, replicas.Length), replicas)));
     }
 }

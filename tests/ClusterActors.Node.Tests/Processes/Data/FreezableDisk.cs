@@ -57,6 +57,10 @@ public sealed class FreezableDisk : IDisposable
         }
     }
 
+    /// <summary>Makes the files in a directory immutable, so that writes fail even if the files are open, or writable again.</summary>
+    public async Task SetFailingAsync(string directory, bool isFailing) => Assert.Equal(
+        (0, ""), await Tools.RunAsync("nsenter", "/", [.. Within.Skip(1), "chattr", "-R", isFailing ? "+i" : "-i", directory]));
+
     public void Dispose()
     {
         _shell.StandardInput.Close();

@@ -59,6 +59,8 @@ internal sealed class StoreFleet(ITestOutputHelper output, params string[] setti
 
     public DataPlace PlaceOf(FleetMember worker) => _ports[worker].Clients;
 
+    public Uri ReadyzOf(FleetMember worker) => new($"http://127.0.0.1:{_ports[worker].Http}/readyz");
+
     /// <summary>Starts a worker and gives it clients.</summary>
     /// <param name="worker">The worker.</param>
     /// <param name="asksReadyz">Whether to wait for <c>/readyz</c>, which is on loopback, instead of the log line.</param>
@@ -163,7 +165,7 @@ internal sealed class StoreFleet(ITestOutputHelper output, params string[] setti
     {
         try
         {
-            using var reply = await http.GetAsync(new Uri($"http://127.0.0.1:{_ports[worker].Http}/readyz"));
+            using var reply = await http.GetAsync(ReadyzOf(worker));
             return reply.IsSuccessStatusCode;
         }
         catch (HttpRequestException)
