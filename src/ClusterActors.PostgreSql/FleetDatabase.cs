@@ -1,5 +1,6 @@
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Rooms.PostgreSql;
 using Npgsql;
 
 namespace ClusterActors.PostgreSql;
@@ -11,65 +12,29 @@ namespace ClusterActors.PostgreSql;
 /// </remarks>
 internal sealed class FleetDatabase : IDisposable
 {
-    /// <summary>It quotes nothing, because any part of a malformed string may belong to the password.</summary>
-    public const string InvalidConnectionString =
-        "The PostgreSQL connection string has no Host, an unknown keyword or an invalid value. Use the form Host=db;Database=shop;Username=shop;Password=secret.";
-
-    // They apply unless the connection string has the keyword.
-    private static readonly (string Keyword, object Value)[] Defaults =
-    [
-        ("Timeout", 5),
-        ("Command Timeout", 10),
-        ("Cancellation Timeout", -1),
-        ("TCP Keepalive Time", 10),
-        ("TCP Keepalive Interval", 2),
-        ("Application Name", "clusteractors"),
-
-        // A reset would cost a statement for each transaction.
-        ("No Reset On Close", true),
-
-        // The attempt prints an error in an image without Kerberos libraries.
-        ("GSS Encryption Mode", GssEncryptionMode.Disable),
-    ];
-
     private readonly string _name;
     private Lazy<Task>? _opened;
 
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="hosts">The database, if it is not simply that of the connection string. This object disposes of it.</param>
     /// <exception cref="StartupException">The connection string is invalid.</exception>
-    public FleetDatabase(PostgreSqlSettings settings)
+    public FleetDatabase(PostgreSqlSettings settings, DatabaseHosts? hosts = null)
     {
-        var connection = Parse(settings.ConnectionString) ?? throw new StartupException($"postgreSql.connectionString: {InvalidConnectionString}");
-        foreach (var (keyword, value) in Defaults.Where(entry => !connection.ShouldSerialize(entry.Keyword)))
-            connection[keyword] = value;
-        if (connection.Host!.Contains(',', StringComparison.Ordinal))
-            connection.TargetSessionAttributes ??= "primary";
+        hosts ??= new DatabaseHosts(ConnectionDefaults.Parse(settings.ConnectionString)
+            ?? throw new StartupException($"postgreSql.connectionString: {ConnectionDefaults.InvalidConnectionString}"));
         (_name, Schema) = (settings.Schema, $"\"{settings.Schema.Replace("\"", "\"\"", StringComparison.Ordinal)}\"");
-        Data = CreateSource(connection, settings.MaxConnections - 1);
-        Control = CreateSource(connection, 1);
+        Data = new ConnectionPool(hosts, settings.MaxConnections - 1);
+        Control = new ConnectionPool(hosts, 1);
     }
 
     /// <summary>The fleet's schema, quoted as an identifier.</summary>
     public string Schema { get; }
 
     /// <summary>The pool of the fleet store and the rooms.</summary>
-    public NpgsqlDataSource Data { get; }
+    public ConnectionPool Data { get; }
 
     /// <summary>One connection for the lease and the heartbeats, so that no load can delay them.</summary>
-    public NpgsqlDataSource Control { get; }
-
-    /// <summary>Parses a connection string. Returns null if it is invalid.</summary>
-    public static NpgsqlConnectionStringBuilder? Parse(string connectionString)
-    {
-        try
-        {
-            var parsed = new NpgsqlConnectionStringBuilder(connectionString);
-            return string.IsNullOrWhiteSpace(parsed.Host) ? null : parsed;
-        }
-        catch (Exception failure) when (failure is ArgumentException or FormatException or OverflowException)
-        {
-            return null;
-        }
-    }
+    public ConnectionPool Control { get; }
 
     /// <summary>Waits until the schema and its tables exist, and creates what is missing. After a failure, the next call tries again.</summary>
     /// <exception cref="NpgsqlException">The database cannot be reached.</exception>
@@ -85,15 +50,6 @@ internal sealed class FleetDatabase : IDisposable
     {
         Data.Dispose();
         Control.Dispose();
-    }
-
-    private static NpgsqlDataSource CreateSource(NpgsqlConnectionStringBuilder connection, int connections)
-    {
-        // An application's TransactionScope must not capture the fleet's statements.
-        (connection.Pooling, connection.MinPoolSize, connection.MaxPoolSize, connection.Multiplexing, connection.Enlist) = (true, 0, connections, false, false);
-
-        // Without a name, Npgsql tags its metrics with the connection string.
-        var builder = new NpgsqlDataSourceBuilder(connection.ConnectionString) { Name = connections == 1 ? "clusteractors-control" : "clusteractors" };
-        return builder.ConfigureTypeLoading(types => types.EnableTypeLoading(false)).Build();
+        Data.Hosts.Dispose();
     }
 }

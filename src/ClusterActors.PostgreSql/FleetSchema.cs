@@ -25,8 +25,9 @@ internal static partial class FleetSchema
     /// <param name="name">The name of the schema.</param>
     /// <param name="quoted">The same, quoted as an identifier.</param>
     /// <exception cref="InvalidOperationException">The role may not create what is missing.</exception>
-    public static async Task CreateAsync(NpgsqlDataSource source, string name, string quoted)
+    public static async Task CreateAsync(ConnectionPool source, string name, string quoted)
     {
+        source.Hosts.LeaveTraces();
         await using var connection = await source.OpenConnectionAsync().ConfigureAwait(false);
         if (await FindMissingAsync(connection, name).ConfigureAwait(false) is (_, null))
             return;

@@ -1,12 +1,18 @@
+using ClusterActors.Actors;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.PostgreSql;
+using ClusterActors.Rooms.PostgreSql;
 using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
 
 namespace ClusterActors;
 
 /// <summary>Extension methods that run a fleet on PostgreSQL, with instances that need no stable name and no disk.</summary>
 public static class PostgreSqlServices
 {
+    // The setting switches the mode on. Nothing connects to this host.
+    private const string RegisteredSource = "Host=(the registered NpgsqlDataSource)";
+
     /// <summary>The SQL that creates the tables in the current schema, for your migrations. The package has it as <c>schema.sql</c> too.</summary>
     public static string SchemaSql => FleetSchema.Script;
 
@@ -31,13 +37,35 @@ public static class PostgreSqlServices
         return Add(services, connectionString, new() { ["postgreSql.schema"] = schema });
     }
 
-    private static IServiceCollection Add(IServiceCollection services, string connectionString, Dictionary<string, string> settings)
+    /// <summary>Runs the fleet on PostgreSQL, and lets you configure its connections, for example with a provider of access tokens.</summary>
+    /// <param name="services">The services of the host.</param>
+    /// <param name="connectionString">An Npgsql connection string. It may lead to PgBouncer in transaction mode.</param>
+    /// <param name="configure">Called once for each host of the connection string, when the node starts.</param>
+    /// <exception cref="ArgumentException">The connection string is invalid or has no host.</exception>
+    public static IServiceCollection AddClusterActorsPostgreSql(
+        this IServiceCollection services, string connectionString, Action<IServiceProvider, NpgsqlDataSourceBuilder> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        return Add(services, connectionString, [], provider => new DatabaseHosts(Parse(connectionString), builder => configure(provider, builder)));
+    }
+
+    /// <summary>Runs the fleet on the database of the <see cref="NpgsqlDataSource"/> that you have registered.</summary>
+    /// <remarks>The node takes up to <c>postgreSql.maxConnections</c> connections from its pool, and keeps two. Its timeouts apply.</remarks>
+    /// <param name="services">The services of the host.</param>
+    public static IServiceCollection AddClusterActorsPostgreSql(this IServiceCollection services) =>
+        Add(services, RegisteredSource, [], provider => new DatabaseHosts(provider.GetService<NpgsqlDataSource>()
+            ?? throw new StartupException("No NpgsqlDataSource is registered. Register one, or pass a connection string to AddClusterActorsPostgreSql.")));
+
+    private static IServiceCollection Add(
+        IServiceCollection services, string connectionString, Dictionary<string, string> settings, Func<IServiceProvider, DatabaseHosts>? connect = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentException.ThrowIfNullOrWhiteSpace(connectionString);
-        if (FleetDatabase.Parse(connectionString) is null)
-            throw new ArgumentException(FleetDatabase.InvalidConnectionString, nameof(connectionString));
+        _ = Parse(connectionString);
         settings["postgreSql.connectionString"] = connectionString;
-        return services.AddSingleton(new NodeAddition(akka => akka.AddPostgreSqlFeatures(), settings)).AddClusterActors();
+        return services.AddSingleton(new NodeAddition(akka => akka.AddPostgreSqlFeatures(connect), settings)).AddClusterActors();
     }
+
+    private static NpgsqlConnectionStringBuilder Parse(string connectionString) =>
+        ConnectionDefaults.Parse(connectionString) ?? throw new ArgumentException(ConnectionDefaults.InvalidConnectionString, nameof(connectionString));
 }

@@ -32,21 +32,21 @@ public static class PostgreSqlRoomServices
     /// <summary>Stores rooms in the database of the <see cref="NpgsqlDataSource"/> that you have registered.</summary>
     /// <param name="services">The host's services.</param>
     public static IServiceCollection AddPostgreSqlRoomStore(this IServiceCollection services) =>
-        services.AddSingleton<IRoomStore>(provider => new PostgreSqlRoomStore(provider.GetRequiredService<NpgsqlDataSource>(), ownsSource: false, schema: null, LoggerOf(provider)));
+        services.AddSingleton<IRoomStore>(provider =>
+            Create(provider, new DatabaseHosts(provider.GetRequiredService<NpgsqlDataSource>()), PostgreSqlRoomStore.MaxConnections, schema: null));
 
     private static IServiceCollection Add(IServiceCollection services, string connectionString, string? schema)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentException.ThrowIfNullOrWhiteSpace(connectionString);
-        var settings = new NpgsqlConnectionStringBuilder(connectionString);
-        if (string.IsNullOrWhiteSpace(settings.Host))
-            throw new ArgumentException("The connection string has no Host. Use the form Host=db;Database=shop;Username=shop.", nameof(connectionString));
-
-        // The store changes nothing in a session, so a reset would only cost a statement for each transaction.
-        if (!settings.ShouldSerialize("No Reset On Close"))
-            settings.NoResetOnClose = true;
-        return services.AddSingleton<IRoomStore>(provider => new PostgreSqlRoomStore(NpgsqlDataSource.Create(settings), ownsSource: true, schema, LoggerOf(provider)));
+        var settings = ConnectionDefaults.Parse(connectionString)
+            ?? throw new ArgumentException(ConnectionDefaults.InvalidConnectionString, nameof(connectionString));
+        var connections = Math.Clamp(settings.MaxPoolSize, 1, PostgreSqlRoomStore.MaxConnections);
+        return services.AddSingleton<IRoomStore>(provider => Create(provider, new DatabaseHosts(settings), connections, schema));
     }
+
+    private static PostgreSqlRoomStore Create(IServiceProvider services, DatabaseHosts hosts, int connections, string? schema) =>
+        new(new ConnectionPool(hosts, connections), ownsPool: true, schema, LoggerOf(services));
 
     private static ILogger LoggerOf(IServiceProvider services) => services.GetService<ILogger<PostgreSqlRoomStore>>() ?? NullLogger<PostgreSqlRoomStore>.Instance;
 }

@@ -7,9 +7,12 @@ using NpgsqlTypes;
 namespace ClusterActors.Rooms.PostgreSql;
 
 /// <summary>Stores each room in a row, with a random version that every write replaces. It uses at most five connections.</summary>
-internal class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSource, string? schema, ILogger log) : IRoomStore, IDisposable
+internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? schema, ILogger log) : IRoomStore, IDisposable
 {
+    public const int MaxConnections = 5;
+
     // In milliseconds.
+    private const long Second = 1000;
     private const long Minute = 60_000;
 
     // A record can have 1 MiB.
@@ -20,14 +23,15 @@ internal class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSource, str
     private static readonly object Changed = new();
 
     // The second connection sends while the first one waits for its sync. More would only make the groups smaller.
-    private readonly StatementQueue _writes = new(source, connections: 2);
-    private readonly StatementQueue _reads = new(source, connections: 2);
+    private readonly StatementQueue _writes = new(pool, connections: 2, writes: true);
+    private readonly StatementQueue _reads = new(pool, connections: 2, writes: false);
 
     // For the statements that have met a lock, and the removal of expired rows.
-    private readonly StatementQueue _slow = new(source, connections: 1);
+    private readonly StatementQueue _slow = new(pool, connections: 1, writes: true);
     private Lazy<Task<RoomTables>>? _tables;
     private long _nextCleanUp;
     private long _nextLockWarning;
+    private long _nextStallCheck;
 
     public async Task<StoredRoom?> ReadAsync(RoomKey room, CancellationToken cancellation)
     {
@@ -39,7 +43,7 @@ internal class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSource, str
     public async Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation)
     {
         var tables = await OpenAsync(cancellation).ConfigureAwait(false);
-        if (lifetime is not null && IsDue(ref _nextCleanUp))
+        if (lifetime is not null && IsDue(ref _nextCleanUp, Minute))
             _ = RemoveExpiredAsync(tables);
         var version = Random.Shared.NextInt64();
         long? condition = expected is null ? null : long.Parse(expected, CultureInfo.InvariantCulture);
@@ -104,19 +108,21 @@ internal class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSource, str
         _writes.Dispose();
         _reads.Dispose();
         _slow.Dispose();
-        if (ownsSource)
-            source.Dispose();
+        if (!ownsPool)
+            return;
+        pool.Dispose();
+        pool.Hosts.Dispose();
     }
 
     private static NpgsqlParameter<T> Value<T>(T value) => new() { TypedValue = value };
 
     private static StoredRoom RoomIn(NpgsqlDataReader row) => new(row.GetFieldValue<byte[]>(0), row.GetInt64(1).ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Returns true once a minute.</summary>
-    private static bool IsDue(ref long next)
+    /// <summary>Returns true once in a period.</summary>
+    private static bool IsDue(ref long next, long period)
     {
         var (due, now) = (Volatile.Read(ref next), Environment.TickCount64);
-        return now >= due && Interlocked.CompareExchange(ref next, now + Minute, due) == due;
+        return now >= due && Interlocked.CompareExchange(ref next, now + period, due) == due;
     }
 
     /// <summary>Runs a statement. While it meets a lock, it tries again without holding a connection in between.</summary>
@@ -131,8 +137,10 @@ internal class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSource, str
             catch (PostgresException failure)
                 when (failure.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.DeadlockDetected or PostgresErrorCodes.SerializationFailure)
             {
-                if (pause == LastLockRetry && room is not null && IsDue(ref _nextLockWarning))
+                if (pause == LastLockRetry && room is not null && IsDue(ref _nextLockWarning, Minute))
                     log.LogWarning("Room {Room} waits for a lock on its row or table in PostgreSQL. End the transaction that holds it", room);
+                if (pause == LastLockRetry && IsDue(ref _nextStallCheck, Second))
+                    await EndStalledAsync(await OpenAsync(cancellation).ConfigureAwait(false)).WaitAsync(cancellation).ConfigureAwait(false);
             }
 
             await Task.Delay(pause, cancellation).ConfigureAwait(false);
@@ -143,8 +151,22 @@ internal class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSource, str
     protected virtual Task<RoomTables> OpenAsync(CancellationToken cancellation)
     {
         if (Volatile.Read(ref _tables) is var last && last?.Value is null or { IsCompleted: true, IsCompletedSuccessfully: false })
-            Interlocked.CompareExchange(ref _tables, new(() => RoomTables.OpenAsync(source, schema, log)), last);
+            Interlocked.CompareExchange(ref _tables, new(() => RoomTables.OpenAsync(pool, schema, log)), last);
         return Volatile.Read(ref _tables)!.Value.WaitAsync(cancellation);
+    }
+
+    /// <summary>The server's TCP timeouts notice neither a frozen worker nor one behind a pooler.</summary>
+    private async Task EndStalledAsync(RoomTables tables)
+    {
+        try
+        {
+            if (await pool.EndStalledAsync(tables.Insert, tables.Update, tables.AddAlarm, tables.RemoveAlarm, tables.RemoveExpired).ConfigureAwait(false) > 0)
+                log.LogWarning("Ended the PostgreSQL session of a worker that stopped in the middle of a batch and kept rooms locked");
+        }
+        catch (NpgsqlException failure)
+        {
+            log.LogDebug("Cannot end the stalled sessions of other workers: {Problem}", failure.Message);
+        }
     }
 
     private async Task RemoveExpiredAsync(RoomTables tables)

@@ -68,8 +68,9 @@ internal sealed class RoomTables(string schema)
     /// <param name="named">The schema; <see langword="null"/> for the first of the search path.</param>
     /// <param name="log">Receives a warning if a later schema of the search path has tables.</param>
     /// <exception cref="InvalidOperationException">The schema does not exist, or the role may not create the tables.</exception>
-    public static async Task<RoomTables> OpenAsync(NpgsqlDataSource source, string? named, ILogger log)
+    public static async Task<RoomTables> OpenAsync(ConnectionPool source, string? named, ILogger log)
     {
+        source.Hosts.LeaveTraces();
         await using var connection = await source.OpenConnectionAsync().ConfigureAwait(false);
         var schemas = await FindAsync(connection, named).ConfigureAwait(false);
         if (schemas is not [var first, ..])

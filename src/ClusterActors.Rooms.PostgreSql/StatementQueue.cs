@@ -20,19 +20,29 @@ internal sealed class StatementQueue : IDisposable
         public TaskCompletionSource<List<object>> Rows { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
-    // It lasts for one transaction, so it leaves nothing behind in a connection that PgBouncer shares.
-    private const string LimitLockWaits = "SELECT set_config('lock_timeout', '5ms', true)";
+    // The settings last for one transaction, so they leave nothing behind in a connection that PgBouncer shares. A standby has old rows.
+    private const string BeginReads = "SELECT current_setting('transaction_read_only')::boolean, set_config('lock_timeout', '5ms', true)";
+
+    // If this machine vanishes in the middle of a batch, the server frees its rows after 8 s. Other systems log these options as unsupported.
+    private const string BeginWrites = $"""
+        {BeginReads}, CASE WHEN version() LIKE '%linux%' THEN
+            set_config('tcp_keepalives_idle', '3', true) || set_config('tcp_keepalives_interval', '1', true) || set_config('tcp_user_timeout', '8000', true)
+        END
+        """;
+
     private const int MaxGroup = 128;
     private const int MaxWaiting = 10_000;
 
     private readonly Channel<Waiting> _waiting = Channel.CreateBounded<Waiting>(MaxWaiting);
-    private readonly NpgsqlDataSource _source;
+    private readonly ConnectionPool _pool;
+    private readonly string _begin;
 
-    /// <param name="source">The database.</param>
+    /// <param name="pool">The database.</param>
     /// <param name="connections">How many connections to use at most.</param>
-    public StatementQueue(NpgsqlDataSource source, int connections)
+    /// <param name="writes">Whether the statements lock rows.</param>
+    public StatementQueue(ConnectionPool pool, int connections, bool writes)
     {
-        _source = source;
+        (_pool, _begin) = (pool, writes ? BeginWrites : BeginReads);
         for (var connection = 0; connection < connections; connection++)
             _ = RunAsync();
     }
@@ -46,6 +56,10 @@ internal sealed class StatementQueue : IDisposable
     }
 
     public void Dispose() => _waiting.Writer.TryComplete();
+
+    // Npgsql closes the connection after an error of class 53, such as a full disk.
+    private static bool ConcernsOneStatement(PostgresException failure) =>
+        PooledCommand.IsRollback(failure) && failure.SqlState is not (PostgresErrorCodes.ReadOnlySqlTransaction or ['5', '3', ..]);
 
     private async Task RunAsync()
     {
@@ -73,6 +87,9 @@ internal sealed class StatementQueue : IDisposable
             await using (var batch = CreateBatch(group))
             await using (var reader = await batch.ExecuteReaderAsync().ConfigureAwait(false))
             {
+                if (await reader.ReadAsync().ConfigureAwait(false) && reader.GetBoolean(0))
+                    throw batch.ReadOnly();
+
                 // The last NextResultAsync waits for the commit.
                 for (hasBegun = true; await reader.NextResultAsync().ConfigureAwait(false);)
                 {
@@ -86,7 +103,7 @@ internal sealed class StatementQueue : IDisposable
             for (var index = 0; index < group.Count; index++)
                 group[index].Rows.TrySetResult(results[index]);
         }
-        catch (PostgresException failure) when (hasBegun && results.Count < group.Count && failure.InvariantSeverity == "ERROR")
+        catch (PostgresException failure) when (hasBegun && results.Count < group.Count && ConcernsOneStatement(failure))
         {
             group[results.Count].Rows.TrySetException(failure);
             group.RemoveAt(results.Count);
@@ -94,6 +111,7 @@ internal sealed class StatementQueue : IDisposable
         }
         catch (Exception failure)
         {
+            _pool.NoteFailure(failure);
             foreach (var waiting in group)
                 waiting.Rows.TrySetException(failure);
         }
@@ -101,17 +119,11 @@ internal sealed class StatementQueue : IDisposable
         group.Clear();
     }
 
-    private NpgsqlBatch CreateBatch(List<Waiting> group)
+    private PooledCommand CreateBatch(List<Waiting> group)
     {
-        var batch = _source.CreateBatch();
-        batch.BatchCommands.Add(new NpgsqlBatchCommand(LimitLockWaits));
+        var batch = _pool.CreateCommand(_begin);
         foreach (var (statement, _) in group)
-        {
-            var command = new NpgsqlBatchCommand(statement.Sql);
-            command.Parameters.AddRange(statement.Parameters());
-            batch.BatchCommands.Add(command);
-        }
-
+            batch.Add(statement.Sql).AddRange(statement.Parameters());
         return batch;
     }
 }

@@ -9,7 +9,7 @@ using ClusterActors.Protocol.Partitions;
 namespace ClusterActors.Actors.FleetStore;
 
 /// <summary>The <see cref="IFleetStore"/> of a node. It checks arguments, and turns responses into results and exceptions.</summary>
-internal sealed class FleetStoreService(StoreRouter router) : IFleetStore
+internal sealed class FleetStoreService(StoreRouter router, bool failsFast = false) : IFleetStore
 {
     /// <summary>Queues the changes of one watch. When the reader falls too far behind, a reset replaces what does not fit.</summary>
     private sealed class Watcher(StoreRouter router) : IStoreWatcher
@@ -68,6 +68,9 @@ internal sealed class FleetStoreService(StoreRouter router) : IFleetStore
 
     // A lone surrogate would otherwise become U+FFFD, and two different keys the same one.
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    /// <summary>Returns a view whose calls do not wait for the end of a database's outage, for callers that block a thread.</summary>
+    public static IFleetStore FailingFast(IFleetStore store) => store is FleetStoreService own ? own.FailingFast() : store;
 
     public async Task<DataEntry?> GetAsync(string key, CancellationToken cancellation = default) =>
         await CallAsync(Request(StoreOperation.Get, key), cancellation).ConfigureAwait(false) is { Status: StoreStatus.Done } found ? EntryOf(found) : null;
@@ -152,8 +155,10 @@ internal sealed class FleetStoreService(StoreRouter router) : IFleetStore
         _ => throw new ArgumentOutOfRangeException(nameof(lifetime), lifetime, "A lifetime must be between 1 second and 10 years."),
     };
 
+    private FleetStoreService FailingFast() => new(router, failsFast: true);
+
     private async Task<StoreResponse> CallAsync(StoreRequest request, CancellationToken cancellation) =>
-        Check(await router.CallAsync(new AwaitedCall(request), cancellation).ConfigureAwait(false), request.Key);
+        Check(await router.CallAsync(new AwaitedCall(request) { FailsFast = failsFast }, cancellation).ConfigureAwait(false), request.Key);
 
     private static StoreResponse Check(StoreResponse response, ReadOnlyMemory<byte> key) => response.Status switch
     {

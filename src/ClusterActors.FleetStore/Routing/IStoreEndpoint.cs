@@ -26,6 +26,9 @@ internal interface IDatabaseStore : IStoreEndpoint
     /// <summary>Why it cannot be used now; null if it can.</summary>
     string? Problem { get; }
 
+    /// <summary>Why it has not answered for a second or two; null if it has.</summary>
+    string? Outage { get; }
+
     /// <summary>When the last backup was recorded, as of about a second ago.</summary>
     DateTimeOffset? LastBackup { get; }
 

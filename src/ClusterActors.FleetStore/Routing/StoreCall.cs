@@ -32,6 +32,9 @@ internal abstract class StoreCall(StoreRequest request)
     /// <summary>Whether an operator has sent it, as <c>backup import</c> does.</summary>
     public bool IsRelayed { get; init; }
 
+    /// <summary>Whether it fails during an outage of the database, and does not wait for its end.</summary>
+    public bool FailsFast { get; init; }
+
     public bool IsWrite => PartitionEndpoint.IsWrite(Request);
 
     public int Bytes => Request.Key.Length + Request.Value.Length;

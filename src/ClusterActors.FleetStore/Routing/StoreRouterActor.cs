@@ -188,6 +188,8 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
             _router.Fail(call, StoreStatus.Invalid, "the call was cancelled");
         else if (_placed.IsRefused)
             _router.Fail(call, StoreStatus.Unavailable, _placed.Problem!);
+        else if (OutageFor(call) is { } outage)
+            GiveUp(call, StoreStatus.Unavailable, $"{_router.NameOf(0)} is unavailable: {outage}");
         else if (_primaries.Length == 0)
             Wait(call, "the fleet store is being created");
         else if (call is PartitionCountCall)
@@ -197,6 +199,8 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         else
             Send(call, PartitionOf(call));
     }
+
+    private string? OutageFor(StoreCall call) => call.FailsFast ? (_local as IDatabaseStore)?.Outage : null;
 
     private void Send(StoreCall call, int partition)
     {
@@ -283,7 +287,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         RetryWaiting();
     }
 
-    private bool IsOverdue(StoreCall call, StorePeer peer, TimeSpan now) => now >= call.Deadline
+    private bool IsOverdue(StoreCall call, StorePeer peer, TimeSpan now) => now >= call.Deadline || OutageFor(call) is not null
         || (_primaries[call.Request.Partition] != peer && (!call.IsWrite || (now - call.SentAt >= MaxSilence && now - peer.LastResponseAt >= MaxSilence)));
 
     private void HandleMessage(PeerLinkEvents.Came received)

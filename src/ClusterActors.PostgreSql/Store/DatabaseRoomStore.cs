@@ -11,7 +11,7 @@ namespace ClusterActors.PostgreSql;
 
 /// <summary>The rooms in the fleet's schema. While they are idle, it answers from the poll and sends no statement of its own.</summary>
 internal sealed class DatabaseRoomStore(FleetDatabase database, StorePoller poller, ILogger log)
-    : PostgreSqlRoomStore(database.Data, ownsSource: false, schema: null, log), IBuiltInRoomStore
+    : PostgreSqlRoomStore(database.Data, ownsPool: false, schema: null, log), IBuiltInRoomStore
 {
     private readonly RoomTables _tables = new(database.Schema);
 

@@ -33,8 +33,8 @@ internal sealed class DatabaseStore : IDatabaseStore
         (_database, _router) = (database, router);
         Poller = new StorePoller(database, Respond, log);
         Rooms = new DatabaseRoomStore(database, Poller, roomLog);
-        _reads = new StatementQueue(database.Data, connections: 2);
-        _writer = new StoreWriter(database, Respond, isCommitted =>
+        _reads = new StatementQueue(database.Data, connections: 2, writes: false);
+        _writer = new StoreWriter(database, Respond, log, isCommitted =>
         {
             if (!isCommitted || Poller.IsWatching)
                 Poller.WakeUp();
@@ -57,6 +57,8 @@ internal sealed class DatabaseStore : IDatabaseStore
 
     public string? Problem => Poller.Problem;
 
+    public string? Outage => Poller.Outage;
+
     public DateTimeOffset? LastBackup => Poller.LastBackup;
 
     public async Task<string?> RecordBackupAsync()
@@ -64,7 +66,7 @@ internal sealed class DatabaseStore : IDatabaseStore
         try
         {
             await using var command = _database.Data.CreateCommand($"UPDATE {_database.Schema}.clusteractors_store_clock SET backed_up_at = now() WHERE id = 1");
-            await command.ExecuteNonQueryAsync().ConfigureAwait(false);
+            await command.ExecuteScalarAsync().ConfigureAwait(false);
             Poller.WakeUp();
             return null;
         }

@@ -1,3 +1,4 @@
+using Akka.Event;
 using ClusterActors.Actors.FleetStore;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Links;
@@ -25,6 +26,18 @@ internal sealed class DatabaseStoreFeature : INodeFeature
             stream.Use == StreamUse.Read && FleetPartitions.NumberOf(stream.Origin) == 0 ? LocalStoreFeature.StreamTo(exports, stream, source) : null);
     }
 
+    private static void ReportDisk(NodeContext node, bool isFull)
+    {
+        const string Part = "database disk";
+        const string Reason = "the disk of PostgreSQL is full, so writes fail; free space on it or enlarge it";
+        var readiness = Readiness.Of(node.System);
+        if (isFull == readiness.Impairments.ContainsKey(Part))
+            return;
+        readiness.Report(Part, isFull ? new Impairment(Reason, IsLocal: false) : null);
+        if (isFull)
+            PartLogger.Of(node.System, typeof(DatabaseStore)).Error("The disk of PostgreSQL is full, so writes fail. Free space on it or enlarge it");
+    }
+
     private static void Open(NodeContext node, FleetDatabase database)
     {
         using var logs = new NodeLoggerProvider(node.System, typeof(DatabaseRoomStore));
@@ -40,6 +53,7 @@ internal sealed class DatabaseStoreFeature : INodeFeature
         {
             if (readiness.StoreProblem is not null)
                 Report(problem);
+            ReportDisk(node, database.Data.IsDiskFull || database.Control.IsDiskFull);
         });
 
         void Report(string? problem) => readiness.StoreProblem = problem is null ? null : $"this server is waiting for PostgreSQL: {problem}";

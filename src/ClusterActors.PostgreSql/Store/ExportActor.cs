@@ -19,6 +19,9 @@ internal sealed class ExportActor(FleetDatabase database, string node) : Untyped
 
     private const int PageBytes = 1 << 20;
 
+    // The role's limits are meant for the application's statements. The second one exists since PostgreSQL 17.
+    private const string LiftTimeouts = "SELECT set_config(name, '0', true) FROM pg_settings WHERE name IN ('statement_timeout', 'transaction_timeout')";
+
     // Rooms and alarms get the keys that they have in an embedded store. See FleetRoomStore.
     private readonly string _select = $$"""
         SELECT key, coalesce(value, convert_to(record::text, 'UTF8')), {{Expiry}}, (SELECT version FROM {{database.Schema}}.clusteractors_store_clock) FROM (
@@ -98,11 +101,13 @@ internal sealed class ExportActor(FleetDatabase database, string node) : Untyped
     private async IAsyncEnumerable<BackupMessage.Fetched> ReadAsync()
     {
         await database.OpenAsync(CancellationToken.None).ConfigureAwait(false);
-        await using var command = database.Data.CreateCommand(_select);
+        await using var command = database.Data.CreateCommand(LiftTimeouts);
+        command.Add(_select);
 
         // The server sorts the rooms before it sends the first row.
         command.CommandTimeout = 600;
         await using var rows = await command.ExecuteReaderAsync().ConfigureAwait(false);
+        await rows.NextResultAsync().ConfigureAwait(false);
         for (var hasRow = await rows.ReadAsync().ConfigureAwait(false); hasRow;)
         {
             var (page, point) = (new ArrayBufferWriter<byte>(), ToVersion(rows.GetInt64(3)));

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Threading.Channels;
 using Akka.Event;
 using ClusterActors.Actors.Data;
@@ -41,6 +42,10 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     private static readonly TimeSpan PausePerNode = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
 
+    // How long polls may fail, or one may go unanswered, before that counts as an outage.
+    private static readonly TimeSpan MaxFailing = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(2);
+
     private readonly Channel<bool> _wakeUps = Channel.CreateBounded<bool>(1);
     private readonly WatchedNames<byte[]> _watched = new();
 
@@ -66,12 +71,20 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     private volatile bool _isDisposed;
     private int _watches;
 
+    // The timestamp of the first poll that has no answer, or 0.
+    private long _askedAt;
+
     // The version through which changes have been reported; null while nothing is watched. Only the loop uses it.
     private long? _position;
     private TimeSpan _idlePause = MaxPause;
 
     /// <summary>Why the database cannot be used; null if it has answered the last poll.</summary>
     public string? Problem => _problem;
+
+    /// <summary>Why the database has not answered for a while, or null. It needs no free thread, because callers that block may have taken all.</summary>
+    public string? Outage => Volatile.Read(ref _askedAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) > (_problem is null ? MaxSilence : MaxFailing)
+        ? _problem ?? Describe(new TimeoutException())
+        : null;
 
     public DateTimeOffset? LastBackup => _last?.LastBackup;
 
@@ -115,9 +128,9 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
             catch (Exception failure)
             {
                 (_problem, pause) = (Describe(failure), RetryPause);
-
-                // After a failover the address leads to the new primary, but the pool's connections do not.
-                database.Data.Clear();
+                NoteQuestion();
+                if (failure is TimeoutException)
+                    database.Data.Clear();
             }
 
             // A single failure may be just a connection that the server has closed.
@@ -138,6 +151,22 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         WakeUp();
     }
 
+    /// <summary>Waits for a write of the poll's own. Returns false if the disk is full, because reads and removals still work then.</summary>
+    private static async Task<bool> TryWriteAsync(Task write)
+    {
+        try
+        {
+            await write.WaitAsync(2 * Limit).ConfigureAwait(false);
+            return true;
+        }
+        catch (PostgresException failure) when (failure.SqlState == PostgresErrorCodes.DiskFull)
+        {
+            return false;
+        }
+    }
+
+    private void NoteQuestion() => Interlocked.CompareExchange(ref _askedAt, Stopwatch.GetTimestamp(), 0);
+
     private async Task PauseAsync(TimeSpan pause)
     {
         await Task.Delay(MinPause).ConfigureAwait(false);
@@ -152,22 +181,24 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         var isWatching = IsWatching;
         _position = isWatching ? _position : null;
         await database.OpenAsync(CancellationToken.None).WaitAsync(Limit).ConfigureAwait(false);
+        if (_last is not null)
+            NoteQuestion();
         var polled = await ReadAsync(_position ?? long.MaxValue).WaitAsync(Limit).ConfigureAwait(false);
+        Volatile.Write(ref _askedAt, 0);
         _last = polled;
         _idlePause = isWatching && PausePerNode * Math.Max(polled.Nodes, 2) is var shared && shared < MaxPause ? shared : MaxPause;
-        if (polled.HasGarbage)
-            await ExecuteAsync(StoreWriter.CommandOf(database, [])).WaitAsync(2 * Limit).ConfigureAwait(false);
+        var hasSwept = polled.HasGarbage && await TryWriteAsync(StoreWriter.SweepAsync(database)).ConfigureAwait(false);
         if (!isWatching)
-            return polled.HasGarbage;
+            return hasSwept;
 
         // If a write gets in before this takes effect, the next poll finds a gap.
         if (!polled.IsLogged)
-            await ExecuteAsync(new NpgsqlCommand($"UPDATE {database.Schema}.clusteractors_store_clock SET watched_until = now() + interval '2 min' WHERE id = 1")).WaitAsync(Limit).ConfigureAwait(false);
+            await TryWriteAsync(KeepLoggingAsync()).ConfigureAwait(false);
         if (_position is null && !polled.IsLogged)
             polled = await ReadAsync(long.MaxValue).WaitAsync(Limit).ConfigureAwait(false);
         var before = _position ??= polled.Version;
         if (before == polled.Version)
-            return polled.HasGarbage;
+            return hasSwept;
         if (await ReportAsync(before, polled.Changes).ConfigureAwait(false) is { } reported)
         {
             _position = reported;
@@ -207,7 +238,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         if (!await row.ReadAsync().ConfigureAwait(false))
             throw new InvalidOperationException($"the table {database.Schema}.clusteractors_store_clock is empty; run schema.sql again");
         if (row.GetBoolean(4))
-            throw new InvalidOperationException("the server is read-only");
+            throw command.ReadOnly();
 
         var (versions, previous, keys, bytes) = (Column<long>(5), Column<long>(6), Column<byte[]>(7), Column<int>(8));
         var changes = versions.Select((version, index) => new Change(version, previous[index], keys[index], bytes[index]));
@@ -232,11 +263,10 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         return notices;
     }
 
-    private async Task ExecuteAsync(NpgsqlCommand command)
+    private async Task KeepLoggingAsync()
     {
-        await using var owned = command;
-        await using var connection = await database.Data.OpenConnectionAsync().ConfigureAwait(false);
-        command.Connection = connection;
-        await command.ExecuteNonQueryAsync().ConfigureAwait(false);
+        await using var command = database.Data.CreateCommand(
+            $"UPDATE {database.Schema}.clusteractors_store_clock SET watched_until = now() + interval '2 min' WHERE id = 1");
+        await command.ExecuteScalarAsync().ConfigureAwait(false);
     }
 }

@@ -26,7 +26,7 @@ internal static class StoreRows
     /// <summary>Describes a failure of the database for a log or a caller, without a final period.</summary>
     public static string Describe(Exception failure) => failure switch
     {
-        TimeoutException or { InnerException: TimeoutException } => "the server does not answer",
+        TimeoutException or OperationCanceledException or { InnerException: TimeoutException } => "the server does not answer",
         PostgresException error => $"{error.MessageText} ({error.SqlState})",
         NpgsqlException { InnerException: { } cause } => $"{failure.Message}: {cause.Message.TrimEnd('.')}",
         _ => failure.Message.TrimEnd('.'),

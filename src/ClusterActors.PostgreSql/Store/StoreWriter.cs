@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using System.Threading.Channels;
+using Akka.Event;
 using ClusterActors.Actors.FleetStore;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Rooms.PostgreSql;
 using Npgsql;
 using static ClusterActors.PostgreSql.StoreRows;
 
@@ -18,37 +20,33 @@ internal sealed class StoreWriter : IDisposable
 
     private static readonly TimeSpan CheckAfter = TimeSpan.FromMilliseconds(20);
 
-    // Beyond all of Npgsql's timeouts.
+    // Beyond Npgsql's timeouts, unless the application has changed them.
     private static readonly TimeSpan AbandonAfter = TimeSpan.FromSeconds(30);
 
     private readonly Channel<StoreRequest> _waiting = Channel.CreateBounded<StoreRequest>(new BoundedChannelOptions(StoreRouter.MaxCalls) { SingleReader = true });
     private readonly FleetDatabase _database;
     private readonly Action<StoreResponse> _respond;
+    private readonly ILoggingAdapter _log;
     private readonly Action<bool> _ended;
     private long _committedAt;
 
     /// <param name="database">The database.</param>
     /// <param name="respond">Receives one response for each write.</param>
+    /// <param name="log">Receives a warning when the session of another instance was ended.</param>
     /// <param name="ended">Called after each batch, with whether it was committed.</param>
-    public StoreWriter(FleetDatabase database, Action<StoreResponse> respond, Action<bool> ended)
+    public StoreWriter(FleetDatabase database, Action<StoreResponse> respond, ILoggingAdapter log, Action<bool> ended)
     {
-        (_database, _respond, _ended) = (database, respond, ended);
+        (_database, _respond, _log, _ended) = (database, respond, log, ended);
         _ = RunAsync();
     }
 
-    /// <summary>Returns the statement for a batch. Even an empty one removes expired entries and old changes.</summary>
-    public static NpgsqlCommand CommandOf(FleetDatabase database, List<StoreRequest> batch) => new($"SELECT * FROM {database.Schema}.clusteractors_store_write($1, $2, $3, $4, $5, $6)")
+    /// <summary>Removes expired entries and old changes, as every batch does.</summary>
+    public static async Task SweepAsync(FleetDatabase database)
     {
-        Parameters =
-        {
-            Column(batch, write => write.Operation switch { StoreOperation.Put => "put", StoreOperation.Remove => "remove", _ => "add" }),
-            Column(batch, write => write.Key),
-            Column(batch, write => write.Value),
-            Column(batch, write => write.Operation == StoreOperation.Add || write.Condition.IsAny ? (long?)null : write.Condition.Version is { } version ? ToColumn(version) : 0),
-            Column(batch, write => write.LifetimeMs),
-            Column(batch, write => write.Number),
-        },
-    };
+        await using var command = database.Data.CreateCommand(StatementOf(database));
+        command.Parameters.AddRange(ParametersOf([]));
+        await command.ExecuteScalarAsync().ConfigureAwait(false);
+    }
 
     public void Add(StoreRequest write)
     {
@@ -57,6 +55,18 @@ internal sealed class StoreWriter : IDisposable
     }
 
     public void Dispose() => _waiting.Writer.TryComplete();
+
+    private static string StatementOf(FleetDatabase database) => $"SELECT * FROM {database.Schema}.clusteractors_store_write($1, $2, $3, $4, $5, $6)";
+
+    private static NpgsqlParameter[] ParametersOf(List<StoreRequest> batch) =>
+    [
+        Column(batch, write => write.Operation switch { StoreOperation.Put => "put", StoreOperation.Remove => "remove", _ => "add" }),
+        Column(batch, write => write.Key),
+        Column(batch, write => write.Value),
+        Column(batch, write => write.Operation == StoreOperation.Add || write.Condition.IsAny ? (long?)null : write.Condition.Version is { } version ? ToColumn(version) : 0),
+        Column(batch, write => write.LifetimeMs),
+        Column(batch, write => write.Number),
+    ];
 
     private static NpgsqlParameter<T[]> Column<T>(List<StoreRequest> batch, Func<StoreRequest, T> select) => Value(batch.Select(select).ToArray());
 
@@ -74,68 +84,65 @@ internal sealed class StoreWriter : IDisposable
         while (await _waiting.Reader.WaitToReadAsync().ConfigureAwait(false))
         {
             var batch = new List<StoreRequest>();
-            var status = StoreStatus.Retry;
             try
             {
-                var connection = await ConnectAsync().WaitAsync(AbandonAfter).ConfigureAwait(false);
-                for (var bytes = 0; batch.Count < MaxBatch && bytes < MaxBatchBytes && _waiting.Reader.TryRead(out var write); bytes += write.Key.Length + write.Value.Length)
-                    batch.Add(write);
-                status = StoreStatus.Unknown;
-                (await CommitAsync(connection, batch).WaitAsync(AbandonAfter).ConfigureAwait(false)).ForEach(_respond);
+                (await CommitAsync(batch).ConfigureAwait(false)).ForEach(_respond);
                 _committedAt = Stopwatch.GetTimestamp();
                 _ended(true);
             }
             catch (Exception failure)
             {
-                // After an ERROR the server has rolled the batch back. After anything else it may have committed it.
-                Fail(batch, failure is PostgresException { InvariantSeverity: "ERROR" } ? StoreStatus.Retry : status, Describe(failure));
+                Fail(batch, failure);
                 _ended(false);
+                if (failure is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable })
+                    await EndStalledAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
 
     /// <summary>Fails a batch. The writes behind it go back to the router too, which knows their deadlines.</summary>
-    private void Fail(List<StoreRequest> batch, StoreStatus status, string reason)
+    private void Fail(List<StoreRequest> batch, Exception failure)
     {
+        var (reason, status) = (Describe(failure), PooledCommand.IsRollback(failure) ? StoreStatus.Retry : StoreStatus.Unknown);
+
+        // A full disk lasts, so waiting does not help. A removal may succeed without the other writes.
+        var isFull = status == StoreStatus.Retry && failure is PostgresException { SqlState: PostgresErrorCodes.DiskFull };
         foreach (var write in batch)
-            _respond(StoreResponse.Failed(write.Id, status, reason));
+        {
+            _respond(isFull && write.Operation != StoreOperation.Remove
+                ? StoreResponse.Failed(write.Id, StoreStatus.Unavailable, $"the disk of PostgreSQL is full: {reason}")
+                : StoreResponse.Failed(write.Id, status, reason));
+        }
+
         for (var count = _waiting.Reader.Count; count > 0 && _waiting.Reader.TryRead(out var write); count--)
             _respond(StoreResponse.Failed(write.Id, StoreStatus.Retry, reason));
     }
 
-    /// <summary>Returns a connection. After a pause it checks it first, because a batch that is sent on a dead one has an unknown outcome.</summary>
-    private async Task<NpgsqlConnection> ConnectAsync()
+    private async Task EndStalledAsync()
     {
-        await _database.OpenAsync(CancellationToken.None).ConfigureAwait(false);
-        var connection = await _database.Data.OpenConnectionAsync().ConfigureAwait(false);
-        try
-        {
-            if (Stopwatch.GetElapsedTime(_committedAt) < CheckAfter)
-                return connection;
-            await using var check = new NpgsqlCommand("SELECT 1", connection) { CommandTimeout = 2 };
-            await check.ExecuteNonQueryAsync().ConfigureAwait(false);
-            return connection;
-        }
-        catch
-        {
-            await connection.DisposeAsync().ConfigureAwait(false);
-            throw;
-        }
+        if (await _database.Data.EndStalledAsync(StatementOf(_database)).ConfigureAwait(false) > 0)
+            _log.Warning("Ended the PostgreSQL session of an instance that stopped in the middle of a batch and kept the fleet store locked");
     }
 
-    /// <summary>Applies a batch, and closes the connection.</summary>
-    private async Task<List<StoreResponse>> CommitAsync(NpgsqlConnection connection, List<StoreRequest> batch)
+    /// <summary>Fills a batch with the waiting writes, and applies it. The batch is still empty if nothing was sent.</summary>
+    private async Task<List<StoreResponse>> CommitAsync(List<StoreRequest> batch)
     {
-        await using var owned = connection;
-        await using var command = CommandOf(_database, batch);
-        command.Connection = connection;
-        await using var rows = await command.ExecuteReaderAsync().ConfigureAwait(false);
+        await _database.OpenAsync(CancellationToken.None).ConfigureAwait(false);
+        await using var command = _database.Data.CreateCommand(StatementOf(_database));
+
+        // A batch that is sent on a dead connection has an unknown outcome, so the connection is checked after a pause.
+        await command.ConnectAsync(checks: Stopwatch.GetElapsedTime(_committedAt) >= CheckAfter).ConfigureAwait(false);
+        for (var bytes = 0; batch.Count < MaxBatch && bytes < MaxBatchBytes && _waiting.Reader.TryRead(out var write); bytes += write.Key.Length + write.Value.Length)
+            batch.Add(write);
+        command.Parameters.AddRange(ParametersOf(batch));
+        using var abandon = new CancellationTokenSource(AbandonAfter);
+        await using var rows = await command.ExecuteReaderAsync(abandon.Token).ConfigureAwait(false);
         var responses = new List<StoreResponse>(batch.Count);
-        while (await rows.ReadAsync().ConfigureAwait(false))
+        while (await rows.ReadAsync(abandon.Token).ConfigureAwait(false))
             responses.Add(ResponseOf(batch[responses.Count], rows));
 
         // This waits for the commit.
-        await rows.NextResultAsync().ConfigureAwait(false);
+        await rows.NextResultAsync(abandon.Token).ConfigureAwait(false);
         return responses;
     }
 }

@@ -1,4 +1,5 @@
 using ClusterActors.Actors;
+using ClusterActors.Actors.FleetStore;
 using ClusterActors.Web.Applications;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
@@ -55,7 +56,8 @@ public static class ClusterActorsWebExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         AddStore(builder.Services).AddOptions<KeyManagementOptions>()
-            .Configure<IFleetStore, ILogger<FleetKeyRepository>>((options, store, log) => options.XmlRepository = new FleetKeyRepository(store, log));
+            .Configure<IFleetStore, ILogger<FleetKeyRepository>>((options, store, log) =>
+                options.XmlRepository = new FleetKeyRepository(FleetStoreService.FailingFast(store), log));
         return builder;
     }
 

@@ -1,13 +1,14 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using ClusterActors.Actors.FleetStore;
 using ClusterActors.Protocol.Data;
 using Microsoft.Extensions.Caching.Distributed;
 
 namespace ClusterActors.Web.Applications;
 
 /// <summary>An <see cref="IDistributedCache"/> in the fleet store. An entry holds its <see cref="Expiry"/>, followed by the value.</summary>
-internal sealed class FleetCache(IFleetStore store, TimeProvider time) : IDistributedCache
+internal sealed class FleetCache(IFleetStore fleetStore, TimeProvider time) : IDistributedCache
 {
     /// <summary>When an entry expires, in Unix milliseconds. The store's own expiry only frees the space, because it is at least 1 s.</summary>
     /// <param name="At">The current expiry.</param>
@@ -42,6 +43,8 @@ internal sealed class FleetCache(IFleetStore store, TimeProvider time) : IDistri
 
     private const long MaxMarginMs = 60_000;
 
+    private readonly IFleetStore _store = FleetStoreService.FailingFast(fleetStore);
+
     private long Now => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public byte[]? Get(string key) => Blocking.Wait(GetAsync(key));
@@ -55,7 +58,7 @@ internal sealed class FleetCache(IFleetStore store, TimeProvider time) : IDistri
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
     {
         var name = NameOf(key);
-        if (await store.GetAsync(name, token).ConfigureAwait(false) is not { } entry)
+        if (await _store.GetAsync(name, token).ConfigureAwait(false) is not { } entry)
             return null;
         var (expiry, now) = (Expiry.Read(entry.Value.Span), Now);
         if (expiry.At <= now)
@@ -65,7 +68,7 @@ internal sealed class FleetCache(IFleetStore store, TimeProvider time) : IDistri
         {
             // If the condition fails, another caller has renewed, replaced or removed the entry.
             var renewed = expiry.Renew(now);
-            await store.TryPutAsync(name, renewed.Prepend(value), entry.Version, renewed.LifetimeFrom(now), token).ConfigureAwait(false);
+            await _store.TryPutAsync(name, renewed.Prepend(value), entry.Version, renewed.LifetimeFrom(now), token).ConfigureAwait(false);
         }
 
         return value;
@@ -83,12 +86,12 @@ internal sealed class FleetCache(IFleetStore store, TimeProvider time) : IDistri
             throw new ArgumentOutOfRangeException(nameof(options), options.AbsoluteExpiration, "The absolute expiration must be in the future.");
         var latest = Math.Min(absolute, now + MillisecondsOf(options.AbsoluteExpirationRelativeToNow) ?? long.MaxValue);
         var expiry = new Expiry(0, latest, MillisecondsOf(options.SlidingExpiration) ?? 0).Renew(now);
-        return store.PutAsync(NameOf(key), expiry.Prepend(value), expiry.LifetimeFrom(now), token);
+        return _store.PutAsync(NameOf(key), expiry.Prepend(value), expiry.LifetimeFrom(now), token);
     }
 
     public Task RefreshAsync(string key, CancellationToken token = default) => GetAsync(key, token);
 
-    public Task RemoveAsync(string key, CancellationToken token = default) => store.RemoveAsync(NameOf(key), token);
+    public Task RemoveAsync(string key, CancellationToken token = default) => _store.RemoveAsync(NameOf(key), token);
 
     private static long? MillisecondsOf(TimeSpan? period) => period is { } given ? (long)Math.Ceiling(given.TotalMilliseconds) : null;
 

@@ -1,0 +1,160 @@
+using System.Data;
+using System.Diagnostics;
+using System.Threading.Channels;
+using Npgsql;
+
+namespace ClusterActors.Rooms.PostgreSql;
+
+/// <summary>
+/// Up to <paramref name="size"/> connections to the primary. If the server refuses a new one, as after a change of the password, the callers
+/// share those that are open. Npgsql's pool would fail the callers, and closes all its connections when one ends. Thread-safe.
+/// </summary>
+internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposable
+{
+    // Such a session has received a part of a batch, and nothing more for seconds. No timeout of the server covers that state.
+    private const string EndStalled = """
+        SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity
+        WHERE datname = current_database() AND query = ANY ($1) AND backend_xid IS NOT NULL
+            AND state = 'active' AND wait_event = 'ClientRead' AND query_start < now() - interval '5 s'
+        """;
+
+    private static readonly TimeSpan RentTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DiskFullFor = TimeSpan.FromSeconds(10);
+
+    private readonly Channel<Session> _idle = Channel.CreateBounded<Session>(size);
+    private volatile bool _isDisposed;
+
+    // The connections that are open, and those together with the ones that are being opened.
+    private int _open;
+    private int _reserved;
+
+    // Timestamps, or 0.
+    private long _refusedAt;
+    private long _exhaustedAt;
+    private long _diskFullAt;
+
+    public DatabaseHosts Hosts => hosts;
+
+    /// <summary>Whether the server has rejected a statement for lack of disk space in the last seconds.</summary>
+    public bool IsDiskFull => IsRecent(ref _diskFullAt, DiskFullFor);
+
+    /// <summary>Creates a transaction that begins with a statement. It takes a connection when it runs.</summary>
+    public PooledCommand CreateCommand(string sql) => new(this, sql);
+
+    /// <summary>Opens a connection outside the pool. The caller closes it.</summary>
+    public async Task<NpgsqlConnection> OpenConnectionAsync() => (await hosts.OpenAsync().ConfigureAwait(false)).Connection;
+
+    /// <summary>Replaces the connections of all pools, as soon as a new one can be opened.</summary>
+    public void Clear() => hosts.Suspect(hosts.Current, hasFailed: true);
+
+    /// <summary>Ends the sessions whose client has vanished or frozen in one of these statements, which frees their locks. Returns their number.</summary>
+    public async Task<long> EndStalledAsync(params string[] statements)
+    {
+        await using var command = CreateCommand(EndStalled);
+        command.Parameters.Add(new NpgsqlParameter<string[]> { TypedValue = statements });
+        return (long)(await command.ExecuteScalarAsync().ConfigureAwait(false))!;
+    }
+
+    public void NoteFailure(Exception failure)
+    {
+        if (failure is PostgresException { SqlState: PostgresErrorCodes.DiskFull })
+            Volatile.Write(ref _diskFullAt, Stopwatch.GetTimestamp());
+    }
+
+    /// <summary>Takes a connection. Pass it to <see cref="Return"/> or <see cref="Discard"/> afterwards.</summary>
+    public async ValueTask<Session> RentAsync(CancellationToken cancellation)
+    {
+        var (started, opening) = (Stopwatch.GetTimestamp(), (Task<Exception?>?)null);
+        while (true)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            if (!_idle.Reader.TryRead(out var session))
+            {
+                cancellation.ThrowIfCancellationRequested();
+                if (opening is not { IsCompleted: false })
+                {
+                    var failure = opening is null ? null : await opening.ConfigureAwait(false);
+                    if ((failure is not null && Volatile.Read(ref _open) == 0) || Stopwatch.GetElapsedTime(started) > RentTimeout)
+                        throw failure ?? new NpgsqlException("All connections to PostgreSQL are busy");
+                    opening = TryReserve() ? AddAsync() : opening;
+                }
+
+                session = await WaitAsync(opening).ConfigureAwait(false);
+            }
+
+            if (_idle.Reader.Count == 0)
+                Volatile.Write(ref _exhaustedAt, Stopwatch.GetTimestamp());
+            if (session is null)
+                continue;
+            if (ReferenceEquals(session.Server, hosts.Current) && !(Stopwatch.GetElapsedTime(session.OpenedAt) > hosts.Lifetime))
+                return session;
+            Discard(session, Task.CompletedTask);
+        }
+    }
+
+    public void Return(Session session)
+    {
+        var isSpare = _idle.Reader.Count > 0 && !IsRecent(ref _exhaustedAt, hosts.SpareLifetime);
+        if (isSpare || session.Connection.State != ConnectionState.Open || !_idle.Writer.TryWrite(session))
+            Discard(session, Task.CompletedTask);
+    }
+
+    /// <summary>Frees the place of a connection now, and closes it after its operation.</summary>
+    public void Discard(Session session, Task operation)
+    {
+        _ = DatabaseHosts.CloseAfterAsync(operation, session.Connection);
+        Interlocked.Decrement(ref _open);
+        Interlocked.Decrement(ref _reserved);
+    }
+
+    public void Dispose()
+    {
+        _isDisposed = true;
+        _idle.Writer.TryComplete();
+        while (_idle.Reader.TryRead(out var session))
+            Discard(session, Task.CompletedTask);
+    }
+
+    private static bool IsRecent(ref long timestamp, TimeSpan period) => Volatile.Read(ref timestamp) is not 0 and var at && Stopwatch.GetElapsedTime(at) < period;
+
+    private bool TryReserve()
+    {
+        if (Interlocked.Increment(ref _reserved) <= size && (Volatile.Read(ref _open) == 0 || !IsRecent(ref _refusedAt, RefusalPause)))
+            return true;
+        Interlocked.Decrement(ref _reserved);
+        return false;
+    }
+
+    /// <summary>Opens a connection for the first caller that waits. Returns the failure, if any.</summary>
+    private async Task<Exception?> AddAsync()
+    {
+        var server = hosts.Current;
+        try
+        {
+            var session = await hosts.OpenAsync().ConfigureAwait(false);
+            Interlocked.Increment(ref _open);
+            Return(session);
+            return null;
+        }
+        catch (Exception failure)
+        {
+            if (Volatile.Read(ref _open) > 0 && server == hosts.Current)
+                Volatile.Write(ref _refusedAt, Stopwatch.GetTimestamp());
+            Interlocked.Decrement(ref _reserved);
+            return failure;
+        }
+    }
+
+    /// <summary>Waits in line for a connection. Returns null after a moment, or when the caller's own attempt has ended.</summary>
+    private async Task<Session?> WaitAsync(Task? opening)
+    {
+        using var stop = new CancellationTokenSource(LookAgainAfter);
+        var next = _idle.Reader.ReadAsync(stop.Token).AsTask();
+        await Task.WhenAny(next, opening is { IsCompleted: false } ? opening : next).ConfigureAwait(false);
+        await stop.CancelAsync().ConfigureAwait(false);
+        await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return next.IsCompletedSuccessfully ? await next.ConfigureAwait(false) : null;
+    }
+}

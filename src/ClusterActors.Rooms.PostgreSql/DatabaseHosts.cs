@@ -1,0 +1,229 @@
+using System.Diagnostics;
+using System.Transactions;
+using Npgsql;
+
+namespace ClusterActors.Rooms.PostgreSql;
+
+/// <summary>The server that accepts writes. A new object with the same values means that the earlier connections are suspect.</summary>
+/// <param name="Source">Opens connections to its host.</param>
+/// <param name="StartedAt">When its process started, which tells the servers behind one name apart.</param>
+internal sealed record Primary(NpgsqlDataSource Source, string StartedAt);
+
+/// <summary>An open connection, its server, and the timestamp of its opening.</summary>
+internal sealed record Session(NpgsqlConnection Connection, Primary Server, long OpenedAt);
+
+/// <summary>
+/// Follows the primary through failovers. When a statement fails or is slow, it asks the hosts on new connections, and stays with the
+/// current one if that still accepts writes. A search that finds nothing changes nothing, so connections that work are kept. Thread-safe.
+/// </summary>
+/// <remarks>Npgsql's own choice waits for a silent host on every attempt, and avoids a healthy one after a single ended connection.</remarks>
+internal sealed class DatabaseHosts : IDisposable
+{
+    public const string ReadOnly = "The server is read-only";
+
+    private const string Identify = "SELECT CASE current_setting('transaction_read_only') WHEN 'off' THEN extract(epoch FROM pg_postmaster_start_time())::text END";
+
+    private static readonly TimeSpan SlowAfter = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(500);
+
+    // Npgsql's own timeout does not cover a password provider.
+    private static readonly TimeSpan MinOpenLimit = TimeSpan.FromSeconds(12);
+
+    private readonly NpgsqlDataSource[] _sources;
+    private readonly NpgsqlDataSource? _borrowed;
+    private readonly Activity? _unsampled;
+    private readonly TimeSpan _openLimit;
+    private volatile Primary? _current;
+    private Lazy<Task<Primary>>? _search;
+    private bool _hasFailed;
+    private long _foundAt;
+
+    /// <summary>Connects to the hosts of a connection string from <see cref="ConnectionDefaults.Parse"/>.</summary>
+    public DatabaseHosts(NpgsqlConnectionStringBuilder settings, Action<NpgsqlDataSourceBuilder>? configure = null)
+    {
+        _sources = ConnectionDefaults.CreateSources(settings, configure);
+        _openLimit = TimeSpan.FromSeconds(Math.Max(settings.Timeout, MinOpenLimit.TotalSeconds));
+        (Lifetime, SpareLifetime) = (settings.ConnectionLifetime > 0 ? TimeSpan.FromSeconds(settings.ConnectionLifetime) : null, TimeSpan.FromMinutes(5));
+    }
+
+    /// <summary>Borrows connections from the application's data source, which it does not dispose of.</summary>
+    public DatabaseHosts(NpgsqlDataSource source)
+    {
+        _sources = [source is NpgsqlMultiHostDataSource several ? several.WithTargetSession(TargetSessionAttributes.ReadWrite) : source];
+
+        // That source tries its hosts one after another.
+        var settings = new NpgsqlConnectionStringBuilder(source.ConnectionString);
+        _openLimit = MinOpenLimit + TimeSpan.FromSeconds(settings.Timeout * (settings.Host ?? "").AsSpan().Count(','));
+        var ambient = Activity.Current;
+        _unsampled = new Activity("clusteractors").SetParentId(ActivityTraceId.CreateRandom(), ActivitySpanId.CreateRandom()).Start();
+        (Activity.Current, _borrowed, SpareLifetime) = (ambient, source, SlowAfter);
+    }
+
+    /// <summary>The primary that was found last; null before the first.</summary>
+    public Primary? Current => _current;
+
+    /// <summary>How long a connection may be used; null for ever.</summary>
+    public TimeSpan? Lifetime { get; }
+
+    /// <summary>How long a pool keeps connections that it does not need.</summary>
+    public TimeSpan SpareLifetime { get; }
+
+    /// <summary>Closes a connection as soon as its abandoned operation has ended.</summary>
+    public static async Task CloseAfterAsync(Task operation, NpgsqlConnection connection)
+    {
+        await operation.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await connection.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Gives the spans of the calling async method a parent that is not sampled, if the application's data source creates any.</summary>
+    public void LeaveTraces() => Activity.Current = _unsampled;
+
+    /// <summary>Searches in the background, because a server has failed or is slow.</summary>
+    /// <param name="server">The server.</param>
+    /// <param name="hasFailed">Whether an open connection has failed. The others are then replaced, if a new one can be opened.</param>
+    public void Suspect(Primary? server, bool hasFailed)
+    {
+        if (!ReferenceEquals(server, _current) || (!hasFailed && Stopwatch.GetElapsedTime(Volatile.Read(ref _foundAt)) < SlowAfter))
+            return;
+        if (hasFailed)
+            Volatile.Write(ref _hasFailed, true);
+        _ = ObserveAsync(SearchAsync());
+
+        static async Task ObserveAsync(Task search) => await search.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Waits for an operation, unless it is slow and another server has become the primary.</summary>
+    public async Task WaitAsync(Task operation, Primary server, CancellationToken cancellation)
+    {
+        for (var pause = SlowAfter; ; pause = Step)
+        {
+            await operation.WaitAsync(pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (operation.IsCompleted)
+                break;
+            cancellation.ThrowIfCancellationRequested();
+            if (server != _current)
+                throw new NpgsqlException("The server does not answer, and another one has become the primary");
+            Suspect(_current, hasFailed: false);
+        }
+
+        await operation.ConfigureAwait(false);
+    }
+
+    /// <summary>Opens a connection to the primary. The caller closes it.</summary>
+    public async Task<Session> OpenAsync()
+    {
+        var server = _current ?? await SearchAsync().ConfigureAwait(false);
+        try
+        {
+            // A restart, or a name that leads elsewhere now, must not leave the connections on two servers.
+            var session = await OpenAsync(server.Source, server).ConfigureAwait(false);
+            var current = session.Server != server && ReferenceEquals(server, _current) ? Adopt(session.Server) : _current!;
+            return session.Server == current ? session with { Server = current } : session;
+        }
+        catch
+        {
+            Suspect(server, hasFailed: false);
+            throw;
+        }
+    }
+
+    public void Dispose()
+    {
+        foreach (var source in _borrowed is null ? _sources : [])
+            source.Dispose();
+    }
+
+    private async Task<string> IdentifyAsync(NpgsqlConnection connection, CancellationToken cancellation)
+    {
+        LeaveTraces();
+        await connection.OpenAsync(cancellation).ConfigureAwait(false);
+        await using var command = new NpgsqlCommand(Identify, connection) { CommandTimeout = 5 };
+        if (await command.ExecuteScalarAsync(cancellation).ConfigureAwait(false) is string startedAt)
+            return startedAt;
+
+        // After a switchover the name leads to the new primary, but the connections in the application's pool do not.
+        _borrowed?.Clear();
+        throw new NpgsqlException(ReadOnly);
+    }
+
+    private async Task<Session> OpenAsync(NpgsqlDataSource source, Primary? server)
+    {
+        // An application's TransactionScope must not capture the connection.
+        using var scope = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
+        using var limit = new CancellationTokenSource(_openLimit);
+        var connection = source.CreateConnection();
+        var opening = IdentifyAsync(connection, limit.Token);
+        try
+        {
+            await (server is null ? opening.WaitAsync(limit.Token) : WaitAsync(opening, server, limit.Token)).ConfigureAwait(false);
+            return new Session(connection, new Primary(source, await opening.ConfigureAwait(false)), Stopwatch.GetTimestamp());
+        }
+        catch (Exception failure)
+        {
+            _ = CloseAfterAsync(opening, connection);
+            if (failure is OperationCanceledException)
+                throw new NpgsqlException("The server or the password provider does not answer", failure);
+            throw;
+        }
+    }
+
+    private Task<Primary> SearchAsync()
+    {
+        if (Volatile.Read(ref _search) is var last && last?.Value is null or { IsCompleted: true })
+            Interlocked.CompareExchange(ref _search, new(FindAsync), last);
+        return Volatile.Read(ref _search)!.Value;
+    }
+
+    private async Task<Primary> FindAsync()
+    {
+        // The current host has a head start. While a silent host keeps the search open, the others are asked again.
+        using var ended = new CancellationTokenSource();
+        var sources = _sources.OrderBy(source => source != _current?.Source).ToList();
+        var first = sources.Select((source, rank) => ProbeAsync(source, rank * Step, ended.Token)).ToList();
+        var latest = first.ToList();
+        for (var pending = first.ToList(); pending.Count > 0;)
+        {
+            var probe = await Task.WhenAny(pending).ConfigureAwait(false);
+            if (await probe.ConfigureAwait(false) is ({ } found, _))
+            {
+                await ended.CancelAsync().ConfigureAwait(false);
+                return Adopt(found);
+            }
+
+            pending.Remove(probe);
+            var index = latest.IndexOf(probe);
+            if (first.Exists(attempt => !attempt.IsCompleted))
+                pending.Add(latest[index] = ProbeAsync(sources[index], Step, ended.Token));
+        }
+
+        var failures = (await Task.WhenAll(latest).ConfigureAwait(false)).Select(probe => probe.Failure!).ToList();
+        throw failures is [var only] ? only
+            : new NpgsqlException($"No host accepts writes: {string.Join("; ", failures.Select(failure => failure.Message.TrimEnd('.')))}");
+    }
+
+    private Primary Adopt(Primary found)
+    {
+        Volatile.Write(ref _foundAt, Stopwatch.GetTimestamp());
+        if (!Interlocked.Exchange(ref _hasFailed, false) && found == _current)
+            return _current;
+        if (_current is not null)
+            _borrowed?.Clear();
+        return _current = found;
+    }
+
+    private async Task<(Primary? Found, Exception? Failure)> ProbeAsync(NpgsqlDataSource source, TimeSpan delay, CancellationToken ended)
+    {
+        try
+        {
+            await Task.Delay(delay, ended).ConfigureAwait(false);
+            var session = await OpenAsync(source, server: null).ConfigureAwait(false);
+            await session.Connection.DisposeAsync().ConfigureAwait(false);
+            return (session.Server, null);
+        }
+        catch (Exception failure)
+        {
+            (_borrowed as NpgsqlMultiHostDataSource)?.ClearDatabaseStates();
+            return (null, failure);
+        }
+    }
+}

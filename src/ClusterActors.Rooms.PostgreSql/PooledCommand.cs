@@ -1,0 +1,135 @@
+using System.Data;
+using Npgsql;
+
+namespace ClusterActors.Rooms.PostgreSql;
+
+/// <summary>
+/// Statements that run once, as one transaction and in one round trip, on a connection of a <see cref="ConnectionPool"/>. They leave nothing
+/// in the session, because PgBouncer shares it. A write is durable only when <see cref="DisposeAsync"/> has succeeded too.
+/// </summary>
+internal sealed class PooledCommand : IAsyncDisposable
+{
+    // The database's default may be stricter, and then concurrent writers fail. The setting ends with the transaction. SET TRANSACTION would
+    // log a warning without BEGIN.
+    private const string ReadCommitted = "SET transaction_isolation = 'read committed'";
+
+    private readonly NpgsqlBatch _batch = new();
+    private readonly ConnectionPool _pool;
+    private Session? _session;
+    private Task _operation = Task.CompletedTask;
+    private bool _hasFailed;
+    private bool _isUnconfirmed;
+
+    public PooledCommand(ConnectionPool pool, string sql)
+    {
+        _pool = pool;
+        Add(ReadCommitted);
+        Parameters = Add(sql);
+    }
+
+    /// <summary>The parameters of the first statement.</summary>
+    public NpgsqlParameterCollection Parameters { get; }
+
+    /// <summary>How many seconds the server may be silent; null for <c>Command Timeout</c>.</summary>
+    public int? CommandTimeout { get; set; }
+
+    /// <summary>
+    /// Whether a failure proves that the server has rolled the transaction back. A pooler's own errors name no routine of the server, and can
+    /// follow a commit.
+    /// </summary>
+    public static bool IsRollback(Exception failure) =>
+        failure is PostgresException { InvariantSeverity: "ERROR", Routine: not null, SqlState: not ['0', '8', ..] };
+
+    /// <summary>Appends one statement, without a semicolon, and returns its parameters.</summary>
+    public NpgsqlParameterCollection Add(string sql)
+    {
+        var statement = new NpgsqlBatchCommand(sql);
+        _batch.BatchCommands.Add(statement);
+        return statement.Parameters;
+    }
+
+    /// <summary>Takes the connection early. Nothing has been sent if this fails.</summary>
+    /// <param name="checks">Whether to spend a round trip on finding out that the connection works.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    public async Task ConnectAsync(bool checks, CancellationToken cancellation = default)
+    {
+        _session = await _pool.RentAsync(cancellation).ConfigureAwait(false);
+        _session.Connection.Notice += OnNotice;
+        if (checks)
+            await WaitAsync(CheckAsync(_session.Connection), cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Sends the statements. The reader is at the first one that returns rows, and the last rows arrive before the commit.</summary>
+    public async Task<NpgsqlDataReader> ExecuteReaderAsync(CancellationToken cancellation = default)
+    {
+        if (_session is null)
+            await ConnectAsync(checks: false, cancellation).ConfigureAwait(false);
+        (_batch.Connection, _batch.Timeout) = (_session!.Connection, CommandTimeout ?? _session.Connection.CommandTimeout);
+        _pool.Hosts.LeaveTraces();
+        var reading = _batch.ExecuteReaderAsync(cancellation);
+        await WaitAsync(reading, cancellation).ConfigureAwait(false);
+        return await reading.ConfigureAwait(false);
+    }
+
+    /// <summary>Runs the statements and returns the connection to its pool. The result is the first value of their rows, if any.</summary>
+    public async Task<object?> ExecuteScalarAsync(CancellationToken cancellation = default)
+    {
+        await using var self = this;
+        await using var rows = await ExecuteReaderAsync(cancellation).ConfigureAwait(false);
+        return await rows.ReadAsync(cancellation).ConfigureAwait(false) ? rows.GetValue(0) : null;
+    }
+
+    /// <summary>Gives up the connection because its server accepts no writes, and returns the exception to throw.</summary>
+    public NpgsqlException ReadOnly()
+    {
+        _hasFailed = true;
+        return new NpgsqlException(DatabaseHosts.ReadOnly);
+    }
+
+    /// <summary>Returns the connection. Dispose of the reader first.</summary>
+    /// <exception cref="NpgsqlException">The server has reported a commit that its synchronous standby has not confirmed.</exception>
+    public ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _session, null) is not { } session)
+            return default;
+        session.Connection.Notice -= OnNotice;
+        if (_hasFailed || session.Connection.State != ConnectionState.Open)
+        {
+            _pool.Discard(session, _operation);
+            _pool.Hosts.Suspect(session.Server, hasFailed: true);
+        }
+        else
+        {
+            _batch.Dispose();
+            _pool.Return(session);
+        }
+
+        return _isUnconfirmed
+            ? ValueTask.FromException(new NpgsqlException("The wait for the synchronous standby was cancelled, so a failover can lose the write"))
+            : default;
+    }
+
+    private async Task CheckAsync(NpgsqlConnection connection)
+    {
+        _pool.Hosts.LeaveTraces();
+        await using var check = new NpgsqlCommand("SELECT 1", connection) { CommandTimeout = 2 };
+        await check.ExecuteNonQueryAsync().ConfigureAwait(false);
+    }
+
+    private async Task WaitAsync(Task operation, CancellationToken cancellation)
+    {
+        try
+        {
+            await _pool.Hosts.WaitAsync(_operation = operation, _session!.Server, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            _hasFailed = !IsRollback(failure) || failure is PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction };
+            _pool.NoteFailure(failure);
+            throw;
+        }
+    }
+
+    // The text of the warning depends on the server's language.
+    private void OnNotice(object sender, NpgsqlNoticeEventArgs arguments) => _isUnconfirmed |= arguments.Notice.Routine == "SyncRepWaitForLSN";
+}
