@@ -17,6 +17,13 @@ internal static partial class FleetSchema
             AND NOT EXISTS (SELECT FROM pg_proc JOIN pg_namespace ON pg_namespace.oid = pronamespace WHERE nspname = $1 AND proname = wanted))
         """;
 
+    // Version 0.8 gave the function no comment. Only its owner may replace it, and it keeps working otherwise.
+    private const string FindOutdated = """
+        SELECT FROM pg_proc JOIN pg_namespace ON pg_namespace.oid = pronamespace
+        WHERE nspname = $1 AND proname = 'clusteractors_store_write' AND obj_description(pg_proc.oid, 'pg_proc') IS NULL
+            AND pg_has_role(proowner, 'USAGE') AND has_schema_privilege(pronamespace, 'CREATE')
+        """;
+
     /// <summary>The script that creates the tables in the current schema.</summary>
     public static string Script { get; } = RoomTables.ReadScript(typeof(FleetSchema).Assembly);
 
@@ -30,7 +37,11 @@ internal static partial class FleetSchema
         source.Hosts.LeaveTraces();
         await using var connection = await source.OpenConnectionAsync().ConfigureAwait(false);
         if (await FindMissingAsync(connection, name).ConfigureAwait(false) is (_, null))
+        {
+            await UpgradeAsync(connection, name, quoted).ConfigureAwait(false);
             return;
+        }
+
         await using var transaction = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted).ConfigureAwait(false);
         await RunAsync(connection, Lock).ConfigureAwait(false);
         if (await FindMissingAsync(connection, name).ConfigureAwait(false) is not (var hasSchema, { } missing))
@@ -47,6 +58,17 @@ internal static partial class FleetSchema
                 failure);
         }
 
+        await transaction.CommitAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Replaces the function of version 0.8. The rest of the script would lock the tables of a running fleet.</summary>
+    private static async Task UpgradeAsync(NpgsqlConnection connection, string name, string quoted)
+    {
+        await using var find = new NpgsqlCommand($"SELECT EXISTS ({FindOutdated})", connection) { Parameters = { new() { Value = name } } };
+        if (await find.ExecuteScalarAsync().ConfigureAwait(false) is false)
+            return;
+        await using var transaction = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted).ConfigureAwait(false);
+        await RunAsync(connection, $"{Lock}; SET LOCAL search_path = {quoted}; {Function().Match(Script).Value}").ConfigureAwait(false);
         await transaction.CommitAsync().ConfigureAwait(false);
     }
 
@@ -67,4 +89,7 @@ internal static partial class FleetSchema
 
     [GeneratedRegex(@"^CREATE [A-Z ]+ (?:IF NOT EXISTS|FUNCTION) (\w+)", RegexOptions.Multiline)]
     private static partial Regex Created();
+
+    [GeneratedRegex("CREATE OR REPLACE FUNCTION .+COMMENT ON FUNCTION [^;]+;", RegexOptions.Singleline)]
+    private static partial Regex Function();
 }

@@ -35,7 +35,8 @@ CREATE TABLE IF NOT EXISTS clusteractors_store (
 
 CREATE INDEX IF NOT EXISTS clusteractors_store_expiry ON clusteractors_store (expires_at) WHERE expires_at IS NOT NULL;
 
--- One row with the last version. Writers hold its lock until they commit, so versions become visible in their order.
+-- One row. Writers hold its lock until they commit, so versions become visible in their order. The last version is the greater of this one
+-- and the last change. The row is rarely updated, because every writer would read all its old copies while a long transaction keeps them.
 CREATE TABLE IF NOT EXISTS clusteractors_store_clock (
     id integer PRIMARY KEY,
     version bigint NOT NULL,
@@ -45,6 +46,7 @@ CREATE TABLE IF NOT EXISTS clusteractors_store_clock (
 INSERT INTO clusteractors_store_clock VALUES (1, 0, now()) ON CONFLICT DO NOTHING;
 
 -- The changes of the last minute, while an instance watches. Each names the one before it, so a reader notices any gap.
+-- Without a watcher, a batch leaves one row of the kind gap.
 CREATE TABLE IF NOT EXISTS clusteractors_store_changes (
     version bigint PRIMARY KEY,
     previous bigint NOT NULL,
@@ -64,6 +66,11 @@ DECLARE
     moment timestamptz;
     micros bigint;
     latest bigint;
+    earlier bigint;
+    since bigint;
+    is_sweep boolean := cardinality(kinds) = 0 OR keys[1] = decode('ff', 'hex');
+    is_logged boolean;
+    moves_clock boolean;
     op record;
     stored text;
     expiry timestamptz;
@@ -71,11 +78,17 @@ BEGIN
     SELECT * INTO STRICT clock FROM clusteractors_store_clock WHERE id = 1 FOR UPDATE;
     moment := clock_timestamp();
     micros := extract(epoch FROM moment) * 1000000;
-    latest := clock.version;
+    SELECT coalesce(max(version), clock.version) INTO earlier FROM clusteractors_store_changes WHERE version > clock.version;
+    latest := earlier;
+    is_logged := clock.watched_until + interval '105 s' > moment;
+
+    -- A batch removes only what has become old since the one before, so it never reads the removed rows that a long transaction keeps.
+    -- A sweep removes the rest. It is empty, or removes the impossible key 0xFF with the time to start from as its amount.
+    since := CASE WHEN is_sweep THEN coalesce(amounts[1], 0) ELSE earlier - 2000 END;
 
     FOR op IN
         (SELECT 'expire' AS kind, key, NULL::bytea AS content, NULL::bigint AS expected, 0::bigint AS lifetime, 0::bigint AS amount, 0 AS place
-            FROM clusteractors_store WHERE expires_at <= moment ORDER BY expires_at LIMIT 1000)
+            FROM clusteractors_store WHERE expires_at BETWEEN to_timestamp(since / 1e6) AND moment ORDER BY expires_at LIMIT 1000)
         UNION ALL SELECT * FROM unnest(kinds, keys, contents, expected_versions, lifetimes, amounts) WITH ORDINALITY
         ORDER BY place
     LOOP
@@ -116,7 +129,7 @@ BEGIN
                 DELETE FROM clusteractors_store WHERE key = op.key;
             END IF;
 
-            IF clock.watched_until > moment THEN
+            IF is_logged THEN
                 INSERT INTO clusteractors_store_changes VALUES (entry_version, latest, op.kind, op.key, op.content);
             END IF;
 
@@ -128,10 +141,21 @@ BEGIN
         END IF;
     END LOOP;
 
-    UPDATE clusteractors_store_clock SET version = latest WHERE id = 1 AND version <> latest;
+    -- An instance of version 0.8 reads only the clock, and watches further ahead. Removals must not need space, because the disk may be full.
+    moves_clock := clock.version < micros - 10000000 OR clock.watched_until > moment + interval '20 s'
+        OR (NOT is_sweep AND kinds <@ '{remove}' AND NOT is_logged);
+    IF moves_clock THEN
+        UPDATE clusteractors_store_clock SET version = latest WHERE id = 1 AND version <> latest;
+    ELSIF latest <> earlier AND NOT is_logged THEN
+        INSERT INTO clusteractors_store_changes VALUES (latest, -1, 'gap', '', NULL);
+    END IF;
+
     DELETE FROM clusteractors_store_changes WHERE version = ANY (ARRAY(
-        SELECT version FROM clusteractors_store_changes WHERE version < micros - 60000000 ORDER BY version LIMIT 2000));
+        SELECT version FROM clusteractors_store_changes WHERE version >= since - 60000000 AND version < micros - 60000000 ORDER BY version LIMIT 2000));
 END $$;
+
+-- Instances replace a function without this comment, if their role may.
+COMMENT ON FUNCTION clusteractors_store_write IS 'revision 2';
 
 -- Rooms. These are the tables of the package ClusterActors.Rooms.PostgreSql.
 CREATE TABLE IF NOT EXISTS clusteractors_rooms (

@@ -21,9 +21,11 @@ internal sealed class DatabaseHosts : IDisposable
 {
     public const string ReadOnly = "The server is read-only";
 
-    private const string Identify = "SELECT CASE current_setting('transaction_read_only') WHEN 'off' THEN extract(epoch FROM pg_postmaster_start_time())::text END";
+    private const string Identify =
+        "SELECT CASE current_setting('transaction_read_only') WHEN 'off' THEN extract(epoch FROM pg_postmaster_start_time())::text END";
 
-    private static readonly TimeSpan SlowAfter = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan SlowAfter = TimeSpan.FromSeconds(2);
+
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(500);
 
     // Npgsql's own timeout does not cover a password provider.
@@ -43,7 +45,8 @@ internal sealed class DatabaseHosts : IDisposable
     {
         _sources = ConnectionDefaults.CreateSources(settings, configure);
         _openLimit = TimeSpan.FromSeconds(Math.Max(settings.Timeout, MinOpenLimit.TotalSeconds));
-        (Lifetime, SpareLifetime) = (settings.ConnectionLifetime > 0 ? TimeSpan.FromSeconds(settings.ConnectionLifetime) : null, TimeSpan.FromMinutes(5));
+        Lifetime = settings.ConnectionLifetime > 0 ? TimeSpan.FromSeconds(settings.ConnectionLifetime) : null;
+        SpareLifetime = TimeSpan.FromSeconds(settings.ConnectionIdleLifetime);
     }
 
     /// <summary>Borrows connections from the application's data source, which it does not dispose of.</summary>

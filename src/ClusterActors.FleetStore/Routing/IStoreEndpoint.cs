@@ -26,11 +26,11 @@ internal interface IDatabaseStore : IStoreEndpoint
     /// <summary>Why it cannot be used now; null if it can.</summary>
     string? Problem { get; }
 
-    /// <summary>Why it has not answered for a second or two; null if it has.</summary>
-    string? Outage { get; }
-
     /// <summary>When the last backup was recorded, as of about a second ago.</summary>
     DateTimeOffset? LastBackup { get; }
+
+    /// <summary>Returns why reads or writes have had no answer for a second or two, or null.</summary>
+    string? OutageOf(bool isWrite);
 
     /// <summary>Records that a backup is complete. Returns why that has failed, or null.</summary>
     Task<string?> RecordBackupAsync();

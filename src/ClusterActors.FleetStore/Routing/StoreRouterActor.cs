@@ -200,7 +200,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
             Send(call, PartitionOf(call));
     }
 
-    private string? OutageFor(StoreCall call) => call.FailsFast ? (_local as IDatabaseStore)?.Outage : null;
+    private string? OutageFor(StoreCall call) => call.FailsFast ? (_local as IDatabaseStore)?.OutageOf(call.IsWrite) : null;
 
     private void Send(StoreCall call, int partition)
     {

@@ -57,9 +57,9 @@ internal sealed class DatabaseStore : IDatabaseStore
 
     public string? Problem => Poller.Problem;
 
-    public string? Outage => Poller.Outage;
-
     public DateTimeOffset? LastBackup => Poller.LastBackup;
+
+    public string? OutageOf(bool isWrite) => Poller.Outage ?? (isWrite && _writer.IsStalled ? "it does not commit writes" : null);
 
     public async Task<string?> RecordBackupAsync()
     {

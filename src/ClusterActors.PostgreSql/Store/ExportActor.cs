@@ -24,7 +24,8 @@ internal sealed class ExportActor(FleetDatabase database, string node) : Untyped
 
     // Rooms and alarms get the keys that they have in an embedded store. See FleetRoomStore.
     private readonly string _select = $$"""
-        SELECT key, coalesce(value, convert_to(record::text, 'UTF8')), {{Expiry}}, (SELECT version FROM {{database.Schema}}.clusteractors_store_clock) FROM (
+        SELECT key, coalesce(value, convert_to(record::text, 'UTF8')), {{Expiry}},
+            (SELECT {{LastVersion(database.Schema)}} FROM {{database.Schema}}.clusteractors_store_clock AS clock) FROM (
             SELECT key, value, NULL::json AS record, expires_at FROM {{database.Schema}}.clusteractors_store
             UNION ALL SELECT convert_to('$rooms/state/' || type || '/' || replace(replace(id, '%', '%25'), '{', '%7B'), 'UTF8'), NULL, record, expires_at
                 FROM {{database.Schema}}.clusteractors_rooms

@@ -5,6 +5,7 @@ using Akka.Event;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Rooms.PostgreSql;
 using Npgsql;
 using static ClusterActors.PostgreSql.StoreRows;
 
@@ -23,16 +24,21 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     private sealed record Change(long Version, long Previous, byte[] Key, int Bytes);
 
     /// <param name="Version">The last version of the store.</param>
-    /// <param name="IsLogged">Whether the changes of the next half minute will be logged.</param>
+    /// <param name="IsLogged">Whether the changes of the next seconds will be logged.</param>
     /// <param name="HasGarbage">Whether there are expired entries or old changes.</param>
+    /// <param name="Oldest">Nothing expires, and no change becomes old, before this time in Unix microseconds.</param>
     /// <param name="Alarms">When the first alarm of each shard is due.</param>
     /// <param name="Changes">The first changes after the position.</param>
     /// <param name="Nodes">The number of nodes in the fleet.</param>
     /// <param name="LastBackup">When the last export was completed.</param>
-    private sealed record Polled(long Version, bool IsLogged, bool HasGarbage, long[] Alarms, List<Change> Changes, long Nodes, DateTimeOffset? LastBackup);
+    private sealed record Polled(
+        long Version, bool IsLogged, bool HasGarbage, long Oldest, long[] Alarms, List<Change> Changes, long Nodes, DateTimeOffset? LastBackup);
 
     private const int MaxChanges = 1000;
     private const int MaxChangeBytes = 8 << 20;
+
+    // In microseconds. An entry can become visible after its expiry, if its commit is slow. The full search of each minute finds the slowest.
+    private const long CommitMargin = 2_000_000;
 
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
@@ -42,9 +48,8 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     private static readonly TimeSpan PausePerNode = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
 
-    // How long polls may fail, or one may go unanswered, before that counts as an outage.
+    // How long polls may fail before that counts as an outage.
     private static readonly TimeSpan MaxFailing = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(2);
 
     private readonly Channel<bool> _wakeUps = Channel.CreateBounded<bool>(1);
     private readonly WatchedNames<byte[]> _watched = new();
@@ -52,14 +57,20 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     // The ids of the requests that the next poll answers. The router sends each subscription and probe once.
     private readonly ConcurrentQueue<long> _unconfirmed = new();
 
+    // The search for garbage starts at $2, behind the removed rows that a long transaction keeps. A sweep also moves the clock for version 0.8.
     private readonly string _poll = $"""
-        SELECT clock.version, watched_until > now() + interval '30 s',
-            coalesce((SELECT min(expires_at) FROM {database.Schema}.clusteractors_store) <= now()
-                OR (SELECT min(version) FROM {database.Schema}.clusteractors_store_changes) < (extract(epoch FROM now()) - 120) * 1000000, false),
+        SELECT latest, watched_until > now() + interval '8 s',
+            coalesce(expiry <= micros OR aging < micros - 60000000, false) OR (latest > clock.version AND watched_until > now() + interval '21 s'),
             ARRAY(SELECT coalesce((SELECT min(due) FROM {database.Schema}.clusteractors_room_alarms WHERE shard = number), {long.MaxValue})
                 FROM generate_series(0, {AlarmIndex.Shards - 1}) AS number),
-            current_setting('transaction_read_only')::boolean, changes.*, (SELECT count(*) FROM {database.Schema}.clusteractors_nodes), backed_up_at
+            current_setting('transaction_read_only')::boolean, changes.*, (SELECT count(*) FROM {database.Schema}.clusteractors_nodes), backed_up_at,
+            least(expiry, aging, micros)
         FROM {database.Schema}.clusteractors_store_clock AS clock,
+            LATERAL (SELECT {LastVersion(database.Schema)} AS latest, (extract(epoch FROM now()) * 1000000)::bigint AS micros,
+                (SELECT (extract(epoch FROM min(expires_at)) * 1000000)::bigint FROM {database.Schema}.clusteractors_store
+                    WHERE expires_at >= to_timestamp($2 / 1e6)) AS expiry,
+                (SELECT min(version) + 60000000 FROM {database.Schema}.clusteractors_store_changes WHERE version >= $2 - 60000000) AS aging
+                OFFSET 0) AS store,
             (SELECT array_agg(version), array_agg(previous), array_agg(key), array_agg(bytes) FROM
                 (SELECT version, previous, key, coalesce(length(value), 0) AS bytes FROM {database.Schema}.clusteractors_store_changes
                 WHERE version > $1 ORDER BY version LIMIT {MaxChanges}) AS page) AS changes
@@ -77,14 +88,17 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     // The version through which changes have been reported; null while nothing is watched. Only the loop uses it.
     private long? _position;
     private TimeSpan _idlePause = MaxPause;
+    private long _garbageFrom;
+    private long _searchedAllAt;
 
     /// <summary>Why the database cannot be used; null if it has answered the last poll.</summary>
     public string? Problem => _problem;
 
     /// <summary>Why the database has not answered for a while, or null. It needs no free thread, because callers that block may have taken all.</summary>
-    public string? Outage => Volatile.Read(ref _askedAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) > (_problem is null ? MaxSilence : MaxFailing)
-        ? _problem ?? Describe(new TimeoutException())
-        : null;
+    public string? Outage =>
+        Volatile.Read(ref _askedAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) > (_problem is null ? DatabaseHosts.SlowAfter : MaxFailing)
+            ? _problem ?? Describe(new TimeoutException())
+            : null;
 
     public DateTimeOffset? LastBackup => _last?.LastBackup;
 
@@ -181,13 +195,16 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         var isWatching = IsWatching;
         _position = isWatching ? _position : null;
         await database.OpenAsync(CancellationToken.None).WaitAsync(Limit).ConfigureAwait(false);
+        _garbageFrom = _last is null ? 0 : _last.Oldest - CommitMargin;
+        if (Stopwatch.GetElapsedTime(_searchedAllAt).TotalMinutes >= 1)
+            (_garbageFrom, _searchedAllAt) = (0, Stopwatch.GetTimestamp());
         if (_last is not null)
             NoteQuestion();
         var polled = await ReadAsync(_position ?? long.MaxValue).WaitAsync(Limit).ConfigureAwait(false);
         Volatile.Write(ref _askedAt, 0);
         _last = polled;
         _idlePause = isWatching && PausePerNode * Math.Max(polled.Nodes, 2) is var shared && shared < MaxPause ? shared : MaxPause;
-        var hasSwept = polled.HasGarbage && await TryWriteAsync(StoreWriter.SweepAsync(database)).ConfigureAwait(false);
+        var hasSwept = polled.HasGarbage && await TryWriteAsync(StoreWriter.SweepAsync(database, polled.Oldest - CommitMargin)).ConfigureAwait(false);
         if (!isWatching)
             return hasSwept;
 
@@ -234,6 +251,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     {
         await using var command = database.Data.CreateCommand(_poll);
         command.Parameters.Add(Value(after));
+        command.Parameters.Add(Value(_garbageFrom));
         await using var row = await command.ExecuteReaderAsync().ConfigureAwait(false);
         if (!await row.ReadAsync().ConfigureAwait(false))
             throw new InvalidOperationException($"the table {database.Schema}.clusteractors_store_clock is empty; run schema.sql again");
@@ -242,7 +260,9 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
 
         var (versions, previous, keys, bytes) = (Column<long>(5), Column<long>(6), Column<byte[]>(7), Column<int>(8));
         var changes = versions.Select((version, index) => new Change(version, previous[index], keys[index], bytes[index]));
-        return new Polled(row.GetInt64(0), row.GetBoolean(1), row.GetBoolean(2), Column<long>(3), [.. changes], row.GetInt64(9), row.GetFieldValue<DateTimeOffset?>(10));
+        return new Polled(
+            row.GetInt64(0), row.GetBoolean(1), row.GetBoolean(2), row.GetInt64(11), Column<long>(3), [.. changes], row.GetInt64(9),
+            row.GetFieldValue<DateTimeOffset?>(10));
 
         T[] Column<T>(int ordinal) => row.IsDBNull(ordinal) ? [] : row.GetFieldValue<T[]>(ordinal);
     }
@@ -263,10 +283,11 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         return notices;
     }
 
+    // The function logs for another 105 s after this time. A later one would look like a watcher of version 0.8.
     private async Task KeepLoggingAsync()
     {
         await using var command = database.Data.CreateCommand(
-            $"UPDATE {database.Schema}.clusteractors_store_clock SET watched_until = now() + interval '2 min' WHERE id = 1");
+            $"UPDATE {database.Schema}.clusteractors_store_clock SET watched_until = greatest(watched_until, now() + interval '15 s') WHERE id = 1");
         await command.ExecuteScalarAsync().ConfigureAwait(false);
     }
 }

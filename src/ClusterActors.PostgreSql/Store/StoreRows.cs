@@ -15,6 +15,10 @@ internal static class StoreRows
     // A version in the database is a time in microseconds. With the seconds in front, it is greater than those of an embedded store.
     private const long PerSecond = 1_000_000;
 
+    /// <summary>Returns the SQL for the store's last version, in a query that calls <c>clusteractors_store_clock</c> <c>clock</c>.</summary>
+    public static string LastVersion(string schema) =>
+        $"(SELECT coalesce(max(version), clock.version) FROM {schema}.clusteractors_store_changes WHERE version > clock.version)";
+
     public static EntryVersion ToVersion(long column) => new(column / PerSecond, 0, column % PerSecond);
 
     /// <summary>Returns the column's value for a version, or -1 if no entry can have it.</summary>

@@ -30,6 +30,9 @@ internal sealed class StoreWriter : IDisposable
     private readonly Action<bool> _ended;
     private long _committedAt;
 
+    // The timestamp of the batch in flight, or 0.
+    private long _sentAt;
+
     /// <param name="database">The database.</param>
     /// <param name="respond">Receives one response for each write.</param>
     /// <param name="log">Receives a warning when the session of another instance was ended.</param>
@@ -40,11 +43,14 @@ internal sealed class StoreWriter : IDisposable
         _ = RunAsync();
     }
 
-    /// <summary>Removes expired entries and old changes, as every batch does.</summary>
-    public static async Task SweepAsync(FleetDatabase database)
+    /// <summary>Whether a batch has waited for seconds, for example for a lock or for the synchronous standby.</summary>
+    public bool IsStalled => Volatile.Read(ref _sentAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) > DatabaseHosts.SlowAfter;
+
+    /// <summary>Removes expired entries and old changes, from a time in Unix microseconds on.</summary>
+    public static async Task SweepAsync(FleetDatabase database, long since)
     {
         await using var command = database.Data.CreateCommand(StatementOf(database));
-        command.Parameters.AddRange(ParametersOf([]));
+        command.Parameters.AddRange(ParametersOf([new StoreRequest(0, StoreOperation.Remove, 0, new byte[] { 0xFF }) { Number = since }]));
         await command.ExecuteScalarAsync().ConfigureAwait(false);
     }
 
@@ -86,12 +92,16 @@ internal sealed class StoreWriter : IDisposable
             var batch = new List<StoreRequest>();
             try
             {
-                (await CommitAsync(batch).ConfigureAwait(false)).ForEach(_respond);
+                Volatile.Write(ref _sentAt, Stopwatch.GetTimestamp());
+                var responses = await CommitAsync(batch).ConfigureAwait(false);
+                Volatile.Write(ref _sentAt, 0);
+                responses.ForEach(_respond);
                 _committedAt = Stopwatch.GetTimestamp();
                 _ended(true);
             }
             catch (Exception failure)
             {
+                Volatile.Write(ref _sentAt, 0);
                 Fail(batch, failure);
                 _ended(false);
                 if (failure is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable })
