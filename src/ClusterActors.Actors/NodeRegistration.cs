@@ -78,7 +78,7 @@ public static class NodeRegistration
         {
             var addition = provider.GetService<NodeAddition>();
             akka.AddToHost(addition is null ? loaded : Load(addition), HandlerServices.OfHost<THandler>(provider));
-            addition?.AddFeatures(akka);
+            addition?.AddFeatures(akka, provider);
         });
         return services.AddClusterActorsServices();
 

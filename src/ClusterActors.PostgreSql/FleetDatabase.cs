@@ -24,7 +24,8 @@ internal sealed class FleetDatabase : IDisposable
             ?? throw new StartupException($"postgreSql.connectionString: {ConnectionDefaults.InvalidConnectionString}"));
         (_name, Schema) = (settings.Schema, $"\"{settings.Schema.Replace("\"", "\"\"", StringComparison.Ordinal)}\"");
         Data = new ConnectionPool(hosts, settings.MaxConnections - 1);
-        Control = new ConnectionPool(hosts, 1);
+        Control = new ConnectionPool(hosts, 1) { Sibling = Data };
+        Data.Sibling = Control;
     }
 
     /// <summary>The fleet's schema, quoted as an identifier.</summary>

@@ -63,7 +63,8 @@ public static class PostgreSqlServices
         ArgumentException.ThrowIfNullOrWhiteSpace(connectionString);
         _ = Parse(connectionString);
         settings["postgreSql.connectionString"] = connectionString;
-        return services.AddSingleton(new NodeAddition(akka => akka.AddPostgreSqlFeatures(connect), settings)).AddClusterActors();
+        var addition = new NodeAddition((akka, provider) => akka.AddPostgreSqlFeatures(() => connect?.Invoke(provider)), settings);
+        return services.AddSingleton(addition).AddClusterActors();
     }
 
     private static NpgsqlConnectionStringBuilder Parse(string connectionString) =>

@@ -32,6 +32,7 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
 
     // Timestamps, or 0.
     private long _refusedAt;
+    private long _deniedAt;
     private long _exhaustedAt;
     private long _diskFullAt;
 
@@ -39,6 +40,13 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
 
     /// <summary>Whether the server has rejected a statement for lack of disk space in the last seconds.</summary>
     public bool IsDiskFull => IsRecent(ref _diskFullAt, DiskFullFor);
+
+    /// <summary>Another pool of the same hosts. Set it before the first use.</summary>
+    public ConnectionPool? Sibling { get; set; }
+
+    /// <summary>The sibling, while it has a connection and this pool has none because the server denies the login; otherwise null.</summary>
+    public ConnectionPool? Substitute =>
+        Volatile.Read(ref _open) == 0 && IsRecent(ref _deniedAt, RefusalPause) && Sibling is { } other && Volatile.Read(ref other._open) > 0 ? other : null;
 
     /// <summary>Creates a transaction that begins with a statement. It takes a connection when it runs.</summary>
     public PooledCommand CreateCommand(string sql) => new(this, sql);
@@ -117,7 +125,8 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
             Discard(session, Task.CompletedTask);
     }
 
-    private static bool IsRecent(ref long timestamp, TimeSpan period) => Volatile.Read(ref timestamp) is not 0 and var at && Stopwatch.GetElapsedTime(at) < period;
+    private static bool IsRecent(ref long timestamp, TimeSpan period) =>
+        Volatile.Read(ref timestamp) is not 0 and var at && Stopwatch.GetElapsedTime(at) < period;
 
     private bool TryReserve()
     {
@@ -142,6 +151,10 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
         {
             if (Volatile.Read(ref _open) > 0 && server == hosts.Current)
                 Volatile.Write(ref _refusedAt, Stopwatch.GetTimestamp());
+
+            // PgBouncer reports a wrong password as a violation of the protocol.
+            if (failure is PostgresException { SqlState: ['2', '8', ..] or PostgresErrorCodes.ProtocolViolation })
+                Volatile.Write(ref _deniedAt, Stopwatch.GetTimestamp());
             Interlocked.Decrement(ref _reserved);
             return failure;
         }

@@ -14,7 +14,7 @@ internal sealed class PooledCommand : IAsyncDisposable
     private const string ReadCommitted = "SET transaction_isolation = 'read committed'";
 
     private readonly NpgsqlBatch _batch = new();
-    private readonly ConnectionPool _pool;
+    private ConnectionPool _pool;
     private Session? _session;
     private Task _operation = Task.CompletedTask;
     private bool _hasFailed;
@@ -53,7 +53,15 @@ internal sealed class PooledCommand : IAsyncDisposable
     /// <param name="cancellation">Stops waiting.</param>
     public async Task ConnectAsync(bool checks, CancellationToken cancellation = default)
     {
-        _session = await _pool.RentAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            _session = await (_pool = _pool.Substitute ?? _pool).RentAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (PostgresException) when (_pool.Substitute is { } substitute)
+        {
+            _session = await (_pool = substitute).RentAsync(cancellation).ConfigureAwait(false);
+        }
+
         _session.Connection.Notice += OnNotice;
         if (checks)
             await WaitAsync(CheckAsync(_session.Connection), cancellation).ConfigureAwait(false);

@@ -42,7 +42,7 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
         var (addition, inCode) = (services.GetService<NodeAddition>(), options.Value.ToSettings());
         foreach (var (key, value) in addition?.Settings.AsEnumerable() ?? [])
             inCode[key] = value;
-        addition?.AddFeatures(akka);
+        addition?.AddFeatures(akka, services);
         var loaded = ApplicationSettings.Load(services.GetRequiredService<IConfiguration>(), inCode, DefaultDirectory);
         var settings = loaded.Settings;
         if (settings is { ClustersSwitch: true, PostgreSql.IsOn: true, IsLoopbackHost: true })
