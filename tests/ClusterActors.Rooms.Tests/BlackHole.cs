@@ -7,25 +7,43 @@ namespace ClusterActors.Rooms.Tests;
 internal sealed class BlackHole : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly TaskCompletionSource _disposed = new();
     private int _generation;
 
     public BlackHole(int target)
     {
+        Target = target;
         _listener.Start();
-        _ = AcceptAsync(target);
+        _ = AcceptAsync();
     }
 
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
+    /// <summary>The port to which new connections lead.</summary>
+    public int Target { get; set; }
+
+    /// <summary>Whether it discards everything, also on new connections.</summary>
+    public bool IsSilent { get; set; }
+
+    /// <summary>Changes what the client sends.</summary>
+    public Func<byte[], byte[]> OnRequest { get; set; } = bytes => bytes;
+
+    /// <summary>Changes what the server sends.</summary>
+    public Func<byte[], byte[]> OnReply { get; set; } = bytes => bytes;
+
     /// <summary>Discards everything on the connections that are open now. Later ones work.</summary>
     public void Swallow() => Interlocked.Increment(ref _generation);
 
-    public void Dispose() => _listener.Dispose();
+    public void Dispose()
+    {
+        _listener.Dispose();
+        _disposed.TrySetResult();
+    }
 
-    private async Task AcceptAsync(int target)
+    private async Task AcceptAsync()
     {
         while (true)
-            _ = RelayAsync(await _listener.AcceptTcpClientAsync(), target);
+            _ = RelayAsync(await _listener.AcceptTcpClientAsync(), Target);
     }
 
     private async Task RelayAsync(TcpClient accepted, int target)
@@ -34,15 +52,21 @@ internal sealed class BlackHole : IDisposable
         using var client = accepted;
         using var server = new TcpClient();
         await server.ConnectAsync(IPAddress.Loopback, target);
-        await Task.WhenAny(CopyAsync(client.GetStream(), server.GetStream()), CopyAsync(server.GetStream(), client.GetStream()));
+        await Task.WhenAny(
+            CopyAsync(client.GetStream(), server.GetStream(), bytes => OnRequest(bytes)),
+            CopyAsync(server.GetStream(), client.GetStream(), bytes => OnReply(bytes)));
 
-        async Task CopyAsync(Stream from, Stream to)
+        // The server does not learn that the client of a silent connection has given up.
+        if (generation != Volatile.Read(ref _generation))
+            await _disposed.Task;
+
+        async Task CopyAsync(Stream from, Stream to, Func<byte[], byte[]> change)
         {
             var buffer = new byte[8192];
             while (await from.ReadAsync(buffer) is > 0 and var count)
             {
-                if (generation == Volatile.Read(ref _generation))
-                    await to.WriteAsync(buffer.AsMemory(0, count));
+                if (generation == Volatile.Read(ref _generation) && !IsSilent)
+                    await to.WriteAsync(change(buffer[..count]));
             }
         }
     }

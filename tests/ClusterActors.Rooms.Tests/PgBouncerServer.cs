@@ -9,6 +9,8 @@ internal sealed class PgBouncerServer(Process process, string folder, string con
 {
     private const string Program = "/usr/sbin/pgbouncer";
 
+    private Process _process = process;
+
     public static bool IsInstalled => File.Exists(Program);
 
     public string ConnectionString => connectionString;
@@ -36,11 +38,24 @@ internal sealed class PgBouncerServer(Process process, string folder, string con
         return new PgBouncerServer(process, folder, $"Host=127.0.0.1;Port={port};Username=postgres;Database=postgres;GSS Encryption Mode=Disable");
     }
 
+    /// <summary>Kills it, and starts it again on the same port.</summary>
+    public async Task RestartAsync()
+    {
+        var start = _process.StartInfo;
+        await KillAsync();
+        _process = Process.Start(start)!;
+    }
+
     public async ValueTask DisposeAsync()
     {
-        process.Kill();
-        await process.WaitForExitAsync();
-        process.Dispose();
+        await KillAsync();
         Directory.Delete(folder, recursive: true);
+    }
+
+    private async Task KillAsync()
+    {
+        _process.Kill();
+        await _process.WaitForExitAsync();
+        _process.Dispose();
     }
 }

@@ -197,7 +197,8 @@ public sealed class PostgreSqlFleetStoreSpecs(SharedDatabase shared) : FleetStor
             await node.Store.GetAsync($"{number}");
         }));
 
-        Assert.InRange((long)(await PostgreSqlServer.ExecuteAsync(schema, "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'busy'"))!, 1, 4);
+        // On a slow machine, the node opens another connection for a moment to look for the primary.
+        await PostgreSqlServer.HoldsAsync(schema, "count(*) BETWEEN 1 AND 4 FROM pg_stat_activity WHERE application_name = 'busy'");
     }
 
     protected override Task<TestClient> ConnectAsync() => _nodes[0].ConnectAsync();

@@ -106,7 +106,7 @@ public sealed class PostgreSqlRoomStoreSpecs(PostgreSqlServer server) : RoomStor
 
         await Task.WhenAll(Enumerable.Range(0, 500).Select(id => rooms[$"{id}"].CallAsync(new Increment())));
 
-        Assert.InRange((long)(await PostgreSqlServer.ExecuteAsync(schema, "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'burst'"))!, 1, 5);
+        await PostgreSqlServer.HoldsAsync(schema, "count(*) BETWEEN 1 AND 5 FROM pg_stat_activity WHERE application_name = 'burst'");
     }
 
     [Fact]

@@ -10,7 +10,7 @@ public sealed class PostgreSqlServer : IAsyncLifetime
 {
     private const string DebianFolder = "/usr/lib/postgresql";
 
-    private static readonly string? Programs = Directory.Exists(DebianFolder)
+    internal static readonly string? Programs = Directory.Exists(DebianFolder)
         ? Directory.GetDirectories(DebianFolder).Order(StringComparer.Ordinal).Select(version => Path.Combine(version, "bin"))
             .LastOrDefault(bin => File.Exists(Path.Combine(bin, "initdb")))
         : null;
@@ -20,6 +20,17 @@ public sealed class PostgreSqlServer : IAsyncLifetime
     private readonly Lazy<Task> _started;
 
     public PostgreSqlServer() => _started = new(StartAsync);
+
+    /// <summary>The only role that must give its password.</summary>
+    public static string GuardedRole => "guarded";
+
+    public int Port => _port;
+
+    /// <summary>Further options of the program <c>postgres</c>.</summary>
+    public string Options { get; init; } = "";
+
+    /// <summary>The server of which this one starts as a standby.</summary>
+    public PostgreSqlServer? Primary { get; init; }
 
     private string ConnectionString => $"Host=127.0.0.1;Port={_port};Username=postgres;Database=postgres;Maximum Pool Size=10;GSS Encryption Mode=Disable";
 
@@ -42,6 +53,24 @@ public sealed class PostgreSqlServer : IAsyncLifetime
         return await command.ExecuteScalarAsync();
     }
 
+    /// <summary>Starts a standby, which has everything that its primary has committed so far.</summary>
+    public Task FollowAsync() => _started.Value;
+
+    /// <summary>Promotes a standby once it has replayed everything that its primary has committed.</summary>
+    public async Task PromoteAsync()
+    {
+        var position = await ExecuteAsync(Primary!.ConnectionString, "SELECT pg_current_wal_flush_lsn()::text");
+        await HoldsAsync(ConnectionString, $"pg_last_wal_replay_lsn() >= '{position}'");
+        await RunAsync("pg_ctl", "promote", "-D", _folder, "-w", "-t", "120");
+    }
+
+    /// <summary>Waits until an SQL condition is true.</summary>
+    public static async Task HoldsAsync(string connectionString, string condition)
+    {
+        for (var clock = Stopwatch.StartNew(); await ExecuteAsync(connectionString, $"SELECT {condition}") is not true; await Task.Delay(50))
+            Assert.True(clock.Elapsed < Eventually.Limit, $"never true: {condition}");
+    }
+
     /// <summary>Ends the server as a crash would, and starts it again.</summary>
     public Task CrashAsync() => RunAsync("pg_ctl", "restart", "-D", _folder, "-m", "immediate", "-w", "-l", Path.Combine(_folder, "log"));
 
@@ -60,7 +89,7 @@ public sealed class PostgreSqlServer : IAsyncLifetime
             Directory.Delete(_folder, recursive: true);
     }
 
-    private static async Task RunAsync(string program, params string[] arguments)
+    internal static async Task RunAsync(string program, params string[] arguments)
     {
         // PostgreSQL refuses to run as root.
         string[] command = [.. Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : Array.Empty<string>(), Path.Combine(Programs!, program), .. arguments];
@@ -73,8 +102,12 @@ public sealed class PostgreSqlServer : IAsyncLifetime
 
     private async Task StartAsync()
     {
-        await RunAsync("initdb", "-D", _folder, "-U", "postgres", "--auth=trust", "--no-sync", "--encoding=UTF8", "--locale=C");
-        var options = string.Create(CultureInfo.InvariantCulture, $"-p {_port} -c listen_addresses=127.0.0.1 -c unix_socket_directories=''");
+        await (Primary is null
+            ? RunAsync("initdb", "-D", _folder, "-U", "postgres", "--auth=trust", "--no-sync", "--encoding=UTF8", "--locale=C")
+            : RunAsync("pg_basebackup", "-d", $"host=127.0.0.1 port={Primary.Port} user=postgres", "-c", "fast", "--no-sync", "-R", "-D", _folder));
+        var rules = Path.Combine(_folder, "pg_hba.conf");
+        await File.WriteAllTextAsync(rules, $"host all {GuardedRole} all scram-sha-256\n{await File.ReadAllTextAsync(rules)}");
+        var options = string.Create(CultureInfo.InvariantCulture, $"-p {_port} -c listen_addresses=127.0.0.1 -c unix_socket_directories='' {Options}");
         await RunAsync("pg_ctl", "start", "-D", _folder, "-w", "-l", Path.Combine(_folder, "log"), "-o", options);
     }
 }

@@ -79,6 +79,28 @@ public sealed class DatabaseBackupSpecs(PostgreSqlServer server) : IClassFixture
             database, $"SELECT substring(record::text FROM '\"alarmsFired\":([0-9]+)') FROM moved.clusteractors_rooms WHERE id = '{Room}'") as string;
     }
 
+    [SkippableFact]
+    public async Task An_export_outlasts_the_statement_timeout_of_its_role()
+    {
+        var database = await server.CreateSchemaAsync();
+        using var folder = new ScratchFolder();
+        var file = Path.Combine(folder.Path, "export");
+        await PostgreSqlServer.ExecuteAsync(database, "CREATE ROLE hasty LOGIN SUPERUSER; ALTER ROLE hasty SET statement_timeout = '1s'");
+        await using var instance = await NodeProcess.RunAsync(
+            [$"postgreSql.connectionString=\"{database};Username=hasty\"", "postgreSql.schema=hasty", .. Counters]);
+        Assert.Equal("1 ok 5", await AddAsync(instance, 5));
+
+        // From now on, reading a room takes longer than the timeout.
+        await PostgreSqlServer.ExecuteAsync(database, """
+            ALTER TABLE hasty.clusteractors_rooms RENAME TO rooms;
+            CREATE VIEW hasty.clusteractors_rooms AS SELECT * FROM hasty.rooms WHERE (SELECT pg_sleep(1.5)) IS NOT NULL
+            """);
+
+        await RunAsync(instance, 0, "backup", "export", file);
+
+        Assert.Contains(await EntriesOfAsync(file), entry => entry.Key.StartsWith("$rooms/state/counter/", StringComparison.Ordinal));
+    }
+
     private static async Task<string> AddAsync(NodeProcess node, int amount)
     {
         await using var client = await TextClient.ConnectAsync(node);
