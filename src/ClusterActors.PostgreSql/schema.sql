@@ -78,7 +78,7 @@ BEGIN
     SELECT * INTO STRICT clock FROM clusteractors_store_clock WHERE id = 1 FOR UPDATE;
     moment := clock_timestamp();
     micros := extract(epoch FROM moment) * 1000000;
-    SELECT coalesce(max(version), clock.version) INTO earlier FROM clusteractors_store_changes WHERE version > clock.version;
+    earlier := coalesce((SELECT version FROM clusteractors_store_changes WHERE version > clock.version ORDER BY version DESC LIMIT 1), clock.version);
     latest := earlier;
     is_logged := clock.watched_until + interval '105 s' > moment;
 

@@ -14,7 +14,8 @@ public sealed class IncidentDatabase : IAsyncLifetime
 
     public PostgreSqlServer Server { get; } = new()
     {
-        Options = $"-c fsync=off -c unix_socket_directories={SocketFolder} -c synchronous_standby_names=absent -c synchronous_commit=local -c wal_keep_size=64MB",
+        Options = $"-c fsync=off -c unix_socket_directories={SocketFolder} -c wal_keep_size=64MB "
+            + "-c synchronous_standby_names=absent -c synchronous_commit=local",
     };
 
     /// <summary>Waits until the store and a room accept writes. The rounds must increase.</summary>
@@ -109,7 +110,8 @@ public sealed class DatabaseFailoverSpecs(IncidentDatabase database) : IClassFix
 
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => WriteAsync(rooms, "b"));
         Assert.NotNull(await WriteAsync(rooms, "b"));
-        var refusal = await Assert.ThrowsAsync<NpgsqlException>(() => OpenRooms($"{_schema};{Patient};Port={_standby.Port}").ReadAsync(RoomHarness.Key, default));
+        var standby = OpenRooms($"{_schema};{Patient};Port={_standby.Port}");
+        var refusal = await Assert.ThrowsAsync<NpgsqlException>(() => standby.ReadAsync(RoomHarness.Key, default));
         Assert.Equal("The server is read-only", refusal.Message);
     }
 

@@ -22,10 +22,11 @@ public sealed class DatabaseLoginSpecs(IncidentDatabase database) : IClassFixtur
     public async Task InitializeAsync()
     {
         _schema = await database.Server.CreateSchemaAsync();
-        await ExecuteAsync(_schema, $"DROP ROLE IF EXISTS {GuardedRole}; CREATE ROLE {GuardedRole} LOGIN SUPERUSER PASSWORD 'first'");
+        await ExecuteAsync(_schema, $"DO $$ BEGIN CREATE ROLE {GuardedRole} LOGIN SUPERUSER; EXCEPTION WHEN duplicate_object THEN END $$");
+        await ExecuteAsync(_schema, $"ALTER ROLE {GuardedRole} PASSWORD 'first'");
     }
 
-    public Task DisposeAsync() => _schema is "" ? Task.CompletedTask : ExecuteAsync(_schema, $"DROP OWNED BY {GuardedRole} CASCADE");
+    public Task DisposeAsync() => Task.CompletedTask;
 
     [Fact]
     public async Task After_a_rotation_the_callers_share_the_last_connection_that_works()

@@ -17,7 +17,7 @@ internal static class StoreRows
 
     /// <summary>Returns the SQL for the store's last version, in a query that calls <c>clusteractors_store_clock</c> <c>clock</c>.</summary>
     public static string LastVersion(string schema) =>
-        $"(SELECT coalesce(max(version), clock.version) FROM {schema}.clusteractors_store_changes WHERE version > clock.version)";
+        $"coalesce((SELECT version FROM {schema}.clusteractors_store_changes WHERE version > clock.version ORDER BY version DESC LIMIT 1), clock.version)";
 
     public static EntryVersion ToVersion(long column) => new(column / PerSecond, 0, column % PerSecond);
 

@@ -69,7 +69,8 @@ internal sealed class StoreWriter : IDisposable
         Column(batch, write => write.Operation switch { StoreOperation.Put => "put", StoreOperation.Remove => "remove", _ => "add" }),
         Column(batch, write => write.Key),
         Column(batch, write => write.Value),
-        Column(batch, write => write.Operation == StoreOperation.Add || write.Condition.IsAny ? (long?)null : write.Condition.Version is { } version ? ToColumn(version) : 0),
+        Column(batch, write => write.Operation == StoreOperation.Add || write.Condition.IsAny ? (long?)null
+            : write.Condition.Version is { } version ? ToColumn(version) : 0),
         Column(batch, write => write.LifetimeMs),
         Column(batch, write => write.Number),
     ];
@@ -142,8 +143,12 @@ internal sealed class StoreWriter : IDisposable
 
         // A batch that is sent on a dead connection has an unknown outcome, so the connection is checked after a pause.
         await command.ConnectAsync(checks: Stopwatch.GetElapsedTime(_committedAt) >= CheckAfter).ConfigureAwait(false);
-        for (var bytes = 0; batch.Count < MaxBatch && bytes < MaxBatchBytes && _waiting.Reader.TryRead(out var write); bytes += write.Key.Length + write.Value.Length)
+        for (var bytes = 0; batch.Count < MaxBatch && bytes < MaxBatchBytes && _waiting.Reader.TryRead(out var write);)
+        {
             batch.Add(write);
+            bytes += write.Key.Length + write.Value.Length;
+        }
+
         command.Parameters.AddRange(ParametersOf(batch));
         using var abandon = new CancellationTokenSource(AbandonAfter);
         await using var rows = await command.ExecuteReaderAsync(abandon.Token).ConfigureAwait(false);
