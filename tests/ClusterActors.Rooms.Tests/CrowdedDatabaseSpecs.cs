@@ -135,6 +135,7 @@ public sealed class CrowdedDatabaseSpecs(IncidentDatabase database) : IClassFixt
         cable.IsSilent = true;
         var failure = await Assert.ThrowsAsync<FleetStoreException>(() => cache.GetAsync("session").WaitAsync(Eventually.Limit / 2));
         Assert.Contains("PostgreSQL is unavailable", failure.Message, StringComparison.Ordinal);
+        await Eventually.HoldsAsync(() => cache.GetAsync("session").IsFaulted, "a call fails without another thread");
 
         cable.IsSilent = false;
         using var limit = new CancellationTokenSource(Eventually.Limit);

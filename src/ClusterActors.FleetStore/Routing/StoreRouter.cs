@@ -23,6 +23,7 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
 
     private readonly WakeUpQueue<StoreCall> _submitted = new();
     private readonly long[] _outcomes = new long[(int)StoreStatus.Unknown + 1];
+    private volatile IDatabaseStore? _database;
     private volatile string? _closed;
     private volatile bool _hasHandedOver;
     private int _calls;
@@ -59,6 +60,13 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
     /// <summary>Returns how many calls have ended with a status.</summary>
     public long CountOf(StoreStatus status) => Volatile.Read(ref _outcomes[(int)status]);
 
+    /// <summary>Returns why a call that <see cref="StoreCall.FailsFast"/> must fail now, or null.</summary>
+    public string? OutageFor(StoreCall call) =>
+        call.FailsFast && _database?.OutageOf(call.IsWrite) is { } outage ? $"{NameOf(0)} is unavailable: {outage}" : null;
+
+    /// <summary>Names the database whose outages <see cref="OutageFor"/> reports.</summary>
+    public void Follow(IDatabaseStore database) => _database = database;
+
     /// <summary>Starts a call. It completes exactly once, possibly before this returns.</summary>
     public void Submit(StoreCall call)
     {
@@ -70,8 +78,12 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
             return;
         }
 
+        // A reply from the actor would need a free thread, and callers that block may have taken all.
         call.Deadline = Now + timeout;
-        Enqueue(call);
+        if (OutageFor(call) is { } outage)
+            Fail(call, StoreStatus.Unavailable, outage);
+        else
+            Enqueue(call);
     }
 
     /// <summary>Answers a get at once if this worker is the primary and has the entry in memory. Returns null otherwise.</summary>

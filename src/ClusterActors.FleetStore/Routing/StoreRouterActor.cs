@@ -120,6 +120,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
                 break;
             case RouterCommands.UseDatabase use:
                 _local = use.Database;
+                _router.Follow(use.Database);
                 _placed = _placed with { Problem = null };
                 _primaries = [_peers[_router.Partitions.Node] = new StorePeer(_router.NameOf(0), _local)];
                 RetryWaiting();
@@ -188,8 +189,8 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
             _router.Fail(call, StoreStatus.Invalid, "the call was cancelled");
         else if (_placed.IsRefused)
             _router.Fail(call, StoreStatus.Unavailable, _placed.Problem!);
-        else if (OutageFor(call) is { } outage)
-            GiveUp(call, StoreStatus.Unavailable, $"{_router.NameOf(0)} is unavailable: {outage}");
+        else if (_router.OutageFor(call) is { } outage)
+            GiveUp(call, StoreStatus.Unavailable, outage);
         else if (_primaries.Length == 0)
             Wait(call, "the fleet store is being created");
         else if (call is PartitionCountCall)
@@ -199,8 +200,6 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         else
             Send(call, PartitionOf(call));
     }
-
-    private string? OutageFor(StoreCall call) => call.FailsFast ? (_local as IDatabaseStore)?.OutageOf(call.IsWrite) : null;
 
     private void Send(StoreCall call, int partition)
     {
@@ -287,7 +286,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         RetryWaiting();
     }
 
-    private bool IsOverdue(StoreCall call, StorePeer peer, TimeSpan now) => now >= call.Deadline || OutageFor(call) is not null
+    private bool IsOverdue(StoreCall call, StorePeer peer, TimeSpan now) => now >= call.Deadline || _router.OutageFor(call) is not null
         || (_primaries[call.Request.Partition] != peer && (!call.IsWrite || (now - call.SentAt >= MaxSilence && now - peer.LastResponseAt >= MaxSilence)));
 
     private void HandleMessage(PeerLinkEvents.Came received)
