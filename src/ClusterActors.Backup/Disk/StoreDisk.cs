@@ -139,7 +139,7 @@ internal abstract class StoreDisk(StorePlace place, StoreMetadata file, IStoreLo
     public void Remove(string origin, ILoggingAdapter logger)
     {
         var (applied, last) = (Entries.Applied.Sequence, Log.Index.Last);
-        if (last.Sequence > applied)
+        if (ReplicaRules.HasWritesAfter(Log.Index, applied))
         {
             var aside = Log.CutAfter(applied, $"{Place.Directory}~{last.Term}.unacknowledged");
             logger.Warning(

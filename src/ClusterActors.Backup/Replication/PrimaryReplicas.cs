@@ -290,14 +290,17 @@ internal sealed class PrimaryReplicas : IDisposable
     private void LogChange(PrimaryEffect.Changed changed)
     {
         var replicas = string.Join(", ", changed.Now.Replicas.Select(replica => replica.Node));
+
+        // A partition lacks a replica in every rollout. The planner warns if that lasts.
+        var level = _options.Rules.IsPlaced ? LogLevel.InfoLevel : LogLevel.WarningLevel;
         if (changed.Now.Replicas.Length >= changed.Wanted)
             _log.Info("The data of {Origin} has replicas at {Copies}; {Needed} of them must confirm each write", _options.Origin, replicas, changed.Now.Needed);
         else if (changed.Now.Replicas.Length > 0)
-            _log.Warning("The data of {Origin} has replicas only at {Copies}; {Wanted} are configured (backup.copies)", _options.Origin, replicas, changed.Wanted);
+            _log.Log(level, null, "The data of {Origin} has replicas only at {Copies}; {Wanted} are configured (backup.copies)", [_options.Origin, replicas, changed.Wanted]);
         else if (changed.Before is null)
             _log.Info("The data of {Origin} is only on this disk until another worker can hold a replica", _options.Origin);
         else
-            _log.Warning("The data of {Origin} is only on this disk: no other worker has a replica", _options.Origin);
+            _log.Log(level, null, "The data of {Origin} is only on this disk: no other worker has a replica", [_options.Origin]);
     }
 
     private void Dial(string node, ReplicaConnection connection)

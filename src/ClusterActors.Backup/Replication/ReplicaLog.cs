@@ -10,7 +10,7 @@ internal static class ReplicaLog
     /// Appends the records of a batch that the log lacks, and sets conflicting ones aside. The log must have the record
     /// before the batch.
     /// </summary>
-    /// <returns>The file with the conflicting records; null if there were none.</returns>
+    /// <returns>The file with the conflicting records; null if none of them is a write.</returns>
     /// <exception cref="StoreBrokenException">See <see cref="ThrowIfContradicted"/>.</exception>
     /// <exception cref="LogNoRoomException">There is no space for a new segment. Nothing was written.</exception>
     /// <exception cref="IOException">A disk operation failed.</exception>
@@ -33,7 +33,7 @@ internal static class ReplicaLog
     public static string? Cut(StoreDisk disk, ReplicaState state, LogTerm term, long kept)
     {
         ThrowIfContradicted(state, term, kept);
-        return disk.Log.CutAfter(kept, $"{disk.Place.Directory}~{disk.Log.Index.Last.Term}.diverged");
+        return disk.Log.CutAfter(kept, ReplicaRules.HasWritesAfter(disk.Log.Index, kept) ? $"{disk.Place.Directory}~{disk.Log.Index.Last.Term}.diverged" : null);
     }
 
     /// <summary>

@@ -10,6 +10,9 @@ namespace ClusterActors.Actors.Backup.Partitions;
 /// </summary>
 internal sealed class PartitionHandOver(PartitionsOptions options, Action done, TimeSpan startedAt, ILoggingAdapter log)
 {
+    // The last workers of a fleet always stop like this.
+    private const string NoOtherWorker = "no other worker can take them";
+
     private readonly TimeSpan _deadline = startedAt + options.HandOverTimeout;
     private TimeSpan _answeredAt = startedAt;
     private bool _isDone;
@@ -26,21 +29,24 @@ internal sealed class PartitionHandOver(PartitionsOptions options, Action done, 
         if (problem is null)
             _answeredAt = now;
         var node = options.Stores.Node;
-        var reason = table is not null && !table.Rows.Any(row => row.Relieves.Contains(node) || row.Successor == node) ? "no other worker can take them"
+        var reason = table is not null && !table.Rows.Any(row => row.Relieves.Contains(node) || row.Successor == node) ? NoOtherWorker
             : now >= _deadline ? FormattableString.Invariant($"they did not move within {options.HandOverTimeout.TotalSeconds:0.#} s (fleetStore.handOverTimeout)")
             : now - _answeredAt > options.Planner.LiveFor ? problem
             : null;
         if (reason is null)
             return true;
         _isDone = true;
-        LogRest(slots, reason);
+
+        // The last voter has no leader to ask, but the others have already left their partitions to it.
+        var isLast = reason == NoOtherWorker || (reason == problem && options.Partitions.Table.Rows.All(row => row.Primary == node));
+        LogRest(slots, reason, isLast ? LogLevel.InfoLevel : LogLevel.WarningLevel);
         if (!options.Partitions.Table.Rows.Any(row => row.Primary == node || row.Successor == node))
             options.Router.Tell(new PartitionEvents.HandedOver(), ActorRefs.NoSender);
         done();
         return false;
     }
 
-    private void LogRest(PartitionSlot[] slots, string reason)
+    private void LogRest(PartitionSlot[] slots, string reason, LogLevel level)
     {
         var (node, rows) = (options.Stores.Node, options.Partitions.Table.Rows);
         int[] held = [.. Enumerable.Range(0, slots.Length).Where(number => slots[number].IsHeld)];
@@ -48,13 +54,22 @@ internal sealed class PartitionHandOver(PartitionsOptions options, Action done, 
         int[] served = [.. held.Except(only).Where(number => rows[number].Primary == node)];
         if (only.Length > 0)
         {
-            log.Warning(
+            log.Log(
+                level,
+                null,
                 "This worker stops with the only complete copy of the partitions {Partitions} of the fleet store: {Reason}. Keep {Directory}, and start the worker again to serve them",
-                string.Join(", ", only), reason, options.Stores.Directory);
+                [string.Join(", ", only), reason, options.Stores.Directory]);
         }
 
         if (served.Length > 0)
-            log.Warning("This worker stops as the primary of the partitions {Partitions}: {Reason}. They are unavailable until a replica takes over", string.Join(", ", served), reason);
+        {
+            log.Log(
+                level,
+                null,
+                "This worker stops as the primary of the partitions {Partitions}: {Reason}. They are unavailable until a replica takes over",
+                [string.Join(", ", served), reason]);
+        }
+
         if (only.Length + served.Length == 0)
             log.Info("This worker has handed over its partitions of the fleet store");
     }

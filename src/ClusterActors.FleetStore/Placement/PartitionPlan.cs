@@ -104,6 +104,8 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
             return "no worker is running";
         if (draft.Primary is null && !facts.IsRecovered && eligible.Length == 0)
             return "no worker can hold it: all are leaving, have a full disk, or have fleetStore.holdPartitions = off";
+        if (draft.Primary is { } primary && facts.IsBrieflyAbsent(primary))
+            return $"waiting for a report from {primary}";
         var successor = facts.Workers.Keys.FirstOrDefault(node => facts.ReplicaAt(node, draft.Number) is not null) ?? eligible.FirstOrDefault();
         var needed = draft.Register.Active switch
         {

@@ -59,8 +59,10 @@ internal sealed class PartitionPlanner
     {
         if (IsTakingOver(draft, successor))
             return true;
+
+        // A worker that is only slow is creating the partition already. A second one would compete with it.
         if (draft.Primary is null)
-            return _facts.IsEligible(successor);
+            return _facts.IsEligible(successor) || (_facts.IsBrieflyAbsent(successor) && !_facts.IsLeaving(successor));
         if (isPlanned && IsPrimaryPartlyUnreachable(draft))
             return _facts.IsEligible(successor);
         return isPlanned
@@ -74,8 +76,9 @@ internal sealed class PartitionPlanner
         ? _facts.Workers.Keys.FirstOrDefault(node => node != draft.Primary && IsTakingOver(draft, node))
         : null;
 
-    private bool IsTakingOver(PartitionDraft draft, string node) =>
-        _facts.PrimaryAt(node, draft.Number) is { State: OriginState.Restoring } && !_facts.IsStalled(node);
+    // The first primary rejects writes until the register names it.
+    private bool IsTakingOver(PartitionDraft draft, string node) => _facts.PrimaryAt(node, draft.Number) is { State: var state }
+        && (state == OriginState.Restoring || (state == OriginState.Waiting && draft.Primary is null)) && !_facts.IsStalled(node);
 
     // A leaving primary cannot wait for a replica that may be restarting.
     private bool Keeps(PartitionDraft draft, string node) => !_facts.IsLeaving(node)

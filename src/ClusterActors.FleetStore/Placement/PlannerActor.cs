@@ -26,6 +26,8 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
     {
         public PartitionPlan Plan { get; init; } = PartitionPlan.Empty;
 
+        public PartitionProblems Problems { get; init; } = PartitionProblems.None;
+
         /// <summary>The registers that the plan is based on.</summary>
         public ImmutableSortedDictionary<string, Register>? Registers { get; init; }
 
@@ -147,7 +149,8 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
             return;
         }
 
-        LogChanges(term.Plan, _term.Plan);
+        _term = _term with { Problems = term.Problems.Next(_term.Facts, _term.Plan.Statuses) };
+        LogChanges(term.Plan, _term.Plan, _term.Problems);
         _board.Current = new PlacementStatus(_term.Store, _term.Facts.Rules.Copies, _term.Plan.Statuses, [.. _term.Facts.Workers.Values.Select(StatusOf)]);
     }
 
@@ -274,15 +277,19 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
         return true;
     }
 
-    private void LogChanges(PartitionPlan before, PartitionPlan now)
+    private void LogChanges(PartitionPlan before, PartitionPlan now, PartitionProblems problems)
     {
         foreach (var status in now.Statuses)
         {
             var (name, earlier) = (FleetPartitions.NameOf(status.Number), before.Statuses.ElementAtOrDefault(status.Number));
             if (status.Move is { } move && move != earlier?.Move && status.Primary is not null)
                 _log.Info("Partition {Origin}: {Move}", name, move);
-            else if (status is { State: OriginState.Waiting or OriginState.Broken, Why: { } why } && why != earlier?.Why)
-                _log.Warning("Partition {Origin} is not served: {Reason}", name, why);
+        }
+
+        foreach (var status in problems.Due)
+        {
+            var line = status.State == OriginState.Degraded ? "Partition {Origin} lacks a replica: {Reason}" : "Partition {Origin} is not served: {Reason}";
+            _log.Warning(line, FleetPartitions.NameOf(status.Number), status.Why);
         }
     }
 

@@ -167,6 +167,12 @@ internal sealed record PlannerRules(TimeSpan Lease, int Copies)
     /// <summary>How long after its creation a store yields to an older one that the voters had lost.</summary>
     public TimeSpan YieldFor => Lease * 120;
 
+    /// <summary>How long a partition may be without service before that is a warning. A start or a failover takes less.</summary>
+    public TimeSpan OutageAfter => Lease * 2;
+
+    /// <summary>How long a partition may lack a replica before that is a warning. The restart of a worker takes less.</summary>
+    public TimeSpan ShortfallAfter => Lease * 12;
+
     /// <summary>How long a worker must be live before partitions move to it to even the load.</summary>
     public TimeSpan BalanceAfter => Lease / 2;
 }

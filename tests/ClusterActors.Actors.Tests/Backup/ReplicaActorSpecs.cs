@@ -112,6 +112,24 @@ public sealed class ReplicaActorSpecs : TestKit
     }
 
     [Fact]
+    public async Task The_first_record_of_a_term_is_no_write_and_is_dropped_without_a_file()
+    {
+        var (log, copy) = (Written(Term, 1, 10), Start());
+        await AskAsync(copy, Append(Term, log, 1, 10) with { Commit = 10 });
+        foreach (var term in new LogTerm[] { new(2, 1), new(3, 1) })
+        {
+            var first = new GroupWriter(term, 11);
+            first.BeginTerm();
+            var append = Append(term, first.Finish(), 11, 11) with { After = new EntryVersion(1, 1, 10) };
+            Assert.Equal(AckRefusal.Waits, (await AskAsync(copy, append)).Refused);
+            _clock.Now += Lease;
+            Assert.Equal((null, 11), ((await AskAsync(copy, append)) is var answer ? answer.Refused : null, answer.Through));
+        }
+
+        Assert.Empty(Directory.GetFiles(_files.Root, "*.diverged"));
+    }
+
+    [Fact]
     public async Task A_replica_with_committed_records_that_a_forced_primary_lacks_is_set_aside_and_replaced()
     {
         var (log, copy) = (Written(Term, 1, 20), Start());

@@ -118,7 +118,7 @@ public class FleetStoreFailureSpecs
     }
 
     [Fact]
-    public async Task The_last_worker_warns_that_it_has_the_only_copy_and_serves_it_after_a_restart()
+    public async Task The_last_worker_logs_that_it_has_the_only_copy_and_serves_it_after_a_restart()
     {
         await using var fleet = await TestFleet.StartAsync(workers: 1, "fleetStore.partitions=1", "fleetStore.timeout=2m");
         var worker = fleet.Workers[0];

@@ -87,6 +87,10 @@ internal static class ReplicaRules
     /// </summary>
     public static bool IsContradicted(ReplicaState state, long kept) => kept < state.Committed;
 
+    /// <summary>Whether a log has writes after a sequence. The first record of a term is none, and a failed takeover leaves only that.</summary>
+    public static bool HasWritesAfter(LogIndex log, long sequence) =>
+        log.Last.Sequence - sequence > log.Terms.Count(first => first.Sequence > sequence && log.TermAt(first.Sequence - 1) < first.Term);
+
     /// <summary>
     /// Whether to load a snapshot through <paramref name="point"/>. It is stale if the replica has that point, or has
     /// matched this primary beyond it; a stale snapshot is acknowledged through its point. Call it only for the primary's
