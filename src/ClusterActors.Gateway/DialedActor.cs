@@ -45,7 +45,7 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
 
     protected override void PostStop()
     {
-        dialer.Tell(new LinkEvents.Ended(End, Handshake) { RefusalCode = RefusalCode });
+        dialer.Tell(new LinkEvents.Ended(End, Handshake) { RefusalCode = RefusalCode, IsAway = HasPeerLeft });
         base.PostStop();
     }
 

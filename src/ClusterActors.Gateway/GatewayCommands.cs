@@ -201,6 +201,9 @@ internal static class LinkEvents
     {
         /// <summary>The code with which the peer refused the link's request; null if it did not.</summary>
         internal string? RefusalCode { get; init; }
+
+        /// <summary>Whether the peer has closed the link because it is stopping, or accepts no connections.</summary>
+        internal bool IsAway { get; init; }
     }
 
     /// <summary>Sends a report on a dialed link.</summary>

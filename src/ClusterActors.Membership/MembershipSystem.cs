@@ -123,7 +123,8 @@ internal sealed class MembershipSystem : IDisposable
 /// <remarks>
 /// <see cref="MembershipActor"/> logs one line when a member dies. Akka.Remote adds several per second, with stack traces,
 /// until the member is removed. So its endpoints' lines are forwarded only at DEBUG level, and its own once a minute. Sharding
-/// and singletons report each of their retries, and are treated likewise. This actor has no children and no state.
+/// and singletons report each of their retries, and are treated likewise. <see cref="PassingWarnings"/> are
+/// information until they last. This actor has no children.
 /// </remarks>
 internal sealed class LogRelayActor : UntypedActor
 {
@@ -135,12 +136,15 @@ internal sealed class LogRelayActor : UntypedActor
     private readonly ActorSystem _node;
     private readonly ILoggingAdapter _remoting;
     private readonly ILoggingAdapter _sharding;
+    private readonly ILoggingAdapter _membership;
+    private PassingWarnings _passing = new();
 
     public LogRelayActor(ActorSystem node)
     {
         _node = node;
         _remoting = Logging.GetLogger(node, Remoting);
         _sharding = Logging.GetLogger(node, "sharding");
+        _membership = Logging.GetLogger(node, "membership");
     }
 
     public static Props Props(ActorSystem node) => Akka.Actor.Props.Create(() => new LogRelayActor(node));
@@ -157,6 +161,14 @@ internal sealed class LogRelayActor : UntypedActor
                 break;
             case LogEvent line when line.LogSource.Contains(Endpoints, StringComparison.Ordinal):
                 break;
+            case Warning line when IsAboutDeparture(line) && CoordinatedShutdown.Get(_node).ShutdownReason is not null:
+                _membership.Info("{Text}", line.Message.ToString());
+                break;
+            case LogEvent line and (Warning or Error { Cause: null }) when line.Message?.ToString() is { } warning && PassingWarnings.KindOf(warning) is { } kind:
+                _passing = _passing.With(kind, Context.System.Scheduler.MonotonicClock);
+                var level = _passing.Lasts(kind) ? LogLevel.WarningLevel : LogLevel.InfoLevel;
+                LogThrottle.Of(_node).Log(_membership, level, $"{level} {kind}", "{Text}", warning);
+                break;
             case Warning line when line.LogSource.StartsWith(Remoting, StringComparison.Ordinal):
                 var text = line.Message.ToString()!;
                 LogThrottle.Of(_node).Log(_remoting, LogLevel.WarningLevel, text, "{Text}", text);
@@ -172,6 +184,10 @@ internal sealed class LogRelayActor : UntypedActor
                 break;
         }
     }
+
+    // When a whole fleet stops, the other members may be gone before they have confirmed that this one leaves.
+    private static bool IsAboutDeparture(Warning line) => line.LogSource.StartsWith(Remoting, StringComparison.Ordinal)
+        || line.Message?.ToString()?.StartsWith("Coordinated shutdown phase [cluster-exiting", StringComparison.Ordinal) == true;
 
     private static bool IsShardingEvent(LogEvent line) =>
         line.LogClass?.Namespace is "Akka.Cluster.Sharding" or "Akka.Cluster.Tools.Singleton" or "Akka.DistributedData";

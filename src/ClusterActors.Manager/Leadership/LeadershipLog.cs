@@ -36,7 +36,9 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
                 log.Info("{Node} hands leadership over to {Target} and sends no more commands at epoch {Epoch}", node, newest.NodeOf(released.Target), released.Epoch);
                 break;
             case LeadershipNotice.SuccessorMissing missing:
-                log.Warning("{Target} did not become leader after the handover", newest.NodeOf(missing.Target));
+                // When a whole fleet stops, the successor is stopping too.
+                var level = newest.State.Leaving ? LogLevel.InfoLevel : LogLevel.WarningLevel;
+                log.Log(level, null, "{Target} did not become leader after the handover", [newest.NodeOf(missing.Target)]);
                 break;
             case LeadershipNotice.Outdated outdated:
                 log.Warning("{Informant} reported epoch {Newer}, which is newer than the leader's epoch {Epoch}. {Node} starts an election for a higher epoch",

@@ -16,6 +16,9 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
 
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
 
+    // The servers of a fleet start and restart at different times.
+    private static readonly TimeSpan ExpectedAbsence = TimeSpan.FromMinutes(1);
+
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly HostAndPort _address;
     private readonly GatewayOptions _options;
@@ -34,6 +37,10 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
     private long _lossLoggedAt;
     private bool _isRepeating;
 
+    // Since when the manager's absence is no reason for a warning: from the start of this server, or from that manager's goodbye.
+    private long? _awaySince;
+    private bool _hasLeft;
+
     public ManagerDialActor(HostAndPort address, bool reports, GatewayOptions options, IActorRef? leadership)
     {
         _leadership = leadership;
@@ -42,6 +49,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
         _options = options;
         _settings = options.Settings;
         _backoff = new RedialBackoff(_settings.RedialMin, _settings.RedialMax);
+        _awaySince = options.Time.GetTimestamp();
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -66,7 +74,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
                 break;
             case LinkEvents.Ended ended:
                 ChooseNextAttempt(ended.Handshake);
-                Wait(ended.Reason);
+                Wait(ended);
                 break;
             case LinkEvents.Leave:
                 Context.Stop(Self);
@@ -93,7 +101,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
                 _link.Tell(message);
                 break;
             case LinkEvents.Ended ended:
-                Lose(ended.Reason);
+                Lose(ended);
                 break;
             case LinkEvents.Leave:
                 _link.Tell(new FramedActor.CloseRequest(CloseCode.GoingAway, "this server is leaving"));
@@ -188,8 +196,11 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
         Context.Parent.Tell(new GatewayEvents.ManagerLinked(_address) { IsCshBBrain = _isCshBBrain });
     }
 
-    private void Lose(string reason)
+    private void Lose(LinkEvents.Ended ended)
     {
+        var reason = ended.Reason;
+        _hasLeft = ended.IsAway || CoordinatedShutdown.Get(Context.System).ShutdownReason is not null;
+        _awaySince = _hasLeft ? _options.Time.GetTimestamp() : null;
         _protocol = _protocol.AfterLink();
         _backoff = _backoff.Lost(_options.Time.GetElapsedTime(_linkedAt));
         Context.Parent.Tell(new GatewayEvents.ManagerLost(_address));
@@ -198,21 +209,27 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
         _isRepeating = reason == _lossLogged && _options.Time.GetElapsedTime(_lossLoggedAt) < RepeatInterval;
         if (!_isRepeating)
         {
-            _log.Warning("Lost the manager at {Manager}: {Reason}; dialing again until it answers", _address, reason);
+            var level = _hasLeft ? LogLevel.InfoLevel : LogLevel.WarningLevel;
+            _log.Log(level, null, "Lost the manager at {Manager}: {Reason}; dialing again until it answers", [_address, reason]);
             (_lossLogged, _lossLoggedAt) = (reason, _options.Time.GetTimestamp());
         }
 
         _lastFailure = reason;
-        Wait(reason);
+        Wait(ended);
     }
 
-    private void Wait(string reason)
+    private void Wait(LinkEvents.Ended ended)
     {
-        // Warn only once about a repeating failure.
+        // A stopping manager fails attempts in many ways. Otherwise, one that accepts a connection and then refuses it is not just away.
+        if (_awaySince is { } since && (!(_hasLeft || ended.IsAway) || _options.Time.GetElapsedTime(since) >= ExpectedAbsence))
+            (_awaySince, _lastFailure) = (null, null);
+
+        // Log a repeating failure only once.
+        var (reason, level) = (ended.Reason, _awaySince is null ? LogLevel.WarningLevel : LogLevel.InfoLevel);
         if (reason == _lastFailure)
             _log.Debug("The manager at {Manager} still cannot be reached: {Reason}", _address, reason);
         else
-            _log.Warning("Cannot reach the manager at {Manager}: {Reason}; dialing again until it answers", _address, reason);
+            _log.Log(level, null, "Cannot reach the manager at {Manager}: {Reason}; dialing again until it answers", [_address, reason]);
         _lastFailure = reason;
 
         (var pause, _backoff) = _backoff.Fail(_options.Random.NextDouble());

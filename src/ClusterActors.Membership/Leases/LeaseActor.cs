@@ -29,7 +29,8 @@ internal sealed class LeaseActor : UntypedActor, IWithTimers
     private const int RenewalsPerLease = 10;
     private const int OverdueRenewalsPerLease = 5;
 
-    private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(15);
+    // A new fleet has no leader until most of its voters have started.
+    private static readonly TimeSpan WarnAfter = TimeSpan.FromMinutes(1);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Cluster _cluster = Cluster.Get(Context.System);

@@ -23,10 +23,14 @@ internal sealed class StoreProbeActor(RoomRuntime runtime, bool isAlone) : Untyp
     private static readonly RoomKey Identity = new("$store", "identity");
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
 
+    // The fleet store first replies when enough workers have started and have elected a leader.
+    private static readonly TimeSpan StartTolerance = TimeSpan.FromMinutes(1);
+
     // Longer than a failover of the store, and short enough that the waiting calls still succeed on another worker.
     private readonly TimeSpan _tolerance = TimeSpan.FromSeconds(Math.Clamp(runtime.Options.CallTimeout.TotalSeconds / 3, 1, 10));
     private long _reachedAt = Stopwatch.GetTimestamp();
     private int _probes;
+    private bool _hasReached;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -71,15 +75,18 @@ internal sealed class StoreProbeActor(RoomRuntime runtime, bool isAlone) : Untyp
     {
         if (probed.StoreId is { } id)
         {
-            _reachedAt = Stopwatch.GetTimestamp();
+            (_reachedAt, _hasReached) = (Stopwatch.GetTimestamp(), true);
             runtime.Hosting.Change(state => state.Reached(id, isAlone));
         }
-        else if (runtime.Hosting.State.StoreId is null || Stopwatch.GetElapsedTime(_reachedAt) >= _tolerance)
+        else if (runtime.Hosting.State.StoreId is null || Stopwatch.GetElapsedTime(_reachedAt) >= ToleranceFor(probed.Failure))
         {
             var cause = probed.Failure is OperationCanceledException ? $"no reply within {ProbeTimeout.TotalSeconds} s" : probed.Failure!.Message;
             runtime.Hosting.Change(state => state with { Outage = $"this worker cannot use the store of its rooms: {cause}" });
         }
     }
+
+    private TimeSpan ToleranceFor(Exception? failure) =>
+        !_hasReached && failure is OperationCanceledException && runtime.Node.Store is FleetRoomStore ? StartTolerance : _tolerance;
 
     private async Task<Probed> ProbeAsync(int number, bool writes)
     {

@@ -8,7 +8,8 @@ namespace ClusterActors.Actors.Tests.Membership;
 
 public sealed class LogRelayActorSpecs : IDisposable
 {
-    private sealed class Node(string level) : TestKit($"akka {{ loglevel = {level}, stdout-loglevel = OFF, loggers = [] }}");
+    private sealed class Node(string level)
+        : TestKit($"akka {{ loglevel = {level}, stdout-loglevel = OFF, loggers = [], coordinated-shutdown.default-phase-timeout = 2m }}");
 
     private readonly List<Node> _nodes = [];
 
@@ -44,6 +45,48 @@ public sealed class LogRelayActorSpecs : IDisposable
         Assert.Equal(
             ["Tried to associate with a", "Tried to associate with b", "the end"],
             await HearsAsync("INFO", Unreachable("a"), Trace, Unreachable("a"), Unreachable("b"), Trace, Unreachable("a")));
+
+    [Theory]
+    [InlineData("heartbeat interval is growing too large for address a: 1360 millis", LogLevel.InfoLevel)]
+    [InlineData("rooms: Dropping [1] buffered messages to shard [46] during hand off to avoid re-ordering", LogLevel.InfoLevel)]
+    [InlineData("Marking node as UNREACHABLE", LogLevel.WarningLevel)]
+    public async Task What_Akka_warns_of_in_a_healthy_fleet_is_information(string text, LogLevel level)
+    {
+        var node = new Node("INFO");
+        _nodes.Add(node);
+        node.Sys.EventStream.Subscribe(node.TestActor, typeof(LogEvent));
+
+        node.Sys.ActorOf(LogRelayActor.Props(node.Sys)).Tell(new Warning("cluster", typeof(string), text));
+
+        Assert.Equal(level, (await node.FishForMessageAsync<LogEvent>(line => line.Message.ToString() == text, Eventually.Limit)).LogLevel());
+    }
+
+    [Fact]
+    public async Task A_member_that_cannot_be_reached_is_no_warning_while_this_node_stops()
+    {
+        var node = new Node("INFO");
+        _nodes.Add(node);
+        var (shutdown, end) = (CoordinatedShutdown.Get(node.Sys), new TaskCompletionSource<Akka.Done>());
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "wait", () => end.Task);
+        var lines = node.CreateTestProbe();
+        node.Sys.EventStream.Subscribe(lines, typeof(LogEvent));
+        _ = shutdown.Run(CoordinatedShutdown.UnknownReason.Instance);
+
+        node.Sys.ActorOf(LogRelayActor.Props(node.Sys)).Tell(Unreachable("a"));
+
+        Assert.IsType<Info>(await lines.FishForMessageAsync<LogEvent>(line => line.Message.ToString() == "Tried to associate with a", Eventually.Limit));
+        end.SetResult(Akka.Done.Instance);
+    }
+
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(4, false)]
+    public void Such_a_line_is_a_warning_if_it_keeps_recurring(int pauseSeconds, bool lasts)
+    {
+        var passing = Enumerable.Range(0, 11).Aggregate(new PassingWarnings(), (seen, i) => seen.With("kind", TimeSpan.FromSeconds(i * pauseSeconds)));
+
+        Assert.Equal(lasts, passing.Lasts("kind"));
+    }
 
     [Fact]
     public async Task At_level_DEBUG_nothing_is_left_out() =>

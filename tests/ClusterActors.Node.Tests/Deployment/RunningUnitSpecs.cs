@@ -34,6 +34,8 @@ public sealed class RunningUnitSpecs
         await machine.PowerOffAsync();
         await machine.BootAsync();
         Assert.Contains("StatusText=Not ready yet: ", await machine.RunAsync(Status), StringComparison.Ordinal);
+
+        // The absence of a manager becomes a warning after a minute.
         await machine.ShowsAsync("journalctl -b -u clusteractors -p warning", "Cannot reach the manager");
 
         await machine.RunAsync($"""

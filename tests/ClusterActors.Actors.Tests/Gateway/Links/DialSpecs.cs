@@ -1,5 +1,6 @@
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.TestSupport;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 
@@ -55,6 +56,38 @@ public sealed class DialSpecs
         using var link = await manager.LinkAsync();
 
         await ManagerStub.TakeReportAsync(link);
+    }
+
+    [Fact]
+    public async Task A_manager_that_has_not_started_is_a_warning_only_after_a_minute()
+    {
+        var time = new FakeTimeProvider();
+        await using var node = await TestNode.StartWorkerAsync([FreePort.Next()], time: time);
+        await node.HasLoggedAsync("Cannot reach the manager at");
+        Assert.False(HasWarned(node, "Cannot reach the manager at"));
+
+        time.Advance(TimeSpan.FromMinutes(1));
+
+        await Eventually.HoldsAsync(() => HasWarned(node, "Cannot reach the manager at"), "the absence is a warning");
+    }
+
+    [Theory]
+    [InlineData(1001, false)]
+    [InlineData(1011, true)]
+    public async Task The_loss_of_a_manager_is_a_warning_unless_it_has_announced_its_stop(int closeCode, bool isWarning)
+    {
+        using var manager = new ManagerStub();
+        await using var node = await TestNode.StartWorkerAsync([manager.Port], "report.interval = 1h", time: new FakeTimeProvider());
+        using var link = await manager.LinkAsync();
+        await ManagerStub.TakeReportAsync(link);
+
+        await link.SendAsync(Wire.Close(closeCode));
+        while ((await link.ReadAsync()).Opcode != Wire.CloseOpcode)
+            continue;
+        link.Tcp.Dispose();
+
+        await node.HasLoggedAsync("Lost the manager at");
+        Assert.Equal(isWarning, HasWarned(node, "Lost the manager at"));
     }
 
     [Fact]
@@ -195,4 +228,7 @@ public sealed class DialSpecs
         var parameters = new Parameters(reply);
         return (parameters.Find("code"), parameters.Find("seq"));
     }
+
+    private static bool HasWarned(TestNode node, string text) =>
+        node.Log.Any(line => line.StartsWith("[WARNING]", StringComparison.Ordinal) && line.Contains(text, StringComparison.Ordinal));
 }
