@@ -88,7 +88,7 @@ internal sealed class FleetStoreFeature : INodeFeature
             HandOverTimeout = settings.FleetStore.HandOverTimeout,
             Router = router.Actor,
             Address = () => gate.Newest?.State.Self.Node,
-            LockDirectory = RuntimeFeature.LocksAtStartup(node) ? () => { } : () => RuntimeFeature.LockFolder(node),
+            LockDirectory = () => RuntimeFeature.TryLockFolder(node),
             SetReadiness = problem => readiness.StoreProblem = problem,
             WatchDisk = () => WatchDisk(node, stores),
             Loop = loop,

@@ -37,7 +37,7 @@ internal sealed class Readiness
     /// <summary>Why new clients should go elsewhere; <see langword="null"/> if the node is ready.</summary>
     public string? NotReadyReason
     {
-        get => _shutdown.ShutdownReason is null ? _refusal ?? _storeProblem ?? _memberProblem : "this server is leaving";
+        get => _shutdown.ShutdownReason is null && !_isHandingOver ? _refusal ?? _storeProblem ?? _memberProblem : "this server is leaving";
         set => _refusal = value;
     }
 

@@ -7,7 +7,9 @@ using Akka.Event;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Rooms.Json;
 using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Rooms;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
 namespace ClusterActors.Actors.Rooms;
@@ -41,6 +43,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     private readonly FrozenDictionary<string, RoomType> _byName;
     private readonly FrozenDictionary<Type, RoomType> _byClass;
     private readonly int[] _overdue = new int[AlarmIndex.Shards];
+    private readonly StartNode? _startNode;
     private volatile IRoomRouter? _router;
     private volatile RoomNode? _node;
     private volatile bool _isStopped;
@@ -50,6 +53,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public RoomRuntime(IServiceProvider services, IEnumerable<RoomClass> classes, IOptions<RoomOptions> options)
     {
         Services = services;
+        _startNode = services.GetService<StartNode>();
         Options = options.Value;
         if (string.Join(' ', Options.Problems()) is { Length: > 0 } problems)
             throw new InvalidOperationException(problems);
@@ -136,6 +140,8 @@ internal sealed class RoomRuntime : IRooms, IDisposable
             return;
         if (_router is { } router)
             router.Send(request);
+        else if (StartNodeAsync().Exception?.InnerException is { } failure)
+            request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Refused, failure.Message));
         else
             request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Retry, "This node has not started."));
     }
@@ -193,7 +199,17 @@ internal sealed class RoomRuntime : IRooms, IDisposable
 
     public Task<RoomPage<TState>> ListAsync<TRoom, TState>(string prefix = "", string? after = null, int limit = 100, CancellationToken cancellation = default)
         where TRoom : Room<TState>
-        where TState : notnull => RoomListing.ListAsync<TState>(this, TypeOf(typeof(TRoom)), prefix, after, limit, cancellation);
+        where TState : notnull
+    {
+        var type = TypeOf(typeof(TRoom));
+        return _node is null ? ListAfterStartAsync() : RoomListing.ListAsync<TState>(this, type, prefix, after, limit, cancellation);
+
+        async Task<RoomPage<TState>> ListAfterStartAsync()
+        {
+            await StartNodeAsync().WaitAsync(cancellation).ConfigureAwait(false);
+            return await RoomListing.ListAsync<TState>(this, type, prefix, after, limit, cancellation).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Fails the calls in flight and all later ones.</summary>
     public void Dispose()
@@ -202,6 +218,8 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         Caller.Dispose();
         Monitor?.Dispose();
     }
+
+    private Task StartNodeAsync() => _startNode?.Invoke() ?? Task.CompletedTask;
 
     private LiveRoom? FindLive(RoomKey room) => _byName.TryGetValue(room.Type, out var type) && type.Live.TryGetValue(room.Id, out var live) ? live : null;
 }

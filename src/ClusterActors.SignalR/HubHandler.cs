@@ -59,7 +59,10 @@ public class HubHandler : IAsyncBusinessHandler, IClientGate, IHubRouter
         }
 
         ((BusinessHost)host).Hosted!.IsUsed = true;
-        _kestrel.WhenMapped(() => _ = _lifetime.StartAsync());
+        if (_lifetime.IsJob)
+            _ = _lifetime.StartAsync();
+        else
+            _kestrel.WhenMapped(() => _ = _lifetime.StartAsync());
     }
 
     ValueTask<ClientAdmission> IClientGate.AdmitAsync(ClientRequest request, CancellationToken cancellation) => _gate.AdmitAsync(request, cancellation);

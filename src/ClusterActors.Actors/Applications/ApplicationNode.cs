@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Hosting;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
@@ -14,7 +15,8 @@ namespace ClusterActors.Actors.Hosting;
 internal sealed record ApplicationHandler(Func<IServiceProvider, HandlerSource> Source);
 
 /// <summary>The node that <c>services.AddClusterActors()</c> adds. It reads its settings when the container has been built.</summary>
-internal sealed class ApplicationNode(IServiceProvider services, IOptions<ClusterActorsOptions> options, ILogger<ApplicationNode> log) : IDisposable
+internal sealed class ApplicationNode(IServiceProvider services, IOptions<ClusterActorsOptions> options, EntryProgram program, ILogger<ApplicationNode> log)
+    : IDisposable
 {
     internal sealed class NoClients : IBusinessHandler, IClientGate
     {
@@ -27,6 +29,10 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
     // Web projects neither watch nor publish a folder whose name starts with a dot.
     private const string DefaultFolder = ".clusteractors";
 
+    // As long as IIS waits for an application to start.
+    private static readonly TimeSpan LockTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan LockInterval = TimeSpan.FromMilliseconds(100);
+
     private DirectoryInfo? _temporary;
 
     /// <summary>Whether the application has set options, which only this node would read.</summary>
@@ -35,16 +41,32 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
     // WebApplicationFactory and TestServer start many hosts of one application in parallel.
     private static bool IsInTest => AppDomain.CurrentDomain.GetAssemblies().Any(assembly => assembly.GetName().Name == "Microsoft.AspNetCore.TestHost");
 
-    /// <summary>Adds the node to its actor system.</summary>
+    /// <summary>Adds the node to its actor system. Resolving a service runs this, even for a logger, so it must not log or change files.</summary>
     /// <exception cref="ConfigurationException">The settings are invalid.</exception>
     public void AddTo(AkkaConfigurationBuilder akka)
     {
-        var (addition, inCode) = (services.GetService<NodeAddition>(), options.Value.ToSettings());
+        // The settings may name secrets and directories that a build machine lacks.
+        var (addition, inCode, configuration) = program.IsTool
+            ? (null, [], new ConfigurationBuilder().Build())
+            : (services.GetService<NodeAddition>(), options.Value.ToSettings(), services.GetRequiredService<IConfiguration>());
         foreach (var (key, value) in addition?.Settings.AsEnumerable() ?? [])
             inCode[key] = value;
         addition?.AddFeatures(akka, services);
-        var loaded = ApplicationSettings.Load(services.GetRequiredService<IConfiguration>(), inCode, DefaultDirectory);
-        var settings = loaded.Settings;
+        var handler = services.GetService<ApplicationHandler>()?.Source(services) ?? HandlerServices.OfHost<NoClients>(services);
+        akka.AddToHost(ApplicationSettings.Load(configuration, inCode, DefaultDirectory), handler);
+    }
+
+    /// <summary>Logs how the node runs, and waits until a previous process has released its directory.</summary>
+    /// <exception cref="StartupException">The directory cannot be used.</exception>
+    public async Task PrepareAsync(NodeContext node, CancellationToken cancellation)
+    {
+        var settings = node.Settings;
+        if (_temporary is not null && settings.ClustersSwitch)
+        {
+            log.LogWarning(
+                "This instance of a fleet keeps its data and votes in a temporary directory, because the application has loaded TestHost. Set dataDirectory to keep them");
+        }
+
         if (settings is { ClustersSwitch: true, PostgreSql.IsOn: true, IsLoopbackHost: true })
             log.LogInformation("ClusterActors forms a fleet with the instances on this machine. To include other machines, set security.secretFile");
         else if (settings is { ClustersSwitch: false, PostgreSql.IsOn: false })
@@ -53,7 +75,16 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
             log.LogWarning("The fleet does not use the data that this application stored as a single instance, in {Directory}", Path.Combine(settings.DataDirectory, ApplicationSettings.SingleNode));
         if (Path.GetFileName(settings.DataDirectory) == DefaultFolder)
             HideFromGit(settings.DataDirectory);
-        akka.AddToHost(loaded, services.GetService<ApplicationHandler>()?.Source(services) ?? HandlerServices.OfHost<NoClients>(services));
+        if (!RuntimeFeature.LocksAtStartup(node) || RuntimeFeature.TryLockFolder(node) is not { } obstacle)
+            return;
+
+        log.LogInformation("ClusterActors waits for up to {Seconds} s, because {Reason}", LockTimeout.TotalSeconds, obstacle);
+        for (var begun = Stopwatch.GetTimestamp(); RuntimeFeature.TryLockFolder(node) is not null;)
+        {
+            if (Stopwatch.GetElapsedTime(begun) > LockTimeout)
+                throw new StartupException($"The node cannot start, because {obstacle}. Stop it, or give this instance another id (node) or dataDirectory.");
+            await Task.Delay(LockInterval, cancellation).ConfigureAwait(false);
+        }
     }
 
     public void Dispose()
@@ -90,12 +121,7 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
     private string? DefaultDirectory(bool isFleet)
     {
         if (IsInTest)
-        {
-            if (isFleet)
-                log.LogWarning("This instance of a fleet keeps its data and votes in a temporary directory, because the application has loaded TestHost. Set dataDirectory to keep them");
             return (_temporary ??= Directory.CreateTempSubdirectory("clusteractors-")).FullName;
-        }
-
         if (Environment.GetEnvironmentVariable("STATE_DIRECTORY") is { Length: > 0 } ofSystemd)
             return ofSystemd.Split(':')[0];
 

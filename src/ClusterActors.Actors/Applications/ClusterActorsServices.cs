@@ -1,5 +1,6 @@
 using ClusterActors.Actors;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors.Worker;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -13,8 +14,9 @@ public static class ClusterActorsServices
     /// <c>ClusterActors</c>. Without any, the application runs as a single instance.
     /// </summary>
     /// <remarks>
-    /// The node starts before the application's hosted services and stops after them. You can call this more than once. If you also add a
-    /// node with a handler, as with <c>AddClusterActors&lt;THandler&gt;</c>, the application uses that node.
+    /// The node starts before the application's hosted services, or earlier at its first use, and stops after them. You can call this
+    /// more than once. If you also add a node with a handler, as with <c>AddClusterActors&lt;THandler&gt;</c>, the application
+    /// uses that node.
     /// </remarks>
     /// <param name="services">The services of the host.</param>
     /// <param name="configure">Sets options in code.</param>
@@ -26,6 +28,7 @@ public static class ClusterActorsServices
             services.Configure(configure);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<ApplicationNode>();
+        services.TryAddSingleton<StartNode>(provider => provider.GetRequiredService<HostedNode>().StartOnUseAsync);
         HostedNode.Register(services);
         return services.AddClusterActorsServices();
     }

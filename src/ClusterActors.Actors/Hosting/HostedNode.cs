@@ -1,5 +1,10 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Hosting;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Exchange;
+using ClusterActors.Actors.FleetStore;
+using ClusterActors.Actors.Worker;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -11,9 +16,9 @@ namespace ClusterActors.Actors.Hosting;
 /// Runs the node that <c>services.AddClusterActors</c> adds. A container holds one actor system, and the last <c>AddAkka</c>
 /// replaces all earlier ones. The node uses that system only if the application has none. Otherwise it runs a second system, which
 /// starts after the application's and stops before it. An <see cref="ApplicationNode"/> always has a system of its own, which
-/// starts before all hosted services and stops after them.
+/// starts before all hosted services, or earlier at its first use, and stops after them.
 /// </summary>
-internal sealed class HostedNode : IHostedLifecycleService, IDisposable
+internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDisposable, IAsyncDisposable
 {
     /// <summary>Adds the node to an actor system, with a handler from the given container.</summary>
     private sealed record Registration(Action<AkkaConfigurationBuilder, IServiceProvider> AddNode);
@@ -21,15 +26,29 @@ internal sealed class HostedNode : IHostedLifecycleService, IDisposable
     /// <summary>Marks the registration of the actor system that was added for the node.</summary>
     private sealed record OwnAkka(ServiceDescriptor Descriptor);
 
+    // How many times fleetStore.timeout the calls of a starting application wait for its fleet.
+    private const int StartTimeouts = 3;
+
+    // By name, because this project does not reference ASP.NET Core.
+    private const string WebServer = "Microsoft.AspNetCore.Hosting.Server.IServer";
+
+    private static readonly TimeSpan ConfirmInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly IServiceProvider _services;
+    private readonly EntryProgram _program;
+    private readonly CancellationToken _stopping;
     private readonly ServiceProvider? _second;
     private readonly bool _isOfApplication;
+    private volatile NodeContext? _running;
+    private volatile bool _isRunByHost;
+    private int _hasBegun;
+    private int _hasHandedOver;
+    private int _hasStopped;
 
-    public HostedNode(IServiceProvider services, ServiceCatalog catalog)
+    public HostedNode(IServiceProvider services, ServiceCatalog catalog, EntryProgram program)
     {
-        _services = services;
-        if (services.GetServices<Registration>().Count() > 1)
-            services.GetService<ILogger<HostedNode>>()?.LogWarning("AddClusterActors was called more than once. A host runs one node, so only the last call counts.");
+        (_services, _program, _stopping) = (services, program, services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default);
         var (registration, application) = (services.GetService<Registration>(), services.GetService<ApplicationNode>());
         if (registration is not null && application is { HasOptions: true })
         {
@@ -39,18 +58,30 @@ internal sealed class HostedNode : IHostedLifecycleService, IDisposable
         }
 
         _isOfApplication = registration is null;
+        IsJob = _isOfApplication && !catalog.Services.Any(service => service.ServiceType.FullName == WebServer);
         if (LastAkka(catalog.Services) is { } last && last == services.GetService<OwnAkka>()?.Descriptor)
             return;
         var second = new ServiceCollection()
             .AddSingleton(services.GetRequiredService<ILoggerFactory>())
             .AddSingleton(typeof(ILogger<>), typeof(Logger<>))
             .AddSingleton(services.GetRequiredService<IHostApplicationLifetime>())
-            .AddAkka(NodeRegistration.SystemName, akka => (registration?.AddNode ?? ((builder, _) => application!.AddTo(builder)))(akka, services));
+            .AddAkka(NodeRegistration.SystemName, akka => (registration?.AddNode ?? ((builder, _) => application!.AddTo(builder)))(akka.AddNodeFeature(this), services));
         _second = second.BuildServiceProvider();
     }
 
     /// <summary>The actor system that the node runs in.</summary>
     public ActorSystem System => (_second ?? _services).GetRequiredService<ActorSystem>();
+
+    public NodeSettings Settings => NodeContext.Of(System).Settings;
+
+    /// <summary>Whether a tool inspects the application. The node then never starts.</summary>
+    public bool IsInTool => _program.IsTool;
+
+    /// <summary>Whether this is an application without a web server. Its hub messages are all for other instances.</summary>
+    public bool IsJob { get; }
+
+    /// <summary>Whether the host has been started, so that it also stops the node.</summary>
+    public bool IsRunByHost => _isRunByHost;
 
     private IHostedService? Second => _second?.GetRequiredService<IHostedService>();
 
@@ -60,7 +91,9 @@ internal sealed class HostedNode : IHostedLifecycleService, IDisposable
     public static void Register(IServiceCollection services, Action<AkkaConfigurationBuilder, IServiceProvider> addNode)
     {
         services.AddSingleton(new Registration(addNode));
-        if (LastAkka(services) is null)
+
+        // The host would start that system even in a tool.
+        if (LastAkka(services) is null && !EntryProgram.Current.IsTool)
         {
             services.AddAkka(NodeRegistration.SystemName, (akka, provider) => provider.GetRequiredService<Registration>().AddNode(akka, provider));
             services.AddSingleton(new OwnAkka(LastAkka(services)!));
@@ -72,16 +105,59 @@ internal sealed class HostedNode : IHostedLifecycleService, IDisposable
     /// <summary>Registers the service that runs the node, once.</summary>
     public static void Register(IServiceCollection services)
     {
+        services.TryAddSingleton(EntryProgram.Current);
         services.TryAddSingleton<HostedNode>();
         services.AddHostedService(provider => provider.GetRequiredService<HostedNode>());
     }
 
+    /// <inheritdoc cref="StartNode"/>
+    public Task StartOnUseAsync()
+    {
+        if (IsInTool)
+            return Task.FromException(_program.NoNode());
+        if (!_isOfApplication)
+            return Task.CompletedTask;
+        if (Volatile.Read(ref _hasBegun) == 0 && Interlocked.Exchange(ref _hasBegun, 1) == 0)
+            _ = StartApplicationNodeAsync().ContinueWith(_started.SetFromTask, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+        return _started.Task;
+    }
+
+    /// <summary>Waits until the other instances have the hub messages of a job, or of a web application that has not found them yet.</summary>
+    /// <exception cref="TimeoutException">They have not confirmed them within <c>fleetStore.handOverTimeout</c>.</exception>
+    public async Task ConfirmSentAsync()
+    {
+        var (node, begun) = (NodeContext.Of(System), Stopwatch.GetTimestamp());
+        if (!node.Settings.ClustersSwitch || (!IsJob && node.Get<WorkerClients>().Slots.Total > 0))
+            return;
+        var (groups, limit) = (node.Get<BusinessHost>().GroupService!, node.Settings.FleetStore.HandOverTimeout);
+        while (await groups.ListUnconfirmedAsync().ConfigureAwait(false) is [var first, ..] missing && (IsJob || first == WorkerLinks.UnknownWorkers))
+        {
+            if (Stopwatch.GetElapsedTime(begun) > limit)
+            {
+                var reason = first == WorkerLinks.UnknownWorkers ? "this instance has found no leader" : $"{string.Join(", ", missing)} did not confirm them";
+                throw new TimeoutException(
+                    FormattableString.Invariant($"Hub messages were not delivered, because {reason} within {limit.TotalSeconds:0.#} s (fleetStore.handOverTimeout). ")
+                    + "Check that the fleet runs and can be reached.");
+            }
+
+            await Task.Delay(ConfirmInterval).ConfigureAwait(false);
+        }
+    }
+
     /// <inheritdoc/>
-    public Task StartingAsync(CancellationToken cancellationToken) => _isOfApplication ? Second!.StartAsync(cancellationToken) : Task.CompletedTask;
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        _isRunByHost = true;
+        if (_services.GetServices<Registration>().Count() > 1)
+            _services.GetService<ILogger<HostedNode>>()?.LogWarning("AddClusterActors was called more than once. A host runs one node, so only the last call counts.");
+        return IsInTool ? Task.CompletedTask : StartOnUseAsync().WaitAsync(cancellationToken);
+    }
 
     /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken)
     {
+        if (IsInTool)
+            return Task.CompletedTask;
         if (!_isOfApplication)
             return Second?.StartAsync(cancellationToken) ?? Task.CompletedTask;
         return _services.GetService<ActorSystem>() is { } other && NodeContext.In(other) is not null
@@ -90,20 +166,90 @@ internal sealed class HostedNode : IHostedLifecycleService, IDisposable
     }
 
     /// <inheritdoc/>
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StartedAsync(CancellationToken cancellationToken)
+    {
+        if (IsInTool)
+            return Task.CompletedTask;
+        var node = _running = NodeContext.Of(System);
+        node.Get<StoreRouter>().StartEndsAt = TimeSpan.Zero;
+
+        // A signal cancels this token before the host calls any service.
+        _stopping.Register(HandOver);
+        return Task.CompletedTask;
+    }
 
     /// <inheritdoc/>
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        HandOver();
+        return Task.CompletedTask;
+    }
 
     /// <inheritdoc/>
     public Task StopAsync(CancellationToken cancellationToken) => (_isOfApplication ? null : Second)?.StopAsync(cancellationToken) ?? Task.CompletedTask;
 
     /// <inheritdoc/>
-    public Task StoppedAsync(CancellationToken cancellationToken) => _isOfApplication ? Second!.StopAsync(cancellationToken) : Task.CompletedTask;
+    public async Task StoppedAsync(CancellationToken cancellationToken)
+    {
+        if (Volatile.Read(ref _hasBegun) == 0 || Interlocked.Exchange(ref _hasStopped, 1) != 0)
+            return;
+        try
+        {
+            if (_started.Task.IsCompletedSuccessfully)
+                await ConfirmSentAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            await Second!.StopAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
 
     /// <inheritdoc/>
     public void Dispose() => _second?.Dispose();
 
+    /// <summary>Stops a node gracefully if its host has never run, or is a job that ends without stopping it.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        try
+        {
+            // If the host has not started, each send has thrown already, or another exception is ending the application.
+            var options = _running is null ? ConfigureAwaitOptions.SuppressThrowing : ConfigureAwaitOptions.None;
+            if ((_running is null || IsJob) && _started.Task.IsCompletedSuccessfully)
+                await StoppedAsync(CancellationToken.None).ConfigureAwait(options);
+        }
+        finally
+        {
+            Dispose();
+        }
+    }
+
+    void INodeFeature.Start(StartStage stage, NodeContext node)
+    {
+        var router = node.Get<StoreRouter>();
+        if (stage == StartStage.Create)
+        {
+            router.StartNode = StartOnUseAsync;
+        }
+        else if (stage == StartStage.Stores && _isOfApplication && !router.HasDatabase)
+        {
+            router.StartEndsAt = router.Now + (router.Timeout * StartTimeouts);
+            _stopping.Register(() => router.StartEndsAt = TimeSpan.Zero);
+        }
+    }
+
     private static ServiceDescriptor? LastAkka(IServiceCollection services) =>
         services.LastOrDefault(descriptor => descriptor.ServiceType == typeof(AkkaConfigurationBuilder) && !descriptor.IsKeyedService);
+
+    private async Task StartApplicationNodeAsync()
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await _services.GetRequiredService<ApplicationNode>().PrepareAsync(NodeContext.Of(System), _stopping).ConfigureAwait(false);
+        await Second!.StartAsync(_stopping).ConfigureAwait(false);
+    }
+
+    private void HandOver()
+    {
+        if (_running is { } node && Interlocked.Exchange(ref _hasHandedOver, 1) == 0)
+            _ = EarlyHandOver.RunAsync(node);
+    }
 }

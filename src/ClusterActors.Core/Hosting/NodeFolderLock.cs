@@ -22,6 +22,7 @@ internal sealed partial class NodeFolderLock : IDisposable
     private const int NonBlocking = 4;
     private const int LinuxWouldBlock = 11;
     private const int MacWouldBlock = 35;
+    private const int WindowsSharingViolation = unchecked((int)0x80070020);
 
     private readonly FileStream _file;
 
@@ -32,7 +33,11 @@ internal sealed partial class NodeFolderLock : IDisposable
     /// </summary>
     /// <exception cref="StartupException">The directory is not writable, is locked, or is on a file system without
     /// locks.</exception>
-    public static NodeFolderLock Acquire(string dataDirectory, string node, ILoggingAdapter log)
+    public static NodeFolderLock Acquire(string dataDirectory, string node, ILoggingAdapter log) =>
+        TryAcquire(dataDirectory, node, log) ?? throw Unusable(NodeFolder.PathOf(dataDirectory, node, ""), node, DescribeLockError(LinuxWouldBlock));
+
+    /// <summary>Like <see cref="Acquire"/>, but returns null if another process has the lock.</summary>
+    public static NodeFolderLock? TryAcquire(string dataDirectory, string node, ILoggingAdapter log)
     {
         var path = NodeFolder.PathOf(dataDirectory, node, Name);
         var directory = Path.GetDirectoryName(path)!;
@@ -43,14 +48,15 @@ internal sealed partial class NodeFolderLock : IDisposable
             file = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
             OwnerFiles.Restrict(file.SafeFileHandle);
             if (!OperatingSystem.IsWindows() && Lock(file.SafeFileHandle, Exclusive | NonBlocking) != 0)
-                throw new IOException(DescribeLockError(Marshal.GetLastPInvokeError()));
+            {
+                var error = Marshal.GetLastPInvokeError();
+                throw new IOException(DescribeLockError(error), error);
+            }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             file?.Dispose();
-            throw new StartupException(
-                $"{directory}, the data directory of node {node} (dataDirectory), cannot be used: {failure.Message} "
-                + "It must be writable, and belong to this node alone: another node needs another id (node) or another dataDirectory.");
+            return failure.HResult is LinuxWouldBlock or MacWouldBlock or WindowsSharingViolation ? null : throw Unusable(directory, node, failure.Message);
         }
 
         if (OwnerFiles.IsOpenToOthers(directory))
@@ -66,6 +72,10 @@ internal sealed partial class NodeFolderLock : IDisposable
         ? "another process uses it."
         : $"its file system does not support locks ({new Win32Exception(error).Message}), so two processes could use it concurrently; "
             + "choose a directory on a local disk, or mount this one with locks.";
+
+    private static StartupException Unusable(string directory, string node, string reason) => new(
+        $"{directory}, the data directory of node {node} (dataDirectory), cannot be used: {reason} "
+        + "It must be writable, and belong to this node alone: another node needs another id (node) or another dataDirectory.");
 
     [LibraryImport("libc", EntryPoint = "flock", SetLastError = true)]
     private static partial int Lock(SafeFileHandle file, int operation);

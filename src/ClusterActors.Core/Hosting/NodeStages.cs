@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Akka;
 using Akka.Actor;
 
@@ -71,13 +72,23 @@ internal enum StopStage
 /// <summary>Adds tasks to the stop stages.</summary>
 internal static class NodeStages
 {
+    private sealed class HandOverTasks : ConcurrentQueue<Lazy<Task>>;
+
     /// <summary>Runs a task in a stop stage. The stage waits for it until its time limit.</summary>
-    public static void OnStop(this ActorSystem system, StopStage stage, string name, Func<Task> task) =>
+    public static void OnStop(this ActorSystem system, StopStage stage, string name, Func<Task> task)
+    {
+        var once = new Lazy<Task>(task);
+        if (stage == StopStage.HandOver)
+            HandOverOf(system).Enqueue(once);
         CoordinatedShutdown.Get(system).AddTask(PhaseOf(stage), name, async () =>
         {
-            await task().ConfigureAwait(false);
+            await once.Value.ConfigureAwait(false);
             return Done.Instance;
         });
+    }
+
+    /// <summary>Runs <see cref="StopStage.HandOver"/> ahead of the shutdown, which then only waits for it. The node keeps serving.</summary>
+    public static Task HandOverAsync(this ActorSystem system) => Task.WhenAll(HandOverOf(system).Select(task => task.Value));
 
     /// <summary>Starts a step that calls back when it is done. The task completes then, or after the limit, and never fails.</summary>
     public static async Task StepAsync(Action<Action> begin, TimeSpan limit)
@@ -86,6 +97,8 @@ internal static class NodeStages
         begin(() => done.TrySetResult());
         await done.Task.WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    private static HandOverTasks HandOverOf(ActorSystem system) => NodeParts.GetOrAdd(system, static _ => new HandOverTasks());
 
     private static string PhaseOf(StopStage stage) => stage switch
     {

@@ -1,3 +1,4 @@
+using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Telemetry;
@@ -24,18 +25,29 @@ internal sealed class RuntimeFeature : INodeFeature
     /// <summary>Whether the node locks its folder at startup. Otherwise the first use of the fleet store does.</summary>
     public static bool LocksAtStartup(NodeContext node) => !node.Settings.PostgreSql.IsOn && (node.Settings.ClustersSwitch || node.Handler is { UsesData: true });
 
-    /// <exception cref="StartupException">Another process uses the folder.</exception>
-    public static void LockFolder(NodeContext node) =>
-        node.System.RegisterOnTermination(NodeFolderLock.Acquire(node.Settings.DataDirectory, node.Settings.Node, node.System.Log).Dispose);
+    /// <summary>Locks the node's folder, unless it has done so. Returns what it must wait for, or null.</summary>
+    /// <exception cref="StartupException">The folder cannot be used.</exception>
+    public static string? TryLockFolder(NodeContext node) =>
+        Lock(node, NodeFolderLock.TryAcquire) ? null : $"another process uses {NodeFolder.PathOf(node.Settings.DataDirectory, node.Settings.Node, "")}";
 
     public void Start(StartStage stage, NodeContext node)
     {
         if (stage == StartStage.Create)
             node.Add(new WorkerAdditions());
         else if (stage == StartStage.Files && LocksAtStartup(node))
-            LockFolder(node);
+            Lock(node, NodeFolderLock.Acquire);
         else if (stage == StartStage.Transport)
             StartLoops(node);
+    }
+
+    private static bool Lock(NodeContext node, Func<string, string, ILoggingAdapter, NodeFolderLock?> acquire)
+    {
+        if (node.Find<NodeFolderLock>() is not null)
+            return true;
+        if (acquire(node.Settings.DataDirectory, node.Settings.Node, node.System.Log) is not { } held)
+            return false;
+        node.System.RegisterOnTermination(node.Add(held).Dispose);
+        return true;
     }
 
     private static void StartLoops(NodeContext node)

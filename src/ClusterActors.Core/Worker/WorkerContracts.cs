@@ -31,6 +31,9 @@ internal interface IRunsOnStoreLoop;
 /// <summary>Returns the fleet store for code that is going to use it. Until then, it opens no file and no link.</summary>
 internal delegate IFleetStore UseFleetStore();
 
+/// <summary>Starts an application's node at its first use, and returns that start at every use. It neither blocks nor throws.</summary>
+internal delegate Task StartNode();
+
 /// <summary>Sends the sender a <see cref="LocalStoreStatus"/> or <see cref="DiskStatus"/> now and after every change.</summary>
 internal sealed record SubscribeToStore : INoSerializationVerificationNeeded;
 

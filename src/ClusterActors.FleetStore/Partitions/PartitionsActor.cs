@@ -56,7 +56,6 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
     private bool _isEvacuating;
     private bool _isReady;
     private bool _isFull;
-    private bool _isLocked;
     private bool _isWatching;
 
     // The leader's table while the files here cannot be used for its store; otherwise null.
@@ -204,9 +203,8 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
 
     private void OpenStandalone()
     {
-        if (!_isLocked)
-            _options.LockDirectory();
-        _isLocked = true;
+        if (!TryLockDirectory())
+            return;
         _saved = _files.Load();
         if (_saved is { Addresses.Count: > 0 })
             throw new InvalidDataException($"{_files.Directory} is a part of a fleet's store, so a standalone server cannot serve it. Set clustersSwitch = on, or move the directory away");
@@ -242,6 +240,21 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
             ApplyIfOwn(_offered ?? Table);
         else if (_saved.Addresses.Count > 0)
             Apply(_saved, null);
+    }
+
+    /// <summary>A restart can overlap with the previous process, so this one tries again until that has exited.</summary>
+    private bool TryLockDirectory()
+    {
+        var problem = _options.LockDirectory();
+        if (problem is not null)
+            Timers.StartSingleTimer(nameof(TryLockDirectory), new PartitionCommands.Refresh(), ExpeditedInterval);
+        if (_placed.IsRefused || problem == _placed.Problem)
+            return problem is null;
+        if (problem is not null)
+            _log.Info("The fleet store waits, because {Reason}", problem);
+        _options.SetReadiness(problem);
+        Publish(_placed with { Problem = problem });
+        return problem is null;
     }
 
     /// <summary>Reports sooner, because something has changed or a request is waiting.</summary>

@@ -33,8 +33,8 @@ internal sealed record PartitionsOptions
     /// <summary>Returns this worker's cluster address; null until its cluster port is open.</summary>
     public required Func<string?> Address { get; init; }
 
-    /// <summary>Called before the first file is touched. Throws <see cref="StartupException"/> if the directory is in use.</summary>
-    public required Action LockDirectory { get; init; }
+    /// <summary>Called before the first file is touched. Returns why the directory cannot be locked yet, or null.</summary>
+    public required Func<string?> LockDirectory { get; init; }
 
     /// <summary>Sets why this worker is not ready yet; null once it is.</summary>
     public required Action<string?> SetReadiness { get; init; }

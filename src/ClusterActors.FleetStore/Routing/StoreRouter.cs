@@ -2,6 +2,7 @@ using System.Text.Unicode;
 using Akka.Actor;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Backup.Partitions;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Partitions;
 
 namespace ClusterActors.Actors.FleetStore;
@@ -28,6 +29,7 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
     private volatile bool _hasHandedOver;
     private int _calls;
     private long _bytes;
+    private long _startEndsAt;
 
     public PartitionStores Partitions => partitions;
 
@@ -40,6 +42,16 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
 
     /// <summary>Whether a database has the store, as its only partition.</summary>
     public bool HasDatabase { get; init; }
+
+    /// <summary>Starts the node of an application; null for other nodes. It is set before the router is handed out.</summary>
+    public StartNode? StartNode { get; set; }
+
+    /// <summary>Until when calls wait beyond their timeout, because the application and its fleet are starting.</summary>
+    public TimeSpan StartEndsAt
+    {
+        get => TimeSpan.FromTicks(Volatile.Read(ref _startEndsAt));
+        set => Volatile.Write(ref _startEndsAt, value.Ticks);
+    }
 
     /// <summary>The calls that are admitted and not complete.</summary>
     public int Pending => Volatile.Read(ref _calls);
@@ -109,10 +121,13 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
         cancellation.ThrowIfCancellationRequested();
         if (call.Request.Operation == StoreOperation.Get && TryGet(call.Request.Key.Span) is { } cached)
             return cached;
+        if (StartNode?.Invoke() is { IsCompletedSuccessfully: false } starting)
+            await starting.WaitAsync(cancellation).ConfigureAwait(false);
+        var limit = StartEndsAt - Now is var left && left > timeout ? left : timeout;
         Submit(call);
         try
         {
-            return await call.Response.WaitAsync(timeout + StallMargin, cancellation).ConfigureAwait(false);
+            return await call.Response.WaitAsync(limit + StallMargin, cancellation).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -126,7 +141,7 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
         }
     }
 
-    /// <summary>Completes when no call is pending.</summary>
+    /// <summary>Completes when no write is pending.</summary>
     public Task FlushAsync()
     {
         var flushed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -126,6 +126,8 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
                 RetryWaiting();
                 break;
             case RouterCommands.Flush flush:
+                foreach (var call in _router.Take())
+                    Route(call);
                 _flushes.Add(flush.Done);
                 break;
             case PartitionEvents.Placed placed:
@@ -163,7 +165,9 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
     {
         foreach (var peer in _peers.Values)
             peer.Flush();
-        if (_router.Pending == 0)
+
+        // A read cannot be lost, and one that waits for a worker that has stopped would only delay this worker's stop.
+        if (_flushes.Count > 0 && !_waiting.Concat(_peers.Values.SelectMany(peer => peer.Calls)).Any(call => call.IsWrite))
         {
             _flushes.ForEach(flush => flush.TrySetResult());
             _flushes.Clear();
@@ -243,11 +247,23 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         (_waiting, _isWaitingForCapacity) = ([], false);
         foreach (var call in calls)
         {
+            ExtendDuringStart(call, now);
             if (now >= call.Deadline && !call.IsAbandoned)
                 GiveUp(call, StoreStatus.Unavailable, Explain(call));
             else
                 Route(call);
         }
+    }
+
+    /// <summary>The other instances may start later, and must then elect a leader and create the store.</summary>
+    private void ExtendDuringStart(StoreCall call, TimeSpan now)
+    {
+        var extended = TimeSpan.FromTicks(Math.Min((now + (_router.Timeout / 2)).Ticks, _router.StartEndsAt.Ticks));
+        if (extended <= call.Deadline)
+            return;
+        call.Deadline = extended;
+        LogThrottle.Of(Context.System).Log(
+            _log, LogLevel.InfoLevel, "store start", "The start of the application waits for the fleet store: {Reason}", _placed.Problem ?? call.LastFailureReason!);
     }
 
     private string Explain(StoreCall call)
@@ -503,6 +519,6 @@ internal static class RouterCommands
         public static Submitted Instance { get; } = new();
     }
 
-    /// <summary>Completes a task when no call is pending.</summary>
+    /// <summary>Completes a task when no write is pending.</summary>
     public sealed record Flush(TaskCompletionSource Done) : INoSerializationVerificationNeeded;
 }

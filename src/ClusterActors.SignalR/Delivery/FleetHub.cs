@@ -206,5 +206,6 @@ internal sealed class FleetHub
     {
         if (!await send.ConfigureAwait(false))
             _lifetime.ReportLateSend(Path);
+        await _lifetime.AfterSendAsync().ConfigureAwait(false);
     }
 }

@@ -1,9 +1,11 @@
 using ClusterActors.Actors;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
+using ClusterActors.SignalR.Delivery;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace ClusterActors.SignalR.Kestrel;
@@ -11,6 +13,8 @@ namespace ClusterActors.SignalR.Kestrel;
 /// <summary>Finds the application's hubs when its pipeline is built, and fails its start if they could not work.</summary>
 internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs, HubMap ownTransport, ServiceCatalog catalog) : IStartupFilter, IHostedLifecycleService
 {
+    private WorkerLifetime? _lifetime;
+
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
         next(app);
@@ -21,6 +25,7 @@ internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs
     {
         CheckBackplane();
         CheckHandler();
+        _lifetime = services.GetRequiredService<WorkerLifetime>();
         return Task.CompletedTask;
     }
 
@@ -33,7 +38,8 @@ internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs
         return Task.CompletedTask;
     }
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    // A host that stops right after its start may still be sending the operations from before it.
+    public Task StoppingAsync(CancellationToken cancellationToken) => _lifetime?.WhenQueueIsEmptyAsync(cancellationToken) ?? Task.CompletedTask;
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -58,7 +64,7 @@ internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs
         var other = catalog.Services
             .Where(service => !service.IsKeyedService && service.ServiceType == typeof(HubLifetimeManager<>))
             .Select(service => service.ImplementationType)
-            .FirstOrDefault(type => type != typeof(DefaultHubLifetimeManager<>) && type != typeof(KestrelLifetimeManager<>));
+            .FirstOrDefault(type => type != typeof(DefaultHubLifetimeManager<>) && type != typeof(DeferredLifetimeManager<>));
         if (other is not null)
         {
             throw new StartupException(

@@ -28,7 +28,8 @@ public static class SignalRBuilderExtensions
         HubServices.AddShared(services);
         services.AddSingleton(new ApplicationHandler(provider => HandlerServices.OfHost<HubHandler>(provider)));
         services.AddSingleton<KestrelHubs>();
-        services.AddSingleton(typeof(HubLifetimeManager<>), typeof(KestrelLifetimeManager<>));
+        services.AddSingleton(typeof(KestrelLifetimeManager<>));
+        services.AddSingleton(typeof(HubLifetimeManager<>), typeof(DeferredLifetimeManager<>));
         services.AddSingleton(typeof(IHubPresence<>), typeof(KestrelPresence<>));
         services.AddSingleton<KestrelStartup>();
         services.AddSingleton<IStartupFilter>(provider => provider.GetRequiredService<KestrelStartup>());

@@ -33,7 +33,8 @@ internal static class DashboardEndpoints
 
         // The routes need a node that has started. The charts' history begins then, and not with the first request.
         var routes = new Lazy<RequestDelegate>(() => DashboardRoutes.Start(services));
-        services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(() => _ = routes.Value);
+        if (services.GetService<EntryProgram>() is not { IsTool: true })
+            services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(() => _ = routes.Value);
         var group = endpoints.MapGroup(prefix).ExcludeFromDescription().WithMetadata(new RequestSizeLimitAttribute(WebServer.MaxBodyBytes));
         group.MapRead("/{**path}", context => ServeAsync(context, ownSegments: 1, routes.Value));
         group.Map("/api/{**path}", context => ServeAsync(context, ownSegments: 2, routes.Value)).DisableCookieRedirect();

@@ -153,6 +153,14 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
         }
     }
 
+    /// <summary>Like <see cref="Confirm"/>, for all workers that are expected to answer. It asks for the list if messages wait for it.</summary>
+    public void ConfirmAll(Action<IReadOnlyList<string>> completed)
+    {
+        if (roster.AwaitsList)
+            Discovery.Refresh(Now);
+        Confirm(link => link.IsExpected, needsList: true, nodes => completed(roster.AwaitsList ? [UnknownWorkers] : [.. nodes.Except([UnknownWorkers])]));
+    }
+
     /// <summary>Applies the timeouts.</summary>
     public void Tick()
     {

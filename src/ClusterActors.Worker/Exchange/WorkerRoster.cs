@@ -38,6 +38,9 @@ internal sealed class WorkerRoster(LinkOptions options, WorkerDiscovery discover
     /// <summary>The members, and the other servers that were asked a question lately.</summary>
     public IEnumerable<WorkerLink> All => _links.Values;
 
+    /// <summary>Whether messages wait for the first complete list of workers.</summary>
+    public bool AwaitsList => !discovery.WasComplete && _undiscovered is { IsEmpty: false };
+
     /// <summary>Finds the link to a server.</summary>
     public WorkerLink? Find(string to) => _links.GetValueOrDefault(to);
 

@@ -112,6 +112,14 @@ internal sealed partial class GroupService(IActorRef groups, GroupsSettings sett
     /// </summary>
     public Task FlushAsync() => AskBothAsync(done => new ExchangeCommands.Flush(done));
 
+    /// <summary>Like <see cref="FlushAsync"/> for group messages, but returns the running workers that lack some. The task never fails.</summary>
+    public async Task<IReadOnlyList<string>> ListUnconfirmedAsync()
+    {
+        var answer = new TaskCompletionSource<IReadOnlyList<string>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        groups.Tell(new ExchangeCommands.Confirm(answer.SetResult), ActorRefs.NoSender);
+        return await Task.WhenAny(answer.Task, Budget.Closed).ConfigureAwait(false) == answer.Task ? await answer.Task.ConfigureAwait(false) : [];
+    }
+
     /// <summary>Updates the list of workers while the managers can still be asked. The task never fails.</summary>
     public Task RefreshWorkersAsync() => AskBothAsync(done => new ExchangeCommands.RefreshWorkers(done));
 

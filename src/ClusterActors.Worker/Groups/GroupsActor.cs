@@ -139,6 +139,9 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             case ExchangeCommands.RefreshWorkers refresh:
                 _links.RefreshWorkers(refresh.Done);
                 break;
+            case ExchangeCommands.Confirm all:
+                _links.ConfirmAll(all.Completed);
+                break;
             case ExchangeCommands.Flush flush:
                 _links.Flush(flush.Done);
                 break;
