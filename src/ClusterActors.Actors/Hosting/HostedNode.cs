@@ -230,9 +230,9 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
         {
             router.StartNode = StartOnUseAsync;
         }
-        else if (stage == StartStage.Stores && _isOfApplication && !router.HasDatabase)
+        else if (stage == StartStage.Stores && _isOfApplication)
         {
-            router.StartEndsAt = router.Now + (router.Timeout * StartTimeouts);
+            router.StartEndsAt = router.Now + (router.Timeout * (router.HasDatabase ? 1 : StartTimeouts));
             _stopping.Register(() => router.StartEndsAt = TimeSpan.Zero);
         }
     }

@@ -46,7 +46,7 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
     /// <summary>Starts the node of an application; null for other nodes. It is set before the router is handed out.</summary>
     public StartNode? StartNode { get; set; }
 
-    /// <summary>Until when calls wait beyond their timeout, because the application and its fleet are starting.</summary>
+    /// <summary>Until when calls neither time out nor fail fast, because the application and its fleet are starting.</summary>
     public TimeSpan StartEndsAt
     {
         get => TimeSpan.FromTicks(Volatile.Read(ref _startEndsAt));
@@ -74,7 +74,7 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
 
     /// <summary>Returns why a call that <see cref="StoreCall.FailsFast"/> must fail now, or null.</summary>
     public string? OutageFor(StoreCall call) =>
-        call.FailsFast && _database?.OutageOf(call.IsWrite) is { } outage ? $"{NameOf(0)} is unavailable: {outage}" : null;
+        call.FailsFast && _database?.OutageOf(call.IsWrite) is { } outage && Now >= StartEndsAt ? $"{NameOf(0)} is unavailable: {outage}" : null;
 
     /// <summary>Names the database whose outages <see cref="OutageFor"/> reports.</summary>
     public void Follow(IDatabaseStore database) => _database = database;
