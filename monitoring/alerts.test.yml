@@ -103,6 +103,20 @@ tests:
         exp_samples:
           - { labels: 'ALERTS{alertname="ClusterActorsDatabaseAway", alertstate="firing", job="f", instance="b", severity="page"}', value: 1 }
 
+  - name: A lasting impairment raises one alert
+    interval: 15s
+    input_series:
+      - { series: 'clusteractors_node_impairments{job="f", instance="a", clusteractors_state="degraded"}', values: '0 1 0x10' }
+      - { series: 'clusteractors_node_impairments{job="f", instance="b", clusteractors_state="not_ready"}', values: '0 1x11' }
+      - { series: 'clusteractors_node_impairments{job="f", instance="c", clusteractors_state="degraded"}', values: '0 1x11' }
+      - { series: 'clusteractors_database_reachable{job="f", instance="c"}', values: '1 0x11' }
+    promql_expr_test:
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 2m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsImpaired", alertstate="firing", job="f", instance="b", clusteractors_state="not_ready", severity="page"}', value: 1 }
+          - { labels: 'ALERTS{alertname="ClusterActorsDatabaseAway", alertstate="firing", job="f", instance="c", severity="page"}', value: 1 }
+
   - name: A restarted voter raises nothing, but one that has lost its ballot and a worker outside the fleet do
     interval: 15s
     input_series:

@@ -46,6 +46,17 @@ groups:
           summary: "{{ $labels.service_instance_id }} cannot use the fleet's PostgreSQL database"
           description: "Its calls to rooms and the fleet store fail. The node's log has the reason."
 
+      # An unreachable database and a stalled disk have alerts of their own.
+      - alert: ClusterActorsImpaired
+        expr: |
+          clusteractors_node_impairments > 0
+          unless on (job, instance) (clusteractors_database_reachable == 0 or clusteractors_data_disk_stalled == 1)
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.service_instance_id }} cannot do all of its work: {{ $labels.clusteractors_state }}"
+          description: "not_ready: other nodes can do the work, and /readyz has the reason. degraded: the cause affects all nodes, and the health check and the log have it."
+
       # A lost node counts until it returns or manager.keepGone has passed. The second term serves a leader of version 0.6.
       - alert: ClusterActorsServerLost
         expr: |

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Net;
 using Akka.Actor;
 using ClusterActors.Actors.Configuration;
@@ -5,6 +6,7 @@ using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Certificates;
 using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Gateway.Links;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.Protocol.Reloading;
 using ClusterActors.Transport.Listening;
@@ -80,6 +82,12 @@ internal sealed class GatewayFeature : INodeFeature
                 "Time until the first client port certificate expires; negative after expiry.");
         }
 
+        var readiness = Readiness.Of(node.System);
+        node.Metrics.Meter.CreateObservableUpDownCounter(
+            "clusteractors.node.impairments",
+            () => new[] { CountImpairments(readiness, isLocal: true), CountImpairments(readiness, isLocal: false) },
+            "{impairment}",
+            "Parts of this node that cannot do their work, by whether other nodes can.");
         var links = new ConnectionLimit(node.Settings.Links.MaxCount) { IdleProbe = new IdleConnectionProbe(node.Loops, node.Time) };
         var portalClients = new ConnectionLimit(node.Settings.Worker.MaxClientCount) { IdleProbe = new IdleConnectionProbe(node.Loops, node.Time) };
         node.Live.Changed += (_, next) => (links.Limit, portalClients.Limit) = (next.Links.MaxCount, next.Worker.MaxClientCount);
@@ -87,6 +95,9 @@ internal sealed class GatewayFeature : INodeFeature
             settings, node.GetActor<IoActor>(), node.Loops, links, portalClients, node.Add(new RequestRoutes()), node.Startup, node.Time, Random.Shared);
         node.StartActor<GatewayActor>(GatewayActor.Props(options), "gateway");
     }
+
+    private static Measurement<long> CountImpairments(Readiness readiness, bool isLocal) =>
+        Measurements.Of(readiness.Impairments.Values.Count(each => each.IsLocal == isLocal), Measurements.State, isLocal ? "not_ready" : "degraded");
 
     private static void StartReloader(NodeContext node)
     {

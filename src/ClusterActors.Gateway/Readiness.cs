@@ -75,6 +75,9 @@ internal sealed class Readiness
     /// <summary>The current impairments, by the part that reported each.</summary>
     public ImmutableSortedDictionary<string, Impairment> Impairments => Volatile.Read(ref _impairments);
 
+    /// <summary>The reason of the first impairment that only this node has; <see langword="null"/> if there is none.</summary>
+    public string? LocalImpairment => Impairments.Values.FirstOrDefault(static impairment => impairment.IsLocal)?.Reason;
+
     public static Readiness Of(ActorSystem system) => NodeParts.GetOrAdd(system, static system => new Readiness(CoordinatedShutdown.Get(system)));
 
     /// <summary>Notes that this worker is stopping, and first moves its data or rooms away.</summary>
