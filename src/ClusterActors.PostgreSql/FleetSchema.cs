@@ -34,6 +34,7 @@ internal static partial class FleetSchema
     /// <exception cref="InvalidOperationException">The role may not create what is missing.</exception>
     public static async Task CreateAsync(ConnectionPool source, string name, string quoted)
     {
+        await StoreFunction.BindAsync(source, name).ConfigureAwait(false);
         source.Hosts.LeaveTraces();
         await using var connection = await source.OpenConnectionAsync().ConfigureAwait(false);
         if (await FindMissingAsync(connection, name).ConfigureAwait(false) is (_, null))

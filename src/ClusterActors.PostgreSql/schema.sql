@@ -57,6 +57,7 @@ CREATE TABLE IF NOT EXISTS clusteractors_store_changes (
 -- Applies a batch of writes in order, and returns a row for each. It also removes expired entries and old changes.
 -- A kind is put, remove or add. An expected version is 0 for "no entry", and null for "any". Lifetimes are in milliseconds.
 -- It is a function so that the server has the whole batch before it takes the lock, and a frozen instance cannot hold that.
+-- Its search path is the schema's present name. After a rename, the instances correct it, or name the statement if they may not.
 CREATE OR REPLACE FUNCTION clusteractors_store_write(
     kinds text[], keys bytea[], contents bytea[], expected_versions bigint[], lifetimes bigint[], amounts bigint[])
 RETURNS TABLE (outcome text, entry_version bigint, counter bigint)
