@@ -38,6 +38,9 @@ internal sealed record FleetContact(bool IsWorker)
 
     private TimeSpan ConfirmedAt { get; init; }
 
+    /// <summary>Since when other nodes have been using the database, and this one has not.</summary>
+    private TimeSpan? OthersWorkSince { get; init; }
+
     private enum Listing
     {
         NoReply,
@@ -79,8 +82,32 @@ internal sealed record FleetContact(bool IsWorker)
     {
         var next = !IsWorker && FollowsLeader(newest, now) ? this with { ConfirmedAt = now } : this;
         var problem = IsWorker ? next.ProblemOfWorker(newest, now) : next.ProblemOfManager(newest, now);
-        return next with { Problem = problem, HasJoined = HasJoined || problem is null };
+        var othersWorkSince = DoOthersWork(newest, now) ? OthersWorkSince ?? now : (TimeSpan?)null;
+        return next with { Problem = problem, HasJoined = HasJoined || problem is null, OthersWorkSince = othersWorkSince };
     }
+
+    /// <summary>Returns why this node cannot use the fleet's database. That is local if another node could after this one last did.</summary>
+    public Impairment? DatabaseImpairment(LeadershipSnapshot newest, TimeSpan now)
+    {
+        var lease = newest.State.Settings.Lease;
+        if (newest.State.Database is not { Standing: var standing } database
+            || (database.Failure ?? (standing.WorkedAt is null ? null : database.View?.StoreProblem)) is not { } cause
+            || !standing.IsOverdue(lease, now))
+            return null;
+
+        // After an outage of all nodes, the last one to reconnect gets a moment.
+        return standing.Witness is not null || now - OthersWorkSince > lease * 0.6
+            ? new Impairment($"this node cannot use the fleet's database, although other nodes can: {cause}", IsLocal: true)
+            : new Impairment($"the fleet's database cannot be used: {cause}", IsLocal: false);
+    }
+
+    /// <summary>Returns an impairment if the database shows a working leader that this node has not reached for a lease.</summary>
+    public static Impairment? NetworkImpairment(LeadershipSnapshot newest, TimeSpan now) =>
+        newest.State.Database is { Standing.CutOff: { } cutOff } database && now - cutOff.Since > newest.State.Settings.Lease
+            ? new Impairment(
+                database.LoopbackHint ?? $"this node reaches the fleet's database, but not the leader at {cutOff.Leader}; check the network and the secret",
+                IsLocal: true)
+            : null;
 
     private static HostAndPort? AddressOf(string text) => HostAndPort.TryParse(text, out var address) ? address : null;
 
@@ -102,6 +129,12 @@ internal sealed record FleetContact(bool IsWorker)
         var missing = voters.Voters.Where(voter => !IsLinked(newest, voter)).Select(newest.NodeOf).ToList();
         return voters.Voters.Length - missing.Count >= voters.Majority ? null : $"this server cannot reach a majority of the voters; it has no link to {string.Join(", ", missing)}";
     }
+
+    /// <summary>Nodes before version 0.9 do not report their database, but a leader that replies has one.</summary>
+    private bool DoOthersWork(LeadershipSnapshot newest, TimeSpan now) =>
+        newest.State is { Database: { Standing.WorkedAt: { } workedAt } database, Settings.Lease: var lease }
+        && (newest.Servers.Values.Any(peer => peer.Status.Database is not null && now - peer.At < lease && peer.At - workedAt > lease)
+            || (database.Failure is not null && LastListing == Listing.Listed && ConfirmedAt - workedAt > lease));
 
     private bool IsOverdue(LeadershipState state, TimeSpan now) => now - ConfirmedAt > state.Settings.Lease * GraceLeases;
 

@@ -7,8 +7,8 @@ using ClusterActors.Actors.Logs;
 namespace ClusterActors.Actors.Hosting;
 
 /// <summary>
-/// Keeps <see cref="Readiness.FleetProblem"/> current, as <see cref="FleetContact"/> decides. It has one behavior, no children,
-/// and at most one question in flight.
+/// Keeps <see cref="Readiness.FleetProblem"/> and the impairments of a fleet on a database current, as <see cref="FleetContact"/>
+/// decides. It has one behavior, no children, and at most one question in flight.
 /// </summary>
 internal sealed class FleetContactActor : UntypedActor, IWithTimers
 {
@@ -76,6 +76,8 @@ internal sealed class FleetContactActor : UntypedActor, IWithTimers
     {
         var before = _contact;
         _contact = contact.Check(_gate.Newest!, _gate.Now);
+        Report("heartbeat", _contact.DatabaseImpairment(_gate.Newest!, _gate.Now));
+        Report("network", FleetContact.NetworkImpairment(_gate.Newest!, _gate.Now));
 
         // CshBBrain managers elect no leader.
         _readiness.FleetProblem = _readiness.HasCshBBrainManager && !_contact.HasJoined ? null : _contact.Problem;
@@ -85,5 +87,12 @@ internal sealed class FleetContactActor : UntypedActor, IWithTimers
             _log.Warning("/readyz fails: {Problem}", problem);
         else
             _log.Info("This server is in contact with its fleet again");
+    }
+
+    private void Report(string part, Impairment? impairment)
+    {
+        if (impairment is { IsLocal: true } && _readiness.Impairments.GetValueOrDefault(part) is not { IsLocal: true })
+            _log.Warning("/readyz fails: {Problem}", impairment.Reason);
+        _readiness.Report(part, impairment);
     }
 }

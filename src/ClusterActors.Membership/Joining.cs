@@ -105,7 +105,7 @@ internal static class Joining
     private static (MembershipState State, MembershipEffect? Effect) TryJoin(MembershipState state, ImmutableArray<Address> members, TimeSpan now)
     {
         ImmutableArray<Address> through = [.. Others(members, state.Self).Take(MaxSeeds)];
-        return through.IsEmpty || IsTrying(state, now)
+        return through.IsEmpty || state.IsExcluded || IsTrying(state, now)
             ? (state, null)
             : (state with { TriedAt = now }, new MembershipEffect.Join(through));
     }

@@ -146,6 +146,7 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
             IsLeader = leader.Epoch is not null,
             IsFirstLeader = leader.IsFirst,
             Leader = leader.Address,
+            IsExcluded = leader.IsAstray || leader.IsLeftBehind,
             HasGrant = _lease.IsGranted,
             HasHosts = _cluster.SelfRoles.Contains(MemberRoles.Host) || _cluster.State.Members.Any(member => member.HasRole(MemberRoles.Host)),
         };

@@ -34,6 +34,9 @@ internal sealed record MembershipState(Address Self, string SelfKey)
     /// <summary>Whether no cluster of an earlier leader can be running.</summary>
     public bool IsFirstLeader { get; init; }
 
+    /// <summary>Whether this node must join no cluster now, because it uses another database or cannot reach the leader.</summary>
+    public bool IsExcluded { get; init; }
+
     /// <summary>Whether this node has left or is leaving its cluster. It then joins no other.</summary>
     public bool HasEnded { get; init; }
 

@@ -1,4 +1,6 @@
+using ClusterActors.Actors.FleetStore;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Database;
 
 namespace ClusterActors.PostgreSql;
@@ -8,7 +10,11 @@ internal sealed class LeaseFeature : INodeFeature
 {
     public void Start(StartStage stage, NodeContext node)
     {
-        if (stage == StartStage.Create && node.Find<FleetDatabase>() is { } database)
-            node.Add<ILeaseDatabase>(new PostgreSqlLeaseDatabase(database));
+        if (stage != StartStage.Create || node.Find<FleetDatabase>() is not { } database)
+            return;
+        node.Add<ILeaseDatabase>(new PostgreSqlLeaseDatabase(database, node.Settings.PostgreSql.Schema, () => node.Find<IDatabaseStore>()?.Problem));
+        database.Data.ObjectTo = server => node.Find<LeadershipGate>() is { Newest: { State: { Database: { } known } state } newest } gate
+            ? known.Standing.ObjectionTo(server, newest.Servers.Values, state.Settings.Lease, gate.Now)
+            : null;
     }
 }

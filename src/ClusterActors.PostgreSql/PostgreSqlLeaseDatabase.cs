@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using ClusterActors.Actors.Leadership.Database;
 using ClusterActors.Actors.Leadership.Rules;
 using Npgsql;
@@ -6,8 +7,14 @@ using Npgsql;
 namespace ClusterActors.PostgreSql;
 
 /// <summary>Keeps the list of nodes and the leader's lease in two tables. Each exchange is one statement, so a frozen node holds no lock.</summary>
-internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database) : ILeaseDatabase
+/// <param name="database">The database.</param>
+/// <param name="schema">The name of the fleet's schema.</param>
+/// <param name="storeProblem">Returns why this node's store cannot use the database.</param>
+internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database, string schema, Func<string?> storeProblem) : ILeaseDatabase
 {
+    // It follows the node's id, which version 0.8 does not evaluate. A column would need a migration that the role may not be allowed to run.
+    private const string SideMark = ", cut off from the leader on a side of ";
+
     // Only the node that has written the lease removes the rows of others, so two statements never wait for each other.
     private readonly string _exchange = $"""
         WITH server AS (SELECT extract(epoch FROM pg_postmaster_start_time())::text AS id),
@@ -30,43 +37,72 @@ internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database) : ILeaseDa
         lease AS (SELECT * FROM written UNION ALL SELECT * FROM {database.Schema}.clusteractors_lease WHERE NOT EXISTS (SELECT FROM written))
         SELECT server.id, (SELECT coalesce(max(epoch), 0) FROM {database.Schema}.clusteractors_nodes),
             lease.token, lease.server, lease.epoch, lease.address, lease.run, lease.successor, lease.duration,
-            other.address, other.run, other.node, other.is_manager
-        FROM server LEFT JOIN lease ON true
-            LEFT JOIN {database.Schema}.clusteractors_nodes AS other ON other.address <> $1 AND other.expires_at >= now()
-        ORDER BY other.is_manager DESC, other.started_at, other.address LIMIT {DatabaseView.MaxOthers}
+            concat_ws('/', server.id, (SELECT oid FROM pg_database WHERE datname = current_database()), to_regclass($16)::oid),
+            runs, expiries, addresses[:{DatabaseView.MaxOthers}], nodes[:{DatabaseView.MaxOthers}], managers[:{DatabaseView.MaxOthers}]
+        FROM server LEFT JOIN lease ON true, (
+            SELECT array_agg(run) AS runs, array_agg((extract(epoch FROM expires_at) * 1000000)::bigint) AS expiries,
+                array_agg(address) AS addresses, array_agg(node) AS nodes, array_agg(is_manager) AS managers
+            FROM (SELECT * FROM {database.Schema}.clusteractors_nodes WHERE address <> $1 AND expires_at >= now()
+                ORDER BY is_manager DESC, started_at, address) AS other) AS others
         """;
+
+    private string? _identity;
 
     public async Task<DatabaseView> ExchangeAsync(DatabaseRequest request, CancellationToken cancellation)
     {
         await database.OpenAsync(cancellation).ConfigureAwait(false);
+
+        // A name that leads to the live database again has no effect on an open connection.
+        if (request.Objection is not null)
+            database.Control.Clear();
+        var view = await ReadAsync(request, cancellation).ConfigureAwait(false);
+
+        // Another schema may have been given the name of this one.
+        if (view.Identity != (_identity ?? view.Identity))
+            await StoreFunction.BindAsync(database.Control, schema).ConfigureAwait(false);
+        _identity = view.Identity;
+        return view;
+    }
+
+    private async Task<DatabaseView> ReadAsync(DatabaseRequest request, CancellationToken cancellation)
+    {
         await using var command = database.Control.CreateCommand(_exchange);
         command.Parameters.AddRange(ParametersOf(request));
-        await using var reader = await command.ExecuteReaderAsync(cancellation).ConfigureAwait(false);
-        await reader.ReadAsync(cancellation).ConfigureAwait(false);
-        var (server, epoch, lease) = (reader.GetString(0), reader.GetInt64(1), ReadLease(reader));
-        var others = ImmutableArray.CreateBuilder<ListedNode>();
-        do
+        await using var row = await command.ExecuteReaderAsync(cancellation).ConfigureAwait(false);
+        await row.ReadAsync(cancellation).ConfigureAwait(false);
+        var (runs, expiries, addresses, nodes, managers) = (Column<string>(10), Column<long>(11), Column<string>(12), Column<string>(13), Column<bool>(14));
+        var others = addresses.Select((address, index) => Listed(new ManagerRun(address, runs[index]), nodes[index], managers[index]));
+        var view = new DatabaseView(row.GetString(0), ReadLease(row), row.GetInt64(1), [.. others])
         {
-            if (ReadRun(reader, 9) is { } run)
-                others.Add(new ListedNode(run, reader.GetString(11), reader.GetBoolean(12)));
-        }
-        while (await reader.ReadAsync(cancellation).ConfigureAwait(false));
+            Identity = row.GetString(9),
+            Heartbeats = ImmutableDictionary<string, long>.Empty.SetItems(runs.Zip(expiries, KeyValuePair.Create)),
+            StoreProblem = storeProblem(),
+        };
 
-        // The rows arrive before the commit, which can still fail.
-        await reader.NextResultAsync(cancellation).ConfigureAwait(false);
-        return new DatabaseView(server, lease, epoch, others.ToImmutable());
+        // The row arrives before the commit, which can still fail.
+        await row.NextResultAsync(cancellation).ConfigureAwait(false);
+        return view;
+
+        T[] Column<T>(int ordinal) => row.IsDBNull(ordinal) ? [] : row.GetFieldValue<T[]>(ordinal);
     }
 
-    private static NpgsqlParameter[] ParametersOf(DatabaseRequest request)
+    private NpgsqlParameter[] ParametersOf(DatabaseRequest request)
     {
         var (self, change, next) = (request.Self, request.Change, request.Change?.Next);
+        var node = self.Side == 0 ? self.Node : string.Create(CultureInfo.InvariantCulture, $"{self.Node}{SideMark}{self.Side}");
         return
         [
-            Value(self.Run.Node), Value(self.Run.Run), Value(self.Node), Value(self.IsManager), Value(request.Epoch), Value(request.Lifetime), Value(request.IsLeaving),
-            Value(change?.Server), Value(change?.Token),
+            Value(self.Run.Node), Value(self.Run.Run), Value(node), Value(self.IsManager), Value(request.Epoch), Value(request.Lifetime),
+            Value(request.IsLeaving || request.Objection is not null), Value(change?.Server), Value(change?.Token),
             Value(next?.Token), Value(next?.Epoch ?? 0), Value(next?.Holder?.Node), Value(next?.Holder?.Run), Value(next?.Successor), Value(next?.Duration ?? TimeSpan.Zero),
+            Value($"{database.Schema}.clusteractors_lease"),
         ];
     }
+
+    private static ListedNode Listed(ManagerRun run, string node, bool isManager) =>
+        node.Split(SideMark) is [var id, var count] && int.TryParse(count, CultureInfo.InvariantCulture, out var side)
+            ? new ListedNode(run, id, isManager) { Side = side }
+            : new ListedNode(run, node, isManager);
 
     private static NpgsqlParameter<T> Value<T>(T value) => new() { TypedValue = value };
 

@@ -38,6 +38,9 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
 
     public DatabaseHosts Hosts => hosts;
 
+    /// <summary>Returns why the server with this <see cref="Primary.StartedAt"/> must not be used now, or null. Set it before the first use.</summary>
+    public Func<string, string?>? ObjectTo { get; set; }
+
     /// <summary>Whether the server has rejected a statement for lack of disk space in the last seconds.</summary>
     public bool IsDiskFull => IsRecent(ref _diskFullAt, DiskFullFor);
 
@@ -96,6 +99,12 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
                 Volatile.Write(ref _exhaustedAt, Stopwatch.GetTimestamp());
             if (session is null)
                 continue;
+            if (ReferenceEquals(session.Server, hosts.Current) && ObjectTo?.Invoke(session.Server.StartedAt) is { } objection)
+            {
+                Return(session);
+                throw new NpgsqlException(objection);
+            }
+
             if (ReferenceEquals(session.Server, hosts.Current) && !(Stopwatch.GetElapsedTime(session.OpenedAt) > hosts.Lifetime))
                 return session;
             Discard(session, Task.CompletedTask);

@@ -99,6 +99,9 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
     {
         switch (message)
         {
+            case LeadershipInput.DatabaseReplied replied:
+                Submit(replied with { Linked = _servers.Values });
+                break;
             case LeadershipInput input:
                 Submit(input);
                 break;
@@ -195,7 +198,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         if (before.Leader?.Epoch != _state.Leader?.Epoch)
             _announcements.AnnounceLeader(_state.Leader!);
         if (_state.Database?.View is { } view && !ReferenceEquals(view, before.Database!.View))
-            _announcements.FollowList(before.Database.View, view);
+            _announcements.FollowList(view);
         if (before.Voters.Id != _state.Voters.Id)
             _announcements.AnnounceVoters(before.Voters);
         if (before.Voter?.Pending is not null && _state is { Voters.IsFromChange: true, Voter.Pending: null })

@@ -47,23 +47,24 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
     }
 
     /// <summary>
-    /// Links to the managers that the database lists, and to the leader. Just after an outage of the database the list is
-    /// incomplete, so an open link to a manager that it lacks is kept for a while.
+    /// Links to the managers that the database lists, and to the leader, once they have been seen to write to it (D7). Just after an
+    /// outage of the database the list is incomplete, so an open link to a manager that it lacks is kept for a while.
     /// </summary>
-    public void FollowList(DatabaseView? before, DatabaseView view)
+    public void FollowList(DatabaseView view)
     {
-        var wanted = view.Others.Where(other => other.IsManager).Select(other => other.Run.Node).ToHashSet();
-        if (view.Lease?.Holder is { } leader && leader.Node != State.Self.Node)
+        var writers = State.Database!.Standing.Writers;
+        var wanted = view.Others.Where(other => other.IsManager && writers.ContainsKey(other.Run.Run)).Select(other => other.Run.Node).ToHashSet();
+        if (view.Lease?.Holder is { } leader && leader.Node != State.Self.Node && writers.ContainsKey(leader.Run))
             wanted.Add(leader.Node);
-        var isComplete = options.Gate.Now - State.Database!.ReachableSince > State.Settings.Lease;
+        var isComplete = options.Gate.Now - State.Database.ReachableSince > State.Settings.Lease;
         foreach (var gone in _dialed.Where(name => !wanted.Contains(name) && (isComplete || routes.Find(name) is null)).ToList())
         {
             _dialed.Remove(gone);
             Gateway.Tell(new GatewayCommands.HangUp(gone));
         }
 
-        // A new process may have the address of one that was killed.
-        if (before is not null && view.Others.Except(before.Others).Any(other => _dialed.Contains(other.Run.Node)))
+        // A listed node is alive, so a growing pause would only delay the end of a partition.
+        if (wanted.Any(name => _dialed.Contains(name) && !routes.HasDialed(name)))
             Gateway.Tell(new GatewayCommands.RedialManagers());
         foreach (var manager in wanted.Except(_dialed).ToList())
             Dial(manager);
@@ -115,11 +116,11 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
             link.Tell(new PeerNotices.Announce(State.Leader.Node, State.Leader.Epoch));
     }
 
-    /// <summary>Sends this node's status to voters and managers. It is how non-voting managers learn of the leader.</summary>
+    /// <summary>Sends this node's status to voters and managers, or on a database to all nodes. It is how non-voting managers learn of the leader.</summary>
     public void SendStatus()
     {
         var status = new PeerNotices.Introduce(OwnStatus.Of(State, options, options.Gate.Now));
-        var managers = Newest.Servers.Values.Where(server => server.IsManager).Select(server => server.Status.Address);
+        var managers = Newest.Servers.Values.Where(server => server.IsManager || State.Database is not null).Select(server => server.Status.Address);
         foreach (var name in State.Voters.Voters.Union(managers).Where(name => name != State.Self.Node))
             routes.Find(name)?.Tell(status);
     }
@@ -177,6 +178,9 @@ internal sealed class LeadershipRoutes
     /// <summary>Whether the server has dialed a link to this one.</summary>
     public bool HasAccepted(string name) => _routes.TryGetValue(name, out var routes) && routes.Exists(route => route.Accepted);
 
+    /// <summary>Whether this node has dialed a link to the server.</summary>
+    public bool HasDialed(string name) => _routes.TryGetValue(name, out var routes) && routes.Exists(route => !route.Accepted);
+
     /// <summary>Returns the name of a link's server, or null if the server has not sent it.</summary>
     public string? NameOf(IActorRef link) => _names.GetValueOrDefault(link);
 }
@@ -187,7 +191,13 @@ internal static class OwnStatus
     public static PeerStatus Of(LeadershipState state, LeadershipOptions options, TimeSpan now)
     {
         var role = (options.IsWorker ? 1 : 0) | (options.Manager.Current is null ? 0 : 2);
-        return Of(state, options.Node, role, now) with { Release = RunningProgram.Release, Uptime = RunningProgram.UptimeMs };
+        return Of(state, options.Node, role, now) with
+        {
+            Release = RunningProgram.Release,
+            Uptime = RunningProgram.UptimeMs,
+            Database = state.Database?.Standing.InUse(state.Settings.Lease, now),
+            NextDatabase = state.Database?.Standing.Candidate,
+        };
     }
 
     public static PeerStatus Of(LeadershipState state, string node, int role, TimeSpan now) => new(

@@ -186,6 +186,12 @@ internal sealed record PeerStatus(string Address, string Run, VoterSetId Set, st
 
     /// <summary>Milliseconds since its process started; null before version 0.7.</summary>
     public long? Uptime { get; init; }
+
+    /// <summary>The identity of the database that it uses; null while that does not work, and before version 0.9.</summary>
+    public string? Database { get; init; }
+
+    /// <summary>The identity of another database that it has been led to, until it has accepted that one.</summary>
+    public string? NextDatabase { get; init; }
 }
 
 /// <summary>

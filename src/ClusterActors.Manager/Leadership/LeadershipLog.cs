@@ -35,6 +35,11 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
             case LeadershipNotice.Released released:
                 log.Info("{Node} hands leadership over to {Target} and sends no more commands at epoch {Epoch}", node, newest.NodeOf(released.Target), released.Epoch);
                 break;
+            case LeadershipNotice.Outnumbered smaller:
+                log.Warning(
+                    "{Node} gives way to {Target}, which cannot reach it and has {Others} nodes on its side against {Count}. Check the network between the nodes",
+                    node, smaller.Target.Node, smaller.Target.Side, smaller.Side);
+                break;
             case LeadershipNotice.SuccessorMissing missing:
                 // When a whole fleet stops, the successor is stopping too.
                 var level = newest.State.Leaving ? LogLevel.InfoLevel : LogLevel.WarningLevel;

@@ -13,10 +13,10 @@ namespace ClusterActors.Actors.Gateway.Links;
 /// <param name="accepted">Whether the peer dialed the link.</param>
 internal sealed class LeadershipCodec(IActorRef? authority, Connection connection, bool accepted)
 {
+    public const int StatusAction = 69;
+
     // Messages to a peer that does not read are dropped. The protocol resends all of them.
     private const int MaxPendingBytes = 64 * 1024;
-
-    private const int StatusAction = 69;
 
     // Distinguishes replies to these messages from command replies, including errors from a server without register support.
     private const string NotificationSeq = "authority";

@@ -52,7 +52,12 @@ internal static class LeadershipMessageReader
             (int)fields.Number("role", 1, 3),
             (int)fields.Number("workers", max: int.MaxValue),
             fields.Has("promised") || fields.Has("admitted") ? ReadReport(fields) : null)
-        { Release = fields.NameOrNull("release"), Uptime = fields.NumberOrNull("uptime") };
+        {
+            Release = fields.NameOrNull("release"),
+            Uptime = fields.NumberOrNull("uptime"),
+            Database = fields.NameOrNull("database"),
+            NextDatabase = fields.NameOrNull("nextDatabase"),
+        };
         reason = note.Action == 69 ? fields.Reason : $"action {note.Action} is not 69";
         return reason is null ? status : null;
     }

@@ -65,6 +65,8 @@ internal static class LeadershipMessageWriter
             Number("workers", status.Workers),
             .. status.Voter is { } voter ? Values(voter) : [],
             .. status is { Release: { } release, Uptime: { } uptime } ? [Text("release", release), Number("uptime", uptime)] : Array.Empty<Parameter>(),
+            .. status.Database is { } database ? [Text("database", database)] : Array.Empty<Parameter>(),
+            .. status.NextDatabase is { } next ? [Text("nextDatabase", next)] : Array.Empty<Parameter>(),
         ]);
 
     private static AuthorityNote Write(VoterReply reply) => Note(

@@ -26,6 +26,11 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
     /// <summary>The link has received nothing since it was opened.</summary>
     private sealed record StillSilent : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    /// <summary>The database may list the peer by now.</summary>
+    private sealed record CheckPeer : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private static readonly TimeSpan CheckPeerEvery = TimeSpan.FromMilliseconds(100);
+
     // Old clients open a link in the same way as a Java server, but send a request immediately.
     private static readonly TimeSpan SilentAfter = TimeSpan.FromSeconds(1);
 
@@ -34,6 +39,7 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
     private readonly ReportRelay? _relay;
     private readonly ReportOutbox _reports;
     private readonly RegisterRequestHandler _registers;
+    private readonly ListedPeerCheck _peer;
     private LinkedServer? _server;
     private CommandRequest? _command;
     private bool _closeNotified;
@@ -48,11 +54,15 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
         _links = links;
         _authority = new LeadershipCodec(context.IsClusterPort ? links.Authority : null, connection, accepted: true);
         _registers = new RegisterRequestHandler(links.Authority, links.Gate);
+        _peer = new ListedPeerCheck(links.Gate);
         _relay = context.IsClusterPort ? new ReportRelay(context.Time) : null;
         _reports = links.ReportsOf(connection.LaneNumber);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    // A CshBBrain server has no database.
+    private bool IsAdmitted => _peer.IsOpen || _server?.Kind == PeerKind.CshBBrain;
 
     // Not null once the link has reported, because only a manager accepts reports.
     private IActorRef Manager => _links.Manager.Current!;
@@ -147,6 +157,9 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
             case PauseOver:
                 EndPause();
                 break;
+            case CheckPeer:
+                AdmitOrRefuse();
+                break;
             case StillSilent:
                 NotifyLinked();
                 break;
@@ -168,6 +181,8 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
             HandleReport(report);
         else if (message is Reply reply)
             HandleReply(reply);
+        else if (!IsAdmitted && (_peer.Held is not null || message is AuthorityNote or AuthorityMove { Node: null } or ClusterQuery))
+            HoldBack(message);
         else if (message is RegisterRequest register)
             Ask(register);
         else if (message is PlacementRequest or InventoryRequest.Stopping && _registers.IsSecond)
@@ -190,6 +205,48 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
         ForwardReport();
         if (_links.Manager.Current is { } manager)
             _reports.SendGathered(manager);
+    }
+
+    private void HoldBack(Message message)
+    {
+        switch (message)
+        {
+            case AuthorityNote { Action: LeadershipCodec.StatusAction } status:
+                _peer.Hold(status);
+                AdmitOrRefuse();
+                break;
+
+            // The peer must neither join this cluster nor form one beside it.
+            case ClusterQuery:
+                Connection.Output.WriteMessage(new ClusterAnswer([], Forming: true).ToReply(message.Seq));
+                break;
+            case not AuthorityNote:
+                Connection.Output.WriteMessage(
+                    Reply.Failed(FailureCode.NotAuthority, "this node has not seen the sender in its database yet") with { Seq = message.Seq });
+                break;
+        }
+    }
+
+    private void AdmitOrRefuse()
+    {
+        if (_peer.Held is null || Connection.IsClosing)
+            return;
+        if (_peer.TryPass() is { } status)
+        {
+            _authority.TryHandle(status, Self);
+            ForwardReport();
+        }
+        else if (_peer.IsOverdue)
+        {
+            LogThrottle.Of(Context.System).Log(
+                Log, LogLevel.WarningLevel, $"unlisted {Connection.Remote.Address}",
+                "Refused the node at {Remote}: {Reason}", Connection.Remote, ListedPeerCheck.Unlisted);
+            CloseWith(CloseCode.PolicyViolation, "the two nodes do not use the same database");
+        }
+        else
+        {
+            Timers.StartSingleTimer(nameof(CheckPeer), new CheckPeer(), CheckPeerEvery);
+        }
     }
 
     private void HandleReport(ReportMessage report)
@@ -240,7 +297,7 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
 
     private void ForwardReport()
     {
-        if (_relay is null || _server is null || _closeNotified)
+        if (_relay is null || _server is null || _closeNotified || !IsAdmitted)
             return;
         if (_relay.Next(out var wait) is { } report)
         {

@@ -41,6 +41,7 @@ internal sealed class LeaseActor : UntypedActor, IWithTimers
     private ImmutableHashSet<string> _otherHosts = [];
     private LeaseState _state = LeaseState.None;
     private Downing _downing;
+    private string? _grantor;
     private TimeSpan? _warnAt;
     private bool _isHeld;
     private bool _hasLapsed;
@@ -158,9 +159,19 @@ internal sealed class LeaseActor : UntypedActor, IWithTimers
 
     private void OnTick()
     {
+        var leader = _leader();
+        if (_members.ContainsKey(_self) && (leader.IsAstray || (leader.IsLeftBehind && !_lease.IsGranted)))
+        {
+            DownSelf(leader.IsAstray ? "it has been led to another database than the rest of the fleet" : $"it cannot reach the leader at {leader.CutOffFrom}");
+            return;
+        }
+
+        if (IsElsewhere(leader))
+            _lease.Set(_state = _state.Ended());
         NoteLapse();
         RequestLease();
-        var leader = _leader();
+        if (leader is { Epoch: not null, MayBeOutnumbered: true })
+            return;
         (_downing, var lost) = _downing.Tick(leader.Epoch, leader.Lease, _lease.Now);
         foreach (var key in lost)
         {
@@ -172,6 +183,9 @@ internal sealed class LeaseActor : UntypedActor, IWithTimers
             _cluster.Down(member.Address);
         }
     }
+
+    /// <summary>Whether leadership has gone to the other side of a partition, which may run all rooms at once.</summary>
+    private bool IsElsewhere(LeaderView leader) => leader.CutOffFrom is { } other && other != _grantor;
 
     private void RequestLease()
     {
@@ -212,6 +226,13 @@ internal sealed class LeaseActor : UntypedActor, IWithTimers
 
         // A reply that is meant for an earlier system at this address can carry any time.
         if (reply.SentAt > _lease.Now)
+            return;
+
+        // The members on this side of a partition cannot vouch for each other while the other side has a leader.
+        var leader = _leader();
+        if (reply.Kind == LeaseReplyKind.Granted)
+            _grantor = leader.Address;
+        else if (IsElsewhere(leader))
             return;
         NoteLapse();
         _state = _state.Handle(member, reply, _otherHosts);

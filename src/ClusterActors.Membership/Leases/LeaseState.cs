@@ -59,6 +59,9 @@ internal sealed record LeaseState
     /// <summary>Records a member that has stopped its actors and left gracefully.</summary>
     public LeaseState WithoutMember(string member) => this with { Witnesses = Witnesses?.Remove(member), Confirmed = Confirmed.Remove(member) };
 
+    /// <summary>Ends the lease early.</summary>
+    public LeaseState Ended() => this with { Until = TimeSpan.MinValue, GrantedUntil = TimeSpan.MinValue };
+
     /// <summary>Handles a reply. A member also sends each request to itself.</summary>
     /// <param name="from">The member that replied.</param>
     /// <param name="reply">Its reply.</param>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using ClusterActors.Actors.Configuration;
@@ -23,8 +24,11 @@ internal sealed record DatabaseState(ListedNode Self)
     /// <summary>Why the last request failed; null if it succeeded.</summary>
     public string? Failure { get; init; }
 
-    /// <summary>Since when all requests have succeeded; null after a failure and before the first reply.</summary>
+    /// <summary>Since when all requests have succeeded on one server; null after a failure and before the first reply.</summary>
     public TimeSpan? ReachableSince { get; init; }
+
+    /// <summary>How this node stands among the others.</summary>
+    public DatabaseStanding Standing { get; init; } = DatabaseStanding.None;
 
     /// <summary>Whether another run with this node's address has been seen to renew the lease.</summary>
     public bool SharesAddress { get; init; }
@@ -47,6 +51,10 @@ internal sealed record DatabaseState(ListedNode Self)
         && HostAndPort.TryParse(leader.Node, out var address) && IPAddress.TryParse(address.Host, out var ip) && IPAddress.IsLoopback(ip)
             ? $"this node has no contact with the leader at {leader.Node}; nodes on several machines need security.secretFile"
             : null;
+
+    /// <summary>Returns the other nodes that are in contact with this one. Before version 0.9, only managers got a status every second.</summary>
+    public ImmutableArray<KnownServer> InContact(IEnumerable<KnownServer> linked, TimeSpan lease, TimeSpan now) =>
+        [.. linked.Where(peer => !Self.IsManager || now - peer.At < lease)];
 
     /// <summary>Explains why there is no leader, without a final period.</summary>
     public string WhyNoLeader(TimeSpan now) => Problem ?? (View!.Lease is { } lease && UnchangedSince + lease.Duration - now is { Ticks: > 0 } left

@@ -16,7 +16,11 @@ internal interface ILeaseDatabase
 /// <param name="Lifetime">How long a node stays listed without a heartbeat.</param>
 /// <param name="IsLeaving">Whether to remove the row instead.</param>
 /// <param name="Change">The change of the lease, if any.</param>
-internal sealed record DatabaseRequest(ListedNode Self, long Epoch, TimeSpan Lifetime, bool IsLeaving, LeaseChange? Change);
+internal sealed record DatabaseRequest(ListedNode Self, long Epoch, TimeSpan Lifetime, bool IsLeaving, LeaseChange? Change)
+{
+    /// <summary>Why the database that replied last is not the fleet's. The node then stores nothing in it, and connects anew.</summary>
+    public string? Objection { get; init; }
+}
 
 /// <summary>Replaces the lease, but only on the same server and only if the lease still has the same token.</summary>
 /// <param name="Server">The expected <see cref="DatabaseView.Server"/>.</param>
@@ -37,7 +41,11 @@ internal sealed record LeaseRow(string Token, string Server, long Epoch, Manager
 /// <param name="Run">Its cluster address and run.</param>
 /// <param name="Node">Its node id.</param>
 /// <param name="IsManager">Whether workers report to it.</param>
-internal sealed record ListedNode(ManagerRun Run, string Node, bool IsManager);
+internal sealed record ListedNode(ManagerRun Run, string Node, bool IsManager)
+{
+    /// <summary>While it cannot reach the leader, its <see cref="DatabaseStanding.Side"/>; otherwise 0.</summary>
+    public int Side { get; init; }
+}
 
 /// <summary>What the database holds.</summary>
 /// <param name="Server">Identifies the server process. It changes with every restart and failover.</param>
@@ -48,6 +56,15 @@ internal sealed record DatabaseView(string Server, LeaseRow? Lease, long Epoch, 
 {
     /// <summary>Limits the size of a view, and the number of managers that a node reports to.</summary>
     public const int MaxOthers = 24;
+
+    /// <summary>Identifies the server process and the tables in it. It begins with <see cref="Server"/>.</summary>
+    public string Identity { get; init; } = Server;
+
+    /// <summary>For the run of every other live node, a number that each of its heartbeats changes.</summary>
+    public ImmutableDictionary<string, long> Heartbeats { get; init; } = ImmutableDictionary<string, long>.Empty;
+
+    /// <summary>Why this node's store cannot use the database, although this request could; null if it can.</summary>
+    public string? StoreProblem { get; init; }
 
     /// <summary>Whether this server has written the lease. Otherwise a failover may have lost later changes.</summary>
     public bool IsLeaseCurrent => Lease?.Server == Server;

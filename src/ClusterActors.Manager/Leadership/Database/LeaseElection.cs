@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using ClusterActors.Actors.Leadership.Rules;
 using static ClusterActors.Actors.Leadership.Rules.LeadershipInput;
@@ -5,7 +6,7 @@ using static ClusterActors.Actors.Leadership.Rules.LeadershipInput;
 namespace ClusterActors.Actors.Leadership.Database;
 
 /// <summary>
-/// The election by a lease in a database (rules D1 to D6 in docs/contribute/leadership-rules.md). Every write is a compare-and-set,
+/// The election by a lease in a database (rules D1 to D9 in docs/contribute/leadership-rules.md). Every write is a compare-and-set,
 /// and every node measures time on its own clock. The virtual members let a test weaken a rule, and show that it is needed.
 /// </summary>
 internal class LeaseElection : ILeaderElection
@@ -35,7 +36,7 @@ internal class LeaseElection : ILeaderElection
 
     public LeadershipStep Handle(LeadershipStep step, LeadershipInput input, TimeSpan now) => input switch
     {
-        DatabaseReplied replied => HandleView(step, replied.View, now),
+        DatabaseReplied replied => HandleReply(step, replied, now),
         DatabaseFailed failed => HandleFailure(step, failed.Reason, now),
         Received { Message: var foreign } when foreign.Set != VoterSet.None.Id => step.Log(new LeadershipNotice.OtherVoters(foreign.From.Node)),
         Received { Message: WorkerRequest request } => Fencing.Receive(step, request, now),
@@ -58,7 +59,14 @@ internal class LeaseElection : ILeaderElection
 
         var state = step.State.NextSeq();
         var (database, change) = (state.Database!, ChangeOf(state, now));
-        var request = new DatabaseRequest(database.Self, state.HighestSeen, state.Settings.Lease * LeasesUntilUnlisted, state.Leaving, change);
+
+        // A node that has just started needs a moment to link to the leader.
+        var side = database.Standing.CutOff is not null && now - database.ReachableSince > state.Settings.Lease ? database.Standing.Side : 0;
+        var lifetime = state.Settings.Lease * LeasesUntilUnlisted;
+        var request = new DatabaseRequest(database.Self with { Side = side }, state.HighestSeen, lifetime, state.Leaving, change)
+        {
+            Objection = database.Standing.Objection,
+        };
         var sent = new SentRequest(request, now, IsRenewal: change is not null && change.Next.Epoch == state.LeaderState?.Epoch);
         var interval = state.Settings.RenewEvery * (change?.Next.Holder is null ? RenewalsPerHeartbeat : 1);
         return step.With(state with { Database = database with { Pending = sent, NextAt = now + interval } }).Then(new LeadershipEffect.AskDatabase(request));
@@ -85,7 +93,14 @@ internal class LeaseElection : ILeaderElection
     private static LeadershipStep HandleFailure(LeadershipStep step, string reason, TimeSpan now)
     {
         var (state, database) = (step.State, step.State.Database!);
-        var next = database with { Pending = null, Failure = reason, ReachableSince = null, NextAt = now + state.Settings.RenewEvery };
+        var next = database with
+        {
+            Pending = null,
+            Failure = reason,
+            ReachableSince = null,
+            NextAt = now + state.Settings.RenewEvery,
+            Standing = database.Standing.Failed(),
+        };
         return step.With(state with { Database = next }).Log(new LeadershipNotice.DatabaseLost(reason));
     }
 
@@ -100,6 +115,22 @@ internal class LeaseElection : ILeaderElection
 
         // A successor that has stopped meanwhile is not worth waiting for.
         return state is { Leaving: true, Release: { } release } && !IsListed(view, release.Target) ? state with { Release = null } : state;
+    }
+
+    /// <summary>Hands leadership to a node that has just reported more nodes on its side than this leader has (D9).</summary>
+    private static LeadershipStep GiveWay(LeadershipStep step, TimeSpan now)
+    {
+        var (state, standing) = (step.State, step.State.Database!.Standing);
+
+        // Until the nodes have noticed a new leader, their rows are about the previous one.
+        if (!state.MayAct(now) || now - state.LeaderState!.WonAt < state.Settings.Validity)
+            return step;
+        var larger = state.Database!.View!.Others
+            .Where(other => other.IsManager && other.Side > standing.Side && standing.Writers.TryGetValue(other.Run.Run, out var wroteAt) && wroteAt == now)
+            .MaxBy(other => other.Side);
+        return larger is null
+            ? step
+            : LeaderRules.HandOver(step.Log(new LeadershipNotice.Outnumbered(standing.Side, larger)), new HandOver(larger.Run.Node), now);
     }
 
     private static bool IsListed(DatabaseView view, string address) => view.Others.Any(other => other.Run.Node == address);
@@ -129,7 +160,7 @@ internal class LeaseElection : ILeaderElection
 
     private LeaseChange? ChangeOf(LeadershipState state, TimeSpan now)
     {
-        if (state.Database!.View is not { } view)
+        if (state.Database is not { View: { } view, Standing.Witness: null })
             return null;
         if (state.LeaderState is { } leader)
             return To(state.HighestSeen > leader.Epoch ? state.HighestSeen + 1 : leader.Epoch, state.Self, null);
@@ -143,20 +174,37 @@ internal class LeaseElection : ILeaderElection
             new LeaseRow(string.Create(CultureInfo.InvariantCulture, $"{state.Self.Run}-{state.Seq}"), view.Server, epoch, holder, successor, state.Settings.Lease));
     }
 
-    private LeadershipStep HandleView(LeadershipStep step, DatabaseView view, TimeSpan now)
+    private LeadershipStep HandleReply(LeadershipStep step, DatabaseReplied replied, TimeSpan now)
+    {
+        var (database, lease) = (step.State.Database!, step.State.Settings.Lease);
+        if (database.Pending is not { } sent)
+            return step;
+        var peers = database.InContact(replied.Linked, lease, now);
+        var standing = database.Standing.Locate(replied.View.Identity, peers, lease, now);
+        step = step.With(step.State with { Database = database with { Standing = standing } });
+        return standing.Objection is { } objection ? HandleFailure(step, objection, now) : GiveWay(HandleView(step, replied.View, sent, peers, now), now);
+    }
+
+    private LeadershipStep HandleView(LeadershipStep step, DatabaseView view, SentRequest sent, ImmutableArray<KnownServer> peers, TimeSpan now)
     {
         var (state, before) = (step.State, step.State.Database!);
-        if (before.Pending is not { } sent)
-            return step;
         var isRenewed = before.View?.Lease?.Token != view.Lease?.Token;
         var isTwin = before.View is not null && view.Lease?.Holder is { } holder && holder.Node == state.Self.Node && holder != state.Self;
+        var unchangedSince = before.View is { } last && IsUnchanged(last, view) ? before.UnchangedSince : now;
+        var named = now - unchangedSince < state.Settings.Validity ? view.Lease?.Holder?.Node ?? view.Lease?.Successor : null;
+        var standing = before.Standing.Observe(before.View, view, peers, named == state.Self.Node ? null : named, state.Settings.Lease, now);
+
+        // A starting node links to the others only after their next heartbeat, so it looks for that more often.
+        var soon = now + (state.Settings.RenewEvery / 2);
         var database = before with
         {
             View = view,
-            UnchangedSince = before.View is { } last && IsUnchanged(last, view) ? before.UnchangedSince : now,
+            Standing = standing,
+            NextAt = soon < before.NextAt && view.Others.Any(other => !standing.Writers.ContainsKey(other.Run.Run)) ? soon : before.NextAt,
+            UnchangedSince = unchangedSince,
             Pending = null,
             Failure = null,
-            ReachableSince = before.ReachableSince ?? now,
+            ReachableSince = before.View?.Identity == view.Identity ? before.ReachableSince ?? now : now,
             SharesAddress = isRenewed ? isTwin : before.SharesAddress,
         };
         step = step.With(Learn(state with { Database = database }, view, isRenewed, now));

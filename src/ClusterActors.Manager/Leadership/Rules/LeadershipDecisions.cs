@@ -103,7 +103,11 @@ internal abstract record LeadershipInput
     public sealed record FenceFailed(long Ticket, Fence? OnDisk) : LeadershipInput;
 
     /// <summary>The database has replied to <see cref="LeadershipEffect.AskDatabase"/>.</summary>
-    public sealed record DatabaseReplied(DatabaseView View) : LeadershipInput;
+    public sealed record DatabaseReplied(DatabaseView View) : LeadershipInput
+    {
+        /// <summary>The other nodes that have a link to this one.</summary>
+        public IEnumerable<KnownServer> Linked { get; init; } = [];
+    }
 
     /// <summary>That request has failed or timed out. It may still take effect.</summary>
     public sealed record DatabaseFailed(string Reason) : LeadershipInput;

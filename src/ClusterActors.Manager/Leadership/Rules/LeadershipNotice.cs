@@ -1,3 +1,5 @@
+using ClusterActors.Actors.Leadership.Database;
+
 namespace ClusterActors.Actors.Leadership.Rules;
 
 /// <summary>A leadership event of this node that should be logged.</summary>
@@ -24,6 +26,9 @@ internal abstract record LeadershipNotice
 
     /// <summary>This node handed leadership over. It never acts at that epoch again.</summary>
     public sealed record Released(long Epoch, string Target) : LeadershipNotice;
+
+    /// <summary>This leader is in contact with fewer nodes than <c>Target</c>, which cannot reach it (D9).</summary>
+    public sealed record Outnumbered(int Side, ListedNode Target) : LeadershipNotice;
 
     /// <summary>The target of a handover did not appear as leader in time.</summary>
     public sealed record SuccessorMissing(long Epoch, string Target) : LeadershipNotice;

@@ -88,6 +88,28 @@ public static class LeaseElectionSpecs
         Assert.All(fleet.Running, node => Assert.Equal("the fleet's database cannot be used: refused", node.State.Database!.WhyNoLeader(TimeSpan.Zero)));
     }
 
+    [Theory]
+    [InlineData(new[] { 0, 1, 1 }, 1)]
+    [InlineData(new[] { 0, 0, 1, 1, 1 }, 1)]
+    [InlineData(new[] { 0, 1, 1, 2, 2, 2 }, 2)]
+    [InlineData(new[] { 0, 1 }, 0)]
+    [InlineData(new[] { 0, 0, 1, 1 }, 0)]
+    [InlineData(new[] { 0, 1, 2 }, 0)]
+    public static void In_a_partition_the_leader_gives_way_once_and_only_to_a_larger_side(int[] sides, int winner)
+    {
+        var fleet = new LeaseSimulation(seed: 1, sides.Length);
+        fleet.Run(Lease * 2);
+        foreach (var (node, side) in fleet.Running.OrderBy(node => node != fleet.Leader).ToList().Zip(sides))
+            node.Side = side;
+
+        fleet.Run(Lease * 2);
+        var settled = fleet.Leader!.State.LeaderState!.Epoch;
+        fleet.Run(Lease * 20);
+
+        Assert.Equal((winner, settled, null), (fleet.Leader!.Side, fleet.Leader.State.LeaderState!.Epoch, fleet.Violation));
+        Assert.All(fleet.Running, node => Assert.Equal(node.Side != winner, node.State.Database!.Standing.CutOff is not null));
+    }
+
     [Fact]
     public static void Twenty_idle_nodes_send_about_one_request_a_second_each()
     {

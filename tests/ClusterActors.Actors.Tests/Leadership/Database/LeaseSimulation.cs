@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Database;
 using ClusterActors.Actors.Leadership.Rules;
 
@@ -162,7 +164,9 @@ internal sealed class LeaseSimulation
             }
 
             var view = Exchange(request);
-            Later(() => End(_now < node.CutUntil ? new LeadershipInput.DatabaseFailed("reset") : new LeadershipInput.DatabaseReplied(view)));
+            Later(() => End(_now < node.CutUntil
+                ? new LeadershipInput.DatabaseFailed("reset")
+                : new LeadershipInput.DatabaseReplied(view) { Linked = LinksOf(node) }));
         });
 
         void End(LeadershipInput outcome)
@@ -173,6 +177,12 @@ internal sealed class LeaseSimulation
         }
     }
 
+    private List<KnownServer> LinksOf(Node node) =>
+    [
+        .. Running.Where(other => other != node && other.Side == node.Side && _now >= other.FrozenUntil)
+            .Select(other => new KnownServer(OwnStatus.Of(other.State, other.Name, role: 3, other.Clock(_now)), node.Clock(_now), IsLinked: true)),
+    ];
+
     private DatabaseView Exchange(DatabaseRequest request)
     {
         var (server, address) = ($"server{_server}", request.Self.Run.Node);
@@ -182,8 +192,11 @@ internal sealed class LeaseSimulation
             _listed[address] = (request.Self, request.Epoch, _now + request.Lifetime);
         if (request.Change is { } change && change.Server == server && change.Token == _history[^1]?.Token)
             _history.Add(change.Next);
-        var live = _listed.Values.Where(row => row.Until >= _now && row.Node != request.Self).ToList();
-        return new DatabaseView(server, _history[^1], live.Select(row => row.Epoch).DefaultIfEmpty().Max(), [.. live.Select(row => row.Node)]);
+        var live = _listed.Values.Where(row => row.Until >= _now && row.Node.Run != request.Self.Run).ToList();
+        return new DatabaseView(server, _history[^1], live.Select(row => row.Epoch).DefaultIfEmpty().Max(), [.. live.Select(row => row.Node)])
+        {
+            Heartbeats = live.ToImmutableDictionary(row => row.Node.Run.Run, row => row.Until.Ticks),
+        };
     }
 
     internal sealed class Node(double rate)
@@ -197,6 +210,9 @@ internal sealed class LeaseSimulation
         public TimeSpan FrozenUntil { get; set; }
 
         public TimeSpan CutUntil { get; set; }
+
+        /// <summary>Only the nodes of one side get each other's status.</summary>
+        public int Side { get; set; }
 
         public TimeSpan Clock(TimeSpan now) => now * rate;
     }
