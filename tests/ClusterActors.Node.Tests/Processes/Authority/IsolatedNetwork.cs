@@ -22,7 +22,7 @@ public sealed class IsolatedNetwork : IAsyncDisposable
         // Names and addresses that no other run has: 198.18.0.0/15 is set apart for tests (RFC 2544).
         var number = Interlocked.Increment(ref _last);
         _name = string.Create(CultureInfo.InvariantCulture, $"ca{Environment.ProcessId % 1_000_000}n{number}");
-        _net = string.Create(CultureInfo.InvariantCulture, $"198.{18 + (number % 2)}.{Environment.ProcessId % 256}");
+        _net = string.Create(CultureInfo.InvariantCulture, $"198.{18 + (number % 2)}.{(Environment.ProcessId + (number / 2)) % 256}");
     }
 
     /// <summary>The address of each server.</summary>
