@@ -63,7 +63,7 @@ internal static class SessionEndpoints
 
     // A caller without view access does not learn which node this is.
     private static SessionJson Describe(WebUser user, WebIdentity identity) => user.MaySee
-        ? new(user.IsAuthenticated, user.MaySee, user.MayCommand, identity.Node, WebIdentity.Version, identity.Role)
+        ? new(user.IsAuthenticated, user.MaySee, user.MayCommand, identity.Node, WebIdentity.Version, identity.Role, identity.IsApplication)
         : new(user.IsAuthenticated, user.MaySee, user.MayCommand);
 }
 
@@ -77,4 +77,5 @@ internal sealed record SessionJson(
     [Description("Whether the caller may send commands.")] bool MaySteer,
     [Description("Id of this node.")] string? Node = null,
     [Description("Its version.")] string? Version = null,
-    [Description("1 worker, 2 manager, 3 both, 0 standalone dashboard.")] int? Role = null);
+    [Description("1 worker, 2 manager, 3 both, 0 standalone dashboard.")] int? Role = null,
+    [Description("Whether this node is a web application without a client port.")] bool? Application = null);

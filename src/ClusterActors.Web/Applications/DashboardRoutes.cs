@@ -45,7 +45,7 @@ internal static class DashboardRoutes
         });
         return new ApplicationBuilder(services).UseRouting().UseEndpoints(routes =>
         {
-            routes.MapSession(WebIdentity.Of(node.Settings));
+            routes.MapSession(WebIdentity.Of(node.Settings) with { IsApplication = node.Settings.Ports.Count == 0 });
             WebServer.MapFleet(routes, managers, access, node, history, stream, stop);
             OpenApiDocument.Map(routes, sessions: null);
             routes.MapPage();

@@ -44,5 +44,8 @@ internal sealed record WebIdentity(string Node, int Role)
 {
     public static string Version { get; } = typeof(WebIdentity).Assembly.GetName().Version?.ToString(3) ?? "0";
 
+    /// <summary>Whether a web application serves the dashboard, and its clients are not a handler's.</summary>
+    public bool IsApplication { get; init; }
+
     public static WebIdentity Of(NodeSettings settings) => new(settings.Node, settings.ClustersSwitch ? (int)settings.ClustersRole : 1);
 }

@@ -31,6 +31,7 @@ public sealed class DashboardSpecs
             Assert.Equal(HttpStatusCode.OK, (await app.Client.GetAsync($"/fleet/{path}")).StatusCode);
         Assert.Contains("\"node\":\"app\"", await app.Client.GetStringAsync("/fleet/api/v1/fleet"), StringComparison.Ordinal);
         Assert.True((bool)(await app.Client.GetFromJsonAsync<JsonNode>("/fleet/api/v1/session"))!["maySteer"]!);
+        Assert.True((bool)(await app.Client.GetFromJsonAsync<JsonNode>("/fleet/api/v1/session"))!["application"]!);
         Assert.Equal("../..", (string?)(await app.Client.GetFromJsonAsync<JsonNode>("/fleet/api/v1/openapi.json"))!["servers"]![0]!["url"]);
         Assert.Equal(HttpStatusCode.NotFound, (await app.Client.GetAsync("/api/v1/fleet")).StatusCode);
     }

@@ -14,6 +14,7 @@ import { dataTroubles } from "./stores.js";
 
 const headings = ["All is well", "Warning", "Error"];
 const maxNotices = 4;
+const clientsTitle = isApplication => isApplication ? "Connections" : "Clients";
 
 // Commands and leader changes are marked in the plots, because they explain changes in load.
 const marked = ["command", "authority", "no-authority"];
@@ -59,30 +60,39 @@ function Page() {
   const events = [...(fleet.events ?? [])].sort((one, other) => other.time - one.time);
   const plot = { history: known.current.history, range, events: events.filter(event => marked.includes(event.kind)), isDark };
   const maySteer = session.maySteer && !isStandalone(fleet);
+  const panels = {
+    servers: html`<${Servers} rows=${rows} events=${events} maySteer=${maySteer} onAct=${setAction}/>`,
+    plots: html`<${Plots} plot=${plot} onRange=${setRange} isApplication=${session.application}/>`,
+    data: html`<${Data} ...${stored} isStandalone=${isStandalone(fleet)}/>`,
+    rooms: html`<${Rooms} ...${rooms} isOperator=${session.maySteer}/>`,
+  };
+  const order = session.application ? ["rooms", "plots", "servers", "data"] : ["servers", "plots", "data", "rooms"];
   return html`
     <${Top} session=${session} fleet=${fleet} onSession=${loadSession}/>
     <${Summary} fleet=${fleet} rows=${rows} link=${link} stored=${stored} rooms=${rooms}/>
-    <${Totals} fleet=${fleet} rows=${rows}/>
+    <${Totals} fleet=${fleet} rows=${rows} isApplication=${session.application}/>
     <${Moves} rows=${rows} maySteer=${maySteer}/>
-    <${Servers} rows=${rows} events=${events} maySteer=${maySteer} onAct=${setAction}/>
-    <div class="plots-head">
-      <${MarkKeys}/>
-      <div class="ranges" role="group" aria-label="Longest time that the plots show">
-        ${ranges.map(([seconds, title]) => html`<button aria-pressed=${seconds === range} onClick=${() => setRange(seconds)}>${title}</button>`)}
-      </div>
-    </div>
-    <div class="plots">
-      <${Plot} title="Clients" what="clients" ...${plot}/>
-      <${Plot} title="Messages per second" what="messages" unit="/s" ...${plot}/>
-      <${Plot} title="CPU of the process" what="cpu" unit="%" ...${plot}/>
-      <${Plot} title="Handler time (mean)" what="handlerMs" unit="ms" ...${plot}/>
-      <${Plot} title="Handler errors per second" what="errors" unit="/s" ...${plot}/>
-    </div>
-    <${Data} ...${stored} isStandalone=${isStandalone(fleet)}/>
-    <${Rooms} ...${rooms} isOperator=${session.maySteer}/>
+    ${order.map(name => panels[name])}
     <${Events} events=${events} isHidden=${fleet.eventsHidden}/>
     ${action && html`<${ActionDialog} key=${action.id} ...${action} rows=${rows} onEnd=${() => setAction()}/>`}`;
 }
+
+// The hubs of a web application do not run as a handler.
+const Plots = ({ plot, onRange, isApplication }) => html`
+  <div class="plots-head">
+    <${MarkKeys}/>
+    <div class="ranges" role="group" aria-label="Longest time that the plots show">
+      ${ranges.map(([seconds, title]) => html`<button aria-pressed=${seconds === plot.range} onClick=${() => onRange(seconds)}>${title}</button>`)}
+    </div>
+  </div>
+  <div class="plots">
+    <${Plot} title=${clientsTitle(isApplication)} what="clients" ...${plot}/>
+    <${Plot} title="Messages per second" what="messages" unit="/s" ...${plot}/>
+    <${Plot} title="CPU of the process" what="cpu" unit="%" ...${plot}/>
+    ${!isApplication && html`
+      <${Plot} title="Handler time (mean)" what="handlerMs" unit="ms" ...${plot}/>
+      <${Plot} title="Handler errors per second" what="errors" unit="/s" ...${plot}/>`}
+  </div>`;
 
 function useIsDark() {
   const query = matchMedia("(prefers-color-scheme: dark)");
@@ -130,14 +140,14 @@ function Summary({ fleet, rows, link, stored, rooms }) {
   </section>`;
 }
 
-function Totals({ fleet, rows }) {
+function Totals({ fleet, rows, isApplication }) {
   const { servers, clients, capacity, messages } = totals(rows);
   const voters = spareVoters(fleet);
   const list = found => found.map(([version, amount]) => found.length > 1 ? `${version} (${amount})` : version).join(", ");
   const handlers = versions(rows, "handlerVersion");
   return html`<dl class="card totals">
     <div><dt>Servers</dt><dd class="number">${number.format(servers)}</dd></div>
-    <div><dt>Clients</dt><dd class="number">${number.format(clients)} <small>${capacity ? `of ${number.format(capacity)}` : ""}</small></dd></div>
+    <div><dt>${clientsTitle(isApplication)}</dt><dd class="number">${number.format(clients)} <small>${capacity ? `of ${number.format(capacity)}` : ""}</small></dd></div>
     <div><dt>Messages per second</dt><dd class="number">${messages == null ? "–" : number.format(Math.round(messages))}</dd></div>
     <div><dt>Leader</dt><dd>${fleet.authority || fleet.holder || (isStandalone(fleet) ? "none (standalone server)" : "none")} <small>${fleet.since != null ? `for ${duration(fleet.since)}` : ""}</small></dd></div>
     ${voters && html`<div><dt>Voters</dt><dd class="number">${voters.voting} of ${voters.all} <small>${voters.spare < 0 ? "no majority" : `${voters.spare || "no"} more may fail`}</small></dd></div>`}

@@ -1,11 +1,9 @@
 // The data view: problems and their actions, moves, and the partitions and local stores of each worker.
-import { html, useEffect, useState } from "./lib/preact.js";
-import { get } from "./api.js";
+import { html, useState } from "./lib/preact.js";
 import { bytes, count, Level, number, signs } from "./fleet.js";
+import { usePoll } from "./poll.js";
 import { allStores, backupAge, describeLag, describeReplica, holders, levelOf, levelOfHeld, moves, partitionOf, problems } from "./stores.js";
 
-const pollMs = 2000;
-const staleMs = 6000;
 const maxLines = 5;
 
 // With more partitions, their marks are too small for a number.
@@ -13,31 +11,9 @@ const maxNumbered = 32;
 
 /** Polls the data view. Returns the last one as "data", and "why" while it is stale. Both are undefined at first. */
 export function useData(isAllowed) {
-  const [known, setKnown] = useState({});
-  useEffect(() => {
-    if (!isAllowed) return;
-    let timer, ended;
-    const fail = why => ended || setKnown(known => ({ data: known.data, why }));
-    const poll = async () => {
-      // Without a leader, the request waits for an election.
-      const slow = setTimeout(() => fail("The leader is not responding."), staleMs);
-      try {
-        const data = await get("data");
-        if (!ended) setKnown({ data });
-      } catch (error) {
-        fail(error.message);
-      }
-
-      clearTimeout(slow);
-      if (!ended) timer = setTimeout(poll, pollMs);
-    };
-    poll();
-    return () => {
-      ended = true;
-      clearTimeout(timer);
-    };
-  }, [isAllowed]);
-  return known;
+  // Without a leader, the request waits for an election.
+  const { reply: data, why } = usePoll(isAllowed && "data", { silence: "The leader is not responding." });
+  return { data, why };
 }
 
 export function Data({ data, why, isStandalone }) {

@@ -1,32 +1,21 @@
-// Finds the rooms of one type, and shows a room's worker, alarms and state. It starts no room.
-import { html, useEffect, useState } from "./lib/preact.js";
-import { get } from "./api.js";
-import { duration } from "./fleet.js";
+// Finds the rooms of one type, and shows a room's worker, subscribers, one-way calls, alarms and state. It starts no room.
+import { html, useState } from "./lib/preact.js";
+import { count, duration } from "./fleet.js";
+import { usePoll } from "./poll.js";
 import { indent, roomRows } from "./roomfigures.js";
 
 const typingMs = 200;
 
-/** Requests a route whenever its parameters change. Returns the reply as "reply" or the error as "why", and "reload". */
-function useQuery(route, parameters, delayMs = 0) {
-  const path = `${route}?${new URLSearchParams(parameters)}`;
-  const [result, setResult] = useState({});
-  const [round, setRound] = useState(0);
-  useEffect(() => {
-    let ended;
-    const show = outcome => ended || setResult({ path, ...outcome });
-    const timer = setTimeout(() => get(path).then(reply => show({ reply }), error => show({ why: error.message })), delayMs);
-    return () => {
-      ended = true;
-      clearTimeout(timer);
-    };
-  }, [path, round]);
-  return { ...result.path === path && result, reload: () => setRound(round + 1) };
-}
+// A list reads every partition of the store.
+const listPollMs = 10000;
+
+const pathOf = (route, parameters) => `${route}?${new URLSearchParams(parameters)}`;
 
 export function RoomBrowser({ type }) {
   const [{ prefix, earlier }, setSearch] = useState({ prefix: "", earlier: [] });
   const [chosen, choose] = useState();
-  const { reply, why, reload } = useQuery("rooms/list", { type, prefix, after: earlier.at(-1)?.next ?? "" }, typingMs);
+  const path = pathOf("rooms/list", { type, prefix, after: earlier.at(-1)?.next ?? "" });
+  const { reply, at, why, reload } = usePoll(path, { delayMs: typingMs, intervalOf: () => listPollMs });
   const pages = reply ? [...earlier, reply] : earlier;
   const rows = roomRows(pages);
   const submit = event => {
@@ -42,7 +31,7 @@ export function RoomBrowser({ type }) {
       ${rows.length > 0 && html`<ul>${rows.map(({ id, note, isUnreadable }) => html`<li key=${id}>
         <button type="button" aria-pressed=${id === chosen} onClick=${() => choose(id)}><span>${id}</span><span class=${isUnreadable ? "level-2" : "quiet"}>${note}</span></button>
       </li>`)}</ul>`}
-      <${Status} reply=${reply} why=${why}/>
+      <${Status} reply=${reply} at=${at} why=${why}/>
       ${reply?.next ? html`<button type="button" onClick=${() => setSearch({ prefix, earlier: pages })}>Show more</button>`
         : reply && !reply.problem && rows.length === 0 && html`<p class="quiet">No room found.</p>`}
     </form>
@@ -51,15 +40,14 @@ export function RoomBrowser({ type }) {
 }
 
 function Room({ type, id }) {
-  const { reply, why, reload } = useQuery("rooms/show", { type, id });
+  const { reply, at, why } = usePoll(pathOf("rooms/show", { type, id }));
   const alarms = Object.entries(reply?.alarms ?? {}).sort(([, one], [, other]) => one - other);
-  return html`<section class="room">
+  return html`<section class="room ${reply && why ? "stale" : ""}">
     <header>
       <h2>${type}/${id}</h2>
       <span class="quiet">${reply && (reply.node ? `running on ${reply.node}` : "not running")}</span>
-      <button onClick=${reload}>Refresh</button>
     </header>
-    <${Status} reply=${reply} why=${why}/>
+    <${Status} reply=${reply} at=${at} why=${why}/>
     ${reply && html`
       <h3>Alarms</h3>
       ${alarms.length === 0 ? html`<p class="quiet">No alarms.</p>`
@@ -71,8 +59,9 @@ function Room({ type, id }) {
 
 const dueText = due => `${new Date(due).toLocaleString()} (${due > Date.now() ? `in ${duration(due - Date.now())}` : "due"})`;
 
-function Status({ reply, why = reply?.problem }) {
-  if (why) return html`<p class="notice level-2" role="alert">${why}</p>`;
+function Status({ reply, at, why }) {
+  const problem = why && reply ? `Not updated since ${new Date(at).toLocaleTimeString()}. ${why}` : why ?? reply?.problem;
+  if (problem) return html`<p class="notice level-2" role="alert">${problem}</p>`;
   if (!reply) return html`<p class="quiet" role="status">Loading …</p>`;
   return reply.silent.length > 0 && html`<p class="notice level-1">No reply from ${reply.silent.join(", ")}. Rooms may be running there.</p>`;
 }

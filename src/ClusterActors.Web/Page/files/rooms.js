@@ -1,7 +1,7 @@
 // The rooms panel: running rooms, call rates, durations and failures by type and worker.
-import { html, useEffect, useState } from "./lib/preact.js";
-import { get } from "./api.js";
+import { html, useState } from "./lib/preact.js";
 import { count, number } from "./fleet.js";
+import { usePoll } from "./poll.js";
 import { RoomBrowser } from "./roombrowser.js";
 import { overdueAlarms, roomTypes, total } from "./roomfigures.js";
 
@@ -16,29 +16,8 @@ const hasRooms = view => view.hosts.length + view.silent.length > 0;
 
 /** Polls the rooms. Returns the last reply as "view", its rows as "types", and "why" while it is stale. */
 export function useRooms(isAllowed) {
-  const [known, setKnown] = useState({});
-  useEffect(() => {
-    if (!isAllowed) return;
-    let timer, ended, last;
-    const poll = async () => {
-      try {
-        const [view, at] = [await get("rooms"), performance.now()];
-        const types = roomTypes(view, last?.view, (at - last?.at) / 1000);
-        last = { view, at };
-        if (!ended) setKnown({ view, types });
-      } catch (error) {
-        if (!ended) setKnown(known => ({ ...known, why: error.message }));
-      }
-
-      if (!ended) timer = setTimeout(poll, last && !hasRooms(last.view) ? idlePollMs : pollMs);
-    };
-    poll();
-    return () => {
-      ended = true;
-      clearTimeout(timer);
-    };
-  }, [isAllowed]);
-  return known;
+  const { reply: view, at, before, why } = usePoll(isAllowed && "rooms", { intervalOf: view => hasRooms(view) ? pollMs : idlePollMs });
+  return { view, types: view && roomTypes(view, before?.reply, (at - before?.at) / 1000), why };
 }
 
 export function Rooms({ view, types, why, isOperator }) {
@@ -49,7 +28,7 @@ export function Rooms({ view, types, why, isOperator }) {
   return html`<section class="card data rooms ${why ? "stale" : ""}">
     <header>
       <h2>Rooms</h2>
-      <span class="quiet">${why ? "This view is stale." : view.silent.length > 0 ? `No reply from ${view.silent.join(", ")}.` : ""}</span>
+      <span class="quiet">${why ? `This view is stale. ${why}` : view.silent.length > 0 ? `No reply from ${view.silent.join(", ")}.` : ""}</span>
     </header>
     <dl class="totals">
       <div><dt>Running rooms</dt><dd class="number">${number.format(all.live)}</dd></div>
