@@ -9,7 +9,7 @@ namespace ClusterActors.Actors.Rooms;
 /// <remarks>The room itself adds the client to its group, in order with its messages. That is why none is missed or repeated.</remarks>
 internal sealed class LocalSubscriptions(RoomRuntime runtime)
 {
-    private sealed record Entry(Subscription Subscription, TaskCompletionSource Joined);
+    private sealed record Entry(Subscription Subscription, string Group, TaskCompletionSource Joined);
 
     private readonly ConcurrentDictionary<(RoomKey Room, IClient Client), Entry> _entries = new();
     private long _lastTicket;
@@ -22,7 +22,8 @@ internal sealed class LocalSubscriptions(RoomRuntime runtime)
         Groups.CheckLimits(client, RoomAudience.GroupOf(room));
         if (_entries.GetValueOrDefault((room, client)) is { Joined.Task.IsCompleted: true } && !IsInGroup(room, client))
             await UnsubscribeAsync(room, client).ConfigureAwait(false);
-        var created = new Entry(new Subscription(client.ConnectionId, user, Interlocked.Increment(ref _lastTicket)), new(TaskCreationOptions.RunContinuationsAsynchronously));
+        var subscription = new Subscription(client.ConnectionId, user, Interlocked.Increment(ref _lastTicket));
+        var created = new Entry(subscription, RoomAudience.GroupOf(room), new(TaskCreationOptions.RunContinuationsAsynchronously));
         var entry = _entries.GetOrAdd((room, client), created);
         if (ReferenceEquals(entry, created))
         {
@@ -35,21 +36,26 @@ internal sealed class LocalSubscriptions(RoomRuntime runtime)
     }
 
     /// <summary>Tells a room that a client has left, if it was subscribed. It never throws.</summary>
-    public async Task UnsubscribeAsync(RoomKey room, IClient client)
-    {
-        if (!_entries.TryRemove((room, client), out var entry))
-            return;
-        await entry.Joined.Task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await EndAsync(room, entry.Subscription).ConfigureAwait(false);
-    }
+    public Task UnsubscribeAsync(RoomKey room, IClient client) =>
+        _entries.TryGetValue((room, client), out var entry) ? RemoveAsync(room, client, entry) : Task.CompletedTask;
 
-    /// <summary>Tells the rooms of the clients that have disconnected. It never throws.</summary>
-    public Task RemoveDisconnectedAsync() =>
-        Task.WhenAll(_entries.Select(entry => entry.Key).Where(each => Groups.IsGone(each.Client)).Select(each => UnsubscribeAsync(each.Room, each.Client)));
+    /// <summary>Tells the rooms of the clients that have disconnected or were removed from their group. It never throws.</summary>
+    public Task RemoveDisconnectedAsync() => Task.WhenAll(
+        from each in _entries
+        where Groups.IsGone(each.Key.Client) || (each.Value.Joined.Task.IsCompleted && !Groups.Contains(each.Key.Client, each.Value.Group))
+        select RemoveAsync(each.Key.Room, each.Key.Client, each.Value));
 
     /// <summary>Ends a subscription in its room. A failure is only counted, because the room's next <see cref="SubscriberCheck"/> repeats it.</summary>
     public async Task EndAsync(RoomKey room, Subscription subscription) =>
         await runtime.SendAsync(room, RoomRequestKind.Unsubscribe, subscription.ToJson()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private async Task RemoveAsync(RoomKey room, IClient client, Entry entry)
+    {
+        if (!_entries.TryRemove(KeyValuePair.Create((room, client), entry)))
+            return;
+        await entry.Joined.Task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await EndAsync(room, entry.Subscription).ConfigureAwait(false);
+    }
 
     private bool IsInGroup(RoomKey room, IClient client) => Groups.Contains(client, RoomAudience.GroupOf(room));
 

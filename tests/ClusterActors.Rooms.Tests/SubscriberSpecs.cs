@@ -1,5 +1,6 @@
 using System.Globalization;
 using ClusterActors.Actors.Rooms;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
@@ -90,6 +91,27 @@ public class SubscriberSpecs
         Assert.Equal(["+ 1", "- 0"], (await rooms.Get<MatchRoom>("kept").CallAsync(new Look())).Events);
 
         bool IsLive(string id) => rooms.IsLive(new RoomKey("match", id));
+    }
+
+    [Fact]
+    public async Task A_subscriber_that_is_removed_from_the_group_leaves_the_room_and_can_subscribe_again()
+    {
+        IServiceProvider? container = null;
+        await using var worker = await TestWorker.StartAsync<MatchHandler>(services =>
+        {
+            AddMatch(services);
+            services.AddSingleton<IRooms>(provider => (container = provider).GetRequiredService<RoomRuntime>());
+        });
+        await using var client = await worker.ConnectAsync();
+        await WatchAsync(client, "a");
+        var room = container!.GetRequiredService<IRooms>().Get<MatchRoom>("a");
+        var groups = container!.GetRequiredService<IBusinessHost>().Groups;
+
+        await groups.RemoveAsync((await groups.WhoIsInAsync(room.Group)).Connections.Single().ConnectionId, room.Group);
+
+        Assert.Equal(["+ 1", "- 0"], await WaitForEventsAsync(room, 2));
+        await WatchAsync(client, "a");
+        Assert.Equal("+ 1", (await WaitForEventsAsync(room, 3))[2]);
     }
 
     [Fact]
