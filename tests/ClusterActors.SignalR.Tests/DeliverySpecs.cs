@@ -45,6 +45,18 @@ public abstract class DeliverySpecs(HubServers fleet) : IAsyncLifetime
         }
 
         [Fact]
+        public async Task A_long_list_of_groups_is_delivered_before_the_next_message()
+        {
+            var hub = Servers.ContextOf(0);
+            await hub.Groups.AddToGroupAsync(A.Id, $"{_group} 0");
+            await hub.Groups.AddToGroupAsync(C.Id, $"{_group} 19999");
+
+            await hub.Clients.Groups([.. Enumerable.Range(0, 20_000).Select(number => $"{_group} {number}")]).SendAsync("on", "hello");
+
+            Assert.Equal("ac", await RecipientsAsync());
+        }
+
+        [Fact]
         public async Task A_message_over_the_limit_fails_at_the_sender()
         {
             var failure = await Assert.ThrowsAsync<ArgumentException>(() => Servers.ContextOf(0).Clients.All.SendAsync("on", new string('x', 2_000_000)));

@@ -6,6 +6,7 @@ using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Rooms;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Http.Connections;
@@ -206,7 +207,7 @@ public class KestrelSpecs(WebFleet fleet)
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_connection_on_each_instance_receives_what_a_room_publishes_until_it_unsubscribes()
+    public async Task A_connection_on_each_instance_receives_what_a_room_publishes_until_it_unsubscribes_or_is_removed()
     {
         await using var rooms = new WebFleet { HasRooms = true };
         await rooms.InitializeAsync();
@@ -226,6 +227,16 @@ public class KestrelSpecs(WebFleet fleet)
         Assert.Equal("second a 20", await NextAsync());
         await first.CallAsync("Bid", "b", 5);
         Assert.Equal("first b 5", await NextAsync());
+
+        // The first instance removes the subscriber of the second, and cannot add it again by the group's name.
+        var groups = rooms.ServicesOf(0).GetRequiredService<IHubContext<LotHub>>().Groups;
+        var group = rooms.ServicesOf(0).GetRequiredService<IRooms>().Get<LotRoom>("a").Group;
+        await groups.RemoveFromGroupAsync(second.Id, group);
+        await groups.AddToGroupAsync(second.Id, group);
+        await second.CallAsync("Watch", "c");
+        await first.CallAsync("Bid", "a", 30);
+        await first.CallAsync("Bid", "c", 1);
+        Assert.Equal("second c 1", await NextAsync());
 
         Task<string> NextAsync() => published.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Limit);
     }

@@ -25,6 +25,7 @@ internal sealed class FleetHub
     private readonly IHubProtocol[] _protocols;
     private readonly Func<string> _findPath;
     private volatile Address? _address;
+    private volatile bool _hasWarnedOfRoomGroup;
 
     private FleetHub(Func<string> findPath, IHubProtocol[] protocols, IServiceProvider services)
     {
@@ -128,17 +129,59 @@ internal sealed class FleetHub
             hub._lifetime.RunAfterStartAsync(() => hub.SendNowAsync(group, envelope, except, CancellationToken.None), cancellation);
     }
 
+    /// <summary>Sends an envelope to many groups, and waits only once for this worker's members.</summary>
+    public Task SendToGroupsAsync(HubRecipients[] groups, byte[] envelope, CancellationToken cancellation) => RunAsync(
+        token => CheckSentAsync(GroupService.DeliverAsync(groups.Select(NameOf), MessageKind.Binary, HubEnvelope.WithHub(envelope, Path), token)), cancellation);
+
+    /// <summary>Sends an envelope to many connections. Before the worker has started, it is queued as one operation.</summary>
+    public Task SendToConnectionsAsync(string[] connectionIds, byte[] envelope, CancellationToken cancellation)
+    {
+        return RunAsync(SendAsync, cancellation);
+
+        async Task SendAsync(CancellationToken token)
+        {
+            var addressed = HubEnvelope.WithHub(envelope, Path);
+            foreach (var id in connectionIds)
+            {
+                if (ConnectionIds.TryGetNode(id, out var node))
+                    await SendNowAsync(node, id, addressed, token).ConfigureAwait(false);
+            }
+        }
+    }
+
     /// <summary>Sends an envelope of any size to a connection on any worker. An id that was never issued is not an error.</summary>
     public Task SendToConnectionAsync(string connectionId, byte[] envelope, CancellationToken cancellation) =>
         RunForConnectionAsync(connectionId, (node, token) => SendNowAsync(node, connectionId, HubEnvelope.WithHub(envelope, Path), token), cancellation);
 
     /// <summary>Adds a connection on any worker to a group of the fleet.</summary>
     public Task AddAsync(string connectionId, HubRecipients group, CancellationToken cancellation) =>
-        RunForConnectionAsync(connectionId, (_, token) => ConfirmAsync(Groups.AddAsync(connectionId, group.NameIn(Names), token)), cancellation);
+        RunForConnectionAsync(connectionId, (_, token) => ConfirmAsync(Groups.AddAsync(connectionId, NameOf(group), token)), cancellation);
 
-    /// <summary>Removes a connection on any worker from a group of the fleet.</summary>
-    public Task RemoveAsync(string connectionId, HubRecipients group, CancellationToken cancellation) =>
-        RunForConnectionAsync(connectionId, (_, token) => ConfirmAsync(Groups.RemoveAsync(connectionId, group.NameIn(Names), token)), cancellation);
+    /// <summary>Removes a connection on any worker from a group of the fleet. The name of a room's group also ends a subscription.</summary>
+    public Task RemoveAsync(string connectionId, HubRecipients group, CancellationToken cancellation) => RunForConnectionAsync(
+        connectionId,
+        (_, token) =>
+        {
+            var removed = Groups.RemoveAsync(connectionId, group.NameIn(Names), token);
+            var isRoom = RoomMessages.IsRoom(group.Group) && CommandRequest.IsName(group.Group);
+            return ConfirmAsync(isRoom ? Task.WhenAll(removed, Groups.RemoveAsync(connectionId, group.Group!, token)) : removed);
+        },
+        cancellation);
+
+    // Many hubs let their clients choose group names, so such a name must neither subscribe to a room nor reach its subscribers.
+    private string NameOf(HubRecipients recipients)
+    {
+        if (RoomMessages.IsRoom(recipients.Group) && !_hasWarnedOfRoomGroup)
+        {
+            _hasWarnedOfRoomGroup = true;
+            _sessions.Log.LogWarning(
+                "The hub {Hub} adds to or sends to a group with the name of a room's group. That is an ordinary group of the hub, without the room's "
+                + "subscribers and messages. Use room.SubscribeAsync(Context), and Publish in the room. Further uses are not logged",
+                Path);
+        }
+
+        return recipients.NameIn(Names);
+    }
 
     private Address Bind()
     {
@@ -148,12 +191,11 @@ internal sealed class FleetHub
         return Interlocked.CompareExchange(ref _address, address, null) ?? address;
     }
 
-    private Task RunForConnectionAsync(string connectionId, Func<string, CancellationToken, Task> operation, CancellationToken cancellation)
-    {
-        if (!ConnectionIds.TryGetNode(connectionId, out var node))
-            return Task.CompletedTask;
-        return _lifetime.HasStarted ? operation(node, cancellation) : _lifetime.RunAfterStartAsync(() => operation(node, CancellationToken.None), cancellation);
-    }
+    private Task RunForConnectionAsync(string connectionId, Func<string, CancellationToken, Task> operation, CancellationToken cancellation) =>
+        ConnectionIds.TryGetNode(connectionId, out var node) ? RunAsync(token => operation(node, token), cancellation) : Task.CompletedTask;
+
+    private Task RunAsync(Func<CancellationToken, Task> operation, CancellationToken cancellation) =>
+        _lifetime.HasStarted ? operation(cancellation) : _lifetime.RunAfterStartAsync(() => operation(CancellationToken.None), cancellation);
 
     // A silent worker has most likely crashed. If it returns, it applies the change, or closes the client because of the gap.
     private async Task ConfirmAsync(Task change)
@@ -170,7 +212,7 @@ internal sealed class FleetHub
 
     private Task SendNowAsync(HubRecipients recipients, byte[] envelope, IReadOnlyList<string>? except, CancellationToken cancellation)
     {
-        (var group, envelope) = (recipients.NameIn(Names), HubEnvelope.WithHub(envelope, Path));
+        (var group, envelope) = (NameOf(recipients), HubEnvelope.WithHub(envelope, Path));
         return CheckSentAsync(
             WaitsForMembers ? GroupService.DeliverAsync(group, except, MessageKind.Binary, envelope, cancellation)
             : except is { Count: > 0 } ? _host.SendToGroupExceptAsync(group, except, MessageKind.Binary, envelope, cancellation)

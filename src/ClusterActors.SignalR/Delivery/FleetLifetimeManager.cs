@@ -34,13 +34,9 @@ internal class FleetLifetimeManager<THub>(FleetHub hub, ClientResults results) :
     }
 
     // Local connections take the route of groups here too, so that one slow client does not hold up the others.
-    public override async Task SendConnectionsAsync(
-        IReadOnlyList<string> connectionIds, string methodName, object?[] args, CancellationToken cancellationToken = default)
-    {
-        var envelope = hub.Pack(methodName, args);
-        foreach (var id in connectionIds.Distinct(StringComparer.Ordinal))
-            await hub.SendToConnectionAsync(id, envelope, cancellationToken).ConfigureAwait(false);
-    }
+    public override Task SendConnectionsAsync(
+        IReadOnlyList<string> connectionIds, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
+        hub.SendToConnectionsAsync([.. connectionIds.Distinct(StringComparer.Ordinal)], hub.Pack(methodName, args), cancellationToken);
 
     public override Task SendGroupAsync(string groupName, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
         hub.SendToGroupAsync(HubRecipients.OfGroup(groupName), hub.Pack(methodName, args), except: null, cancellationToken);
@@ -50,13 +46,15 @@ internal class FleetLifetimeManager<THub>(FleetHub hub, ClientResults results) :
         hub.SendToGroupAsync(HubRecipients.OfGroup(groupName), hub.Pack(methodName, args), excludedConnectionIds, cancellationToken);
 
     public override Task SendGroupsAsync(IReadOnlyList<string> groupNames, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
-        SendToEachAsync([.. groupNames.Select(HubRecipients.OfGroup)], hub.Pack(methodName, args), cancellationToken);
+        hub.SendToGroupsAsync([.. groupNames.OfType<string>().Select(HubRecipients.OfGroup)], hub.Pack(methodName, args), cancellationToken);
 
+    // An anonymous caller's Context.UserIdentifier is null. As with SignalR's Redis backplane, no connection has that user.
     public override Task SendUserAsync(string userId, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
-        hub.SendToGroupAsync(HubRecipients.OfUser(userId), hub.Pack(methodName, args), except: null, cancellationToken);
+        userId is null ? Task.CompletedTask : hub.SendToGroupAsync(HubRecipients.OfUser(userId), hub.Pack(methodName, args), except: null, cancellationToken);
 
     public override Task SendUsersAsync(IReadOnlyList<string> userIds, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
-        SendToEachAsync([.. userIds.Distinct(StringComparer.Ordinal).Select(HubRecipients.OfUser)], hub.Pack(methodName, args), cancellationToken);
+        hub.SendToGroupsAsync(
+            [.. userIds.OfType<string>().Distinct(StringComparer.Ordinal).Select(HubRecipients.OfUser)], hub.Pack(methodName, args), cancellationToken);
 
     public override Task AddToGroupAsync(string connectionId, string groupName, CancellationToken cancellationToken = default)
     {
@@ -80,10 +78,4 @@ internal class FleetLifetimeManager<THub>(FleetHub hub, ClientResults results) :
     }
 
     public override bool TryGetReturnType(string invocationId, [NotNullWhen(true)] out Type? type) => results.TryGetReturnType(invocationId, out type);
-
-    private async Task SendToEachAsync(HubRecipients[] groups, byte[] envelope, CancellationToken cancellation)
-    {
-        foreach (var group in groups)
-            await hub.SendToGroupAsync(group, envelope, except: null, cancellation).ConfigureAwait(false);
-    }
 }

@@ -56,6 +56,7 @@ internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs
             }
         }
 
+        hubs.CheckIdentities();
         hubs.CompleteMapping();
     }
 

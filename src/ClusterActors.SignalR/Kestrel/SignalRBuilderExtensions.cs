@@ -40,7 +40,7 @@ public static class SignalRBuilderExtensions
 
     /// <summary>
     /// Sets the path that identifies a hub in the fleet. By default that is the first path at which this application maps it. Use this
-    /// in an application that sends to a hub without mapping it, such as a background service.
+    /// for a hub with several paths, for two hubs at one path, and in an application that sends to a hub without mapping it.
     /// </summary>
     /// <typeparam name="THub">The hub.</typeparam>
     /// <param name="builder">The result of <c>AddSignalR</c>.</param>

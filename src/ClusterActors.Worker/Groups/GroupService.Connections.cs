@@ -104,6 +104,30 @@ internal sealed partial class GroupService
         return true;
     }
 
+    /// <summary>Sends a message to many groups, which share its payload. The task waits until this worker's members of all of them have it.</summary>
+    /// <returns>False if the node has stopped.</returns>
+    public async ValueTask<bool> DeliverAsync(IEnumerable<string> names, MessageKind kind, byte[] payload, CancellationToken cancellation)
+    {
+        CheckSize(payload);
+        var delivered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var all = new Delivery(Budget, weight: 0, delivered.SetResult);
+        Func<Action> owe = () =>
+        {
+            all.Hold();
+            return all.Release;
+        };
+        foreach (var name in names)
+        {
+            var message = new GroupMessage(GroupName.OfGroup(name), kind == MessageKind.Text, payload);
+            if (!await Budget.SendAsync(() => Post(message, owe), cancellation).ConfigureAwait(false))
+                return false;
+        }
+
+        all.Release();
+        await Task.WhenAny(delivered.Task, Budget.Closed).ConfigureAwait(false);
+        return true;
+    }
+
     /// <summary>Closes a connection, or the members of a group, on any worker and after the messages sent before.</summary>
     /// <param name="name">The <see cref="GroupName"/>; empty if a connection is named.</param>
     /// <param name="connectionId">The connection; empty if a group is named.</param>
