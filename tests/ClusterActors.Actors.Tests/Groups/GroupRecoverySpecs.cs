@@ -63,6 +63,9 @@ public sealed class GroupRecoverySpecs
         Assert.Equal(3010, (await missing.Peer.ReadAsync()).CloseCode);
         await Eventually.EqualsAsync(1, () => fleet.Two.Handler.Gaps.Count, "gap notices");
         Assert.Equal([missing.Client.ConnectionId], fleet.Two.Handler.Gaps.Single().Connections);
+
+        // Until the sender has the reply to its notice, it still drops what it cannot keep.
+        await fleet.AgreesAsync("tea", 0);
         fleet.One.Host.SendToConnection(other.Client.ConnectionId, "2");
         await ExpectAsync(other.Peer, "2");
     }
