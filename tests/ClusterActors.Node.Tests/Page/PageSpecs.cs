@@ -89,7 +89,7 @@ public class PageSpecs
 
     [SkippableFact]
     [Trait("Category", "Slow")]
-    public async Task Rooms_are_counted_by_type_and_a_room_is_found_with_its_state()
+    public async Task Rooms_are_counted_by_type_and_a_room_is_found_with_its_current_state()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");
         var http = FreePort.Next();
@@ -112,6 +112,12 @@ public class PageSpecs
         await PressAsync(page, ".browser li button", "<b>x&y</b>");
         await page.HoldsAsync("document.querySelector('.room pre')?.textContent.includes('\"value\": 7')");
         Assert.Equal("counter/<b>x&y</b>", await page.RunAsync("document.querySelector('.room h2').textContent"));
+        await page.HoldsAsync("/Subscribers: 0.*Waiting one-way calls: 0/s.test(document.querySelector('.room').textContent)");
+
+        Assert.Equal("3 ok 8", await client.AskAsync("3 <b>x&y</b> 1"));
+        await page.HoldsAsync("document.querySelector('.room pre').textContent.includes('\"value\": 8')");
+        node.Send(Signal.Kill);
+        await page.HoldsAsync("document.querySelector('.room.stale .notice')?.textContent.startsWith('Not updated since')");
     }
 
     [SkippableFact]

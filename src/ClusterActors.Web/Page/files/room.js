@@ -1,0 +1,59 @@
+// One room: its worker, subscribers, undelivered one-way calls, alarms and saved state. Showing it does not start it.
+import { html, useState } from "./lib/preact.js";
+import { post } from "./api.js";
+import { duration, number } from "./fleet.js";
+import { usePoll } from "./poll.js";
+import { indent } from "./roomfigures.js";
+
+export function Room({ type, id }) {
+  const { reply, at, why, reload } = usePoll(`rooms/show?${new URLSearchParams({ type, id })}`);
+  const [failure, setFailure] = useState();
+  const resolve = (action, key) => post(`rooms/${action}`, { type, id, key }).then(() => setFailure(), error => setFailure(error.message)).then(reload);
+  const alarms = Object.entries(reply?.alarms ?? {}).sort(([, one], [, other]) => one - other);
+  return html`<section class="room ${reply && why ? "stale" : ""}">
+    <header>
+      <h2>${type}/${id}</h2>
+      <span class="quiet">${reply && (reply.node ? `running on ${reply.node}` : "not running")}</span>
+    </header>
+    <${Status} reply=${reply} at=${at} why=${why}/>
+    ${failure && html`<p class="notice level-2" role="alert">${failure}</p>`}
+    ${reply && html`
+      <${Part} title="Subscribers" count=${reply.subscriberCount}>
+        ${reply.subscribers.map(each => html`<li><div><span>${each.user ?? "anonymous"}</span><span class="quiet">${each.connectionId}</span></div></li>`)}
+      <//>
+      <${Part} title="Waiting one-way calls" count=${reply.waitingCount}>${reply.waiting.map(call => html`<${Call} ...${call}/>`)}<//>
+      ${reply.setAsideCount > 0 && html`<${Part} title="Calls set aside" count=${reply.setAsideCount}>
+        ${reply.setAside.map(call => html`<${Call} ...${call} onResolve=${action => resolve(action, call.key)}/>`)}
+      <//>`}
+      <${Part} title="Alarms" count=${alarms.length}>
+        ${alarms.map(([name, due]) => html`<li><div><span>${name}</span><span title=${new Date(due).toISOString()}>${dueText(due)}</span></div></li>`)}
+      <//>
+      <h3>Saved state</h3>
+      ${reply.state ? html`<pre tabindex="0">${indent(reply.state)}</pre>` : html`<p class="quiet">${reply.problem ? "Unknown." : "No saved state."}</p>`}`}
+  </section>`;
+}
+
+/** A heading with the full count, and the items that the reply lists. */
+const Part = ({ title, count, children }) => html`
+  <h3>${title}: <span class="number">${count === undefined ? "unknown" : number.format(count)}</span></h3>
+  ${children.length > 0 && html`<ul>${children}</ul>`}
+  ${count > children.length && html`<p class="quiet">and ${number.format(count - children.length)} more</p>`}`;
+
+const Call = ({ type, id, call, json, failures, retryAt, problem, onResolve }) => html`<li>
+  <div><span title=${json}>${call} to ${type}/${id}</span>${failures > 0 && html`<span class="level-2">failures: ${failures}</span>`}</div>
+  ${problem && html`<div class="quiet">${problem}${retryAt && !onResolve && ` Next attempt: ${dueText(retryAt)}.`}</div>`}
+  ${onResolve && html`<div class="actions">
+    <button onClick=${() => onResolve("retry")}>Retry</button>
+    <button onClick=${() => confirm(`Drop the call ${call} to ${type}/${id} for good?`) && onResolve("drop")}>Drop …</button>
+  </div>`}
+</li>`;
+
+const dueText = due => `${new Date(due).toLocaleString()} (${due > Date.now() ? `in ${duration(due - Date.now())}` : "due"})`;
+
+/** Says that a reply is loading, stale, incomplete or an error. */
+export function Status({ reply, at, why }) {
+  const problem = why && reply ? `Not updated since ${new Date(at).toLocaleTimeString()}. ${why}` : why ?? reply?.problem;
+  if (problem) return html`<p class="notice level-2" role="alert">${problem}</p>`;
+  if (!reply) return html`<p class="quiet" role="status">Loading …</p>`;
+  return reply.silent.length > 0 && html`<p class="notice level-1">No reply from ${reply.silent.join(", ")}. Rooms may be running there.</p>`;
+}
