@@ -21,12 +21,14 @@ internal sealed partial class AuctionInstances : IAsyncDisposable
     private readonly string[] _command;
     private volatile NodeProcess[] _ready = [];
 
-    public AuctionInstances(string database)
+    /// <param name="database">The connection string.</param>
+    /// <param name="worker">The handler's assembly; by default that of this build.</param>
+    public AuctionInstances(string database, string? worker = null)
     {
         const string Bearer = "Authentication__Schemes__Bearer__";
         var secret = Path.Combine(_secrets.Path, "fleet.secret");
         File.WriteAllText(secret, Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)));
-        var worker = Path.Combine(NodeProcess.Root, "samples/Auction/Worker/bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name, "net10.0/Auction.Worker.dll");
+        worker ??= Path.Combine(NodeProcess.Root, "samples/Auction/Worker/bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name, "net10.0/Auction.Worker.dll");
         _command =
         [
             // Nothing can be written to this home, where ASP.NET Core would keep a key that the sample does not use.
@@ -37,9 +39,11 @@ internal sealed partial class AuctionInstances : IAsyncDisposable
             // The instances share one machine, and the test must stay on loopback.
             "ClusterActors__host=127.0.0.1", "ClusterActors__port=0", "ClusterActors__http__port=0",
             $"{Bearer}Authority=", $"{Bearer}ValidIssuer={Issuer}", $"{Bearer}SigningKeys__0__Issuer={Issuer}", $"{Bearer}SigningKeys__0__Value={Convert.ToBase64String(_key)}",
-            "dotnet", Path.Combine(AppContext.BaseDirectory, "ClusterActors.Node.dll"), "run", "--env",
         ];
     }
+
+    /// <summary>The program of the instances that start from now on.</summary>
+    public string Program { get; set; } = Path.Combine(AppContext.BaseDirectory, "ClusterActors.Node.dll");
 
     /// <summary>The instances to which the load balancer sends clients, the oldest first.</summary>
     public IReadOnlyList<NodeProcess> Ready => _ready;
@@ -60,7 +64,8 @@ internal sealed partial class AuctionInstances : IAsyncDisposable
     /// <summary>Starts instances at the same time, and waits until they are ready.</summary>
     public async Task StartAsync(int count = 1)
     {
-        var nodes = await Task.WhenAll(Enumerable.Range(0, count).Select(_ => NodeProcess.RunToolAsync("env", _folder.Path, _command)));
+        string[] command = [.. _command, "dotnet", Program, "run", "--env"];
+        var nodes = await Task.WhenAll(Enumerable.Range(0, count).Select(_ => NodeProcess.RunToolAsync("env", _folder.Path, command)));
         _all.AddRange(nodes);
         foreach (var node in nodes)
             await Fleet.HoldsAsync(() => IsReadyAsync(node), () => $"an instance is ready\n{Context()}");

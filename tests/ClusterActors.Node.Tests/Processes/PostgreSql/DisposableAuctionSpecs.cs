@@ -9,12 +9,21 @@ namespace ClusterActors.Node.Tests.Processes.PostgreSql;
 public sealed class DisposableAuctionSpecs(PostgreSqlServer server, ITestOutputHelper output) : IClassFixture<PostgreSqlServer>
 {
     [SkippableFact]
-    public async Task No_bid_is_lost_or_doubled_and_every_lot_closes_once_while_instances_and_the_database_restart()
+    public Task No_bid_is_lost_or_doubled_and_every_lot_closes_once_while_instances_and_the_database_restart() => ReplaceInstancesAsync();
+
+    [SkippableFact]
+    public Task A_handler_of_the_last_release_loses_no_bid_while_its_instances_are_upgraded() =>
+        ReplaceInstancesAsync(PreviousRelease.Node, PreviousRelease.AuctionWorker);
+
+    private async Task ReplaceInstancesAsync(string? firstProgram = null, string? worker = null)
     {
         Requires.Linux("env and signals");
         var database = await server.CreateSchemaAsync();
-        await using var instances = new AuctionInstances(database);
+        await using var instances = new AuctionInstances(database, worker);
+        var program = instances.Program;
+        instances.Program = firstProgram ?? program;
         await instances.StartAsync(3);
+        instances.Program = program;
         await using var ann = new Bidder(instances, "Ann", firstLot: 1000);
         await using var bo = new Bidder(instances, "Bo", firstLot: 2001);
         Bidder[] bidders = [ann, bo];

@@ -9,14 +9,12 @@ namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
 [Trait("Category", "Slow")]
 public sealed class UpgradeSpecs(ITestOutputHelper output)
 {
-    private const string ProgramVariable = "CLUSTERACTORS_PREVIOUS_NODE";
-
     private static readonly LoadShape Light = new() { Clients = 1, Burst = 2, Lengths = [40, 300] };
 
     [SkippableFact]
     public async Task An_upgrade_keeps_the_local_stores_intact_and_the_fleet_store_works_afterwards()
     {
-        var previous = PreviousOrSkip();
+        var previous = PreviousRelease.Outer;
         await using var fleet = new StoreFleet(output) { Handler = "data" };
         var nodes = Enumerable.Range(1, 3).Select(number => fleet.Add($"node-{number}", role: 3)).ToList();
         var histories = nodes.ToDictionary(node => node, _ => new History());
@@ -60,23 +58,23 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     [SkippableTheory]
     [InlineData(0)] // the only manager is upgraded first
     [InlineData(1)] // and last
-    public async Task The_fleet_store_serves_throughout_an_upgrade_and_gains_a_second_replica(int first)
+    public async Task The_fleet_store_serves_throughout_an_upgrade(int first)
     {
-        var previous = PreviousOrSkip();
+        var previous = PreviousRelease.Outer;
         await using var fleet = new IncidentFleet(output, workers: 3, voters: 1);
         foreach (var node in fleet.Nodes)
             node.Outer = previous;
-        await Task.WhenAll(fleet.Nodes.Select(node => fleet.Store.StartAsync(node, asksReadyz: false)));
+        await Task.WhenAll(fleet.Nodes.Select(node => fleet.Store.StartAsync(node)));
 
         await using (var load = new StoreLoad(fleet.Store.History, seed: 1, () => fleet.Store.Serving))
         {
             foreach (var upgraded in fleet.Nodes.Skip(first).Concat(fleet.Nodes.Take(first)))
             {
-                await fleet.ShowsAsync(data => data.Partitions.Any() && data.Partitions.All(partition => partition is { State: OriginState.Serving, Move: null, Wanted: 1 }), "each partition has its replica");
+                await fleet.IsWholeAsync();
                 await load.WritesThroughAsync(fleet.Store.Serving, fleet.Store.Context);
                 await fleet.Store.EndAsync(upgraded, Signal.Terminate, loseDisk: false);
                 upgraded.Outer = [];
-                await fleet.Store.StartAsync(upgraded, asksReadyz: false);
+                await fleet.Store.StartAsync(upgraded);
             }
 
             await fleet.IsWholeAsync();
@@ -88,9 +86,34 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
-    public async Task Partitions_that_a_crash_left_are_converted_and_a_worker_can_go_back()
+    public async Task Partitions_that_a_crash_of_the_last_release_left_are_opened_and_a_worker_can_go_back()
     {
-        var previous = PreviousOrSkip();
+        var previous = PreviousRelease.Outer;
+        await using var fleet = new IncidentFleet(output, workers: 3, voters: 1);
+        foreach (var node in fleet.Nodes)
+            node.Outer = previous;
+        await fleet.StartAsync();
+        await fleet.WriteAsync(fleet[0], "before");
+        await IncidentFleet.KillAsync(fleet.Nodes);
+
+        foreach (var node in fleet.Nodes)
+            node.Outer = [];
+        await IncidentFleet.StartAsync(fleet.Nodes);
+        await fleet.ReadsAsync(fleet[1], "before");
+        await fleet.IsWholeAsync();
+        await fleet.WriteAsync(fleet[0], "after");
+
+        await IncidentFleet.KillAsync(fleet[2]);
+        fleet[2].Outer = previous;
+        await IncidentFleet.StartAsync(fleet[2]);
+        await fleet.IsWholeAsync();
+        await fleet.ReadsAsync(fleet[2], "after");
+    }
+
+    [SkippableFact]
+    public async Task Partitions_of_version_0_7_are_converted_and_a_worker_can_go_back()
+    {
+        var previous = PreviousRelease.OuterOfVersion07;
         await using var fleet = new IncidentFleet(output, workers: 3, voters: 1, hosts: null, "backup.copies=2");
         foreach (var node in fleet.Nodes)
             node.Outer = previous;
@@ -116,14 +139,6 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
         await IncidentFleet.StartAsync(fleet[2]);
         await fleet.IsWholeAsync();
         await fleet.ReadsAsync(fleet[2], "converted");
-    }
-
-    /// <summary>Returns the command that runs a node with the previous program.</summary>
-    private static string[] PreviousOrSkip()
-    {
-        var previous = Environment.GetEnvironmentVariable(ProgramVariable);
-        Skip.If(string.IsNullOrEmpty(previous), $"needs {ProgramVariable}, the path of ClusterActors.Node of the previous release");
-        return ["sh", "-c", "while [ \"$1\" != run ]; do shift; done; exec \"$0\" \"$@\"", previous];
     }
 
     private static async Task IsReplicatedAsync(StoreFleet fleet, FleetMember node)

@@ -1,0 +1,28 @@
+namespace ClusterActors.Node.Tests.Processes;
+
+/// <summary>The programs of an earlier release. Reading a member skips the test if that release was not built.</summary>
+internal static class PreviousRelease
+{
+    private const string Variable = "CLUSTERACTORS_PREVIOUS_RELEASE";
+
+    /// <summary>The assembly of the program of the last release.</summary>
+    public static string Node => FileOf(Variable, "src/ClusterActors.Node", "ClusterActors.Node.dll");
+
+    /// <summary>The handler of the sample Auction, compiled against the last release.</summary>
+    public static string AuctionWorker => FileOf(Variable, "samples/Auction/Worker", "Auction.Worker.dll");
+
+    /// <summary>The command that replaces a node's program with that of the last release.</summary>
+    public static string[] Outer => Replace(Node);
+
+    /// <summary>The same for version 0.7, whose partitions have another format.</summary>
+    public static string[] OuterOfVersion07 => Replace(FileOf("CLUSTERACTORS_RELEASE_0_7", "src/ClusterActors.Node", "ClusterActors.Node.dll"));
+
+    private static string[] Replace(string program) => ["sh", "-c", "while [ \"$1\" != run ]; do shift; done; exec dotnet \"$0\" \"$@\"", program];
+
+    private static string FileOf(string variable, string project, string name)
+    {
+        var tree = Environment.GetEnvironmentVariable(variable);
+        Skip.If(string.IsNullOrEmpty(tree), $"needs {variable}, the folder in which that release was built");
+        return Path.Combine(tree, project, "bin/Debug/net10.0", name);
+    }
+}
