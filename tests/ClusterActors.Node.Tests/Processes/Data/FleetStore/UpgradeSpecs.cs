@@ -64,7 +64,7 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
         await using var fleet = new IncidentFleet(output, workers: 3, voters: 1);
         foreach (var node in fleet.Nodes)
             node.Outer = previous;
-        await Task.WhenAll(fleet.Nodes.Select(node => fleet.Store.StartAsync(node)));
+        await Task.WhenAll(fleet.Nodes.Select(node => fleet.Store.StartAsync(node, asksReadyz: false)));
 
         await using (var load = new StoreLoad(fleet.Store.History, seed: 1, () => fleet.Store.Serving))
         {
@@ -74,7 +74,7 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
                 await load.WritesThroughAsync(fleet.Store.Serving, fleet.Store.Context);
                 await fleet.Store.EndAsync(upgraded, Signal.Terminate, loseDisk: false);
                 upgraded.Outer = [];
-                await fleet.Store.StartAsync(upgraded);
+                await fleet.Store.StartAsync(upgraded, asksReadyz: false);
             }
 
             await fleet.IsWholeAsync();
