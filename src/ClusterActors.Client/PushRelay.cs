@@ -12,7 +12,6 @@ namespace ClusterActors.Client;
 /// <param name="time">The clock.</param>
 internal sealed class PushRelay(Func<CancellationToken, Task<ViewReply>> view, ClientSettings settings, TimeProvider time) : IDisposable
 {
-    private const int WorkerRole = 1;
     private const int MaxParameterBytes = 64;
 
     private static readonly TimeSpan DialQueueTimeout = TimeSpan.FromSeconds(10);
@@ -55,7 +54,7 @@ internal sealed class PushRelay(Func<CancellationToken, Task<ViewReply>> view, C
 
     // Java servers report no version. The newest version goes first, because old workers refuse.
     private static IEnumerable<ServerView> Candidates(ViewReply fleet) => fleet.Nodes
-        .Where(server => (server.Role & WorkerRole) != 0 && server is { State: ServerState.Up or ServerState.Draining, ClustersPort: > 0, Report.Version: not null })
+        .Where(server => ServerRole.IsWorker(server.Role) && server is { State: ServerState.Up or ServerState.Draining, ClustersPort: > 0, Report.Version: not null })
         .OrderByDescending(server => Version.TryParse(server.Report.Version!.Split('-', '+')[0], out var version) ? version : null)
         .ThenBy(server => server.State == ServerState.Draining)
         .ThenBy(_ => Random.Shared.Next());

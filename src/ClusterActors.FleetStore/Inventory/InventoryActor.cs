@@ -179,7 +179,7 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
         if ((_options.Database is null ? Gate.Registers : ImmutableSortedDictionary.Create<string, Register>(StringComparer.Ordinal)) is not { } registers)
             return null;
         var addressOf = LiveWorkers.Addresses(Gate);
-        var workers = _manager.Servers.Where(server => (server.Role & 1) != 0).ToImmutableDictionary(server => server.Node, server => new WorkerFacts(server.Node)
+        var workers = _manager.Servers.Where(server => ServerRole.IsWorker(server.Role)).ToImmutableDictionary(server => server.Node, server => new WorkerFacts(server.Node)
         {
             Address = addressOf(server),
             IsLive = server.Eligibility < Eligibility.Late,

@@ -99,7 +99,7 @@ internal static class CommandRules
             return Reply.Failed(FailureCode.BadRequest, "node is missing: it must be the node id of the target worker");
         if (state.Registry.Find(node) is not { } server)
             return Reply.Failed(FailureCode.UnknownNode, $"no server '{node}' is known here; {Known(state.Registry)}");
-        if ((server.Role & 1) == 0)
+        if (!ServerRole.IsWorker(server.Role))
             return Reply.Failed(FailureCode.BadRequest, $"node '{node}' is a dedicated manager; the target must be a worker (role 1 or 3)");
         if (server.Server.Kind == PeerKind.CshBBrain && CshBBrainRefusal(request.Command) is { } reason)
             return Reply.Failed(FailureCode.UnknownAction, $"{node} is a CshBBrain (Java) server: {reason}; it supports only add-reader-writers");

@@ -322,14 +322,14 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         {
             _announcements.Introduce(incoming.Link);
             _announcements.AnnounceLeader(incoming.Link, status.Address);
-            if ((status.Role & 1) != 0)
+            if (ServerRole.IsWorker(status.Role))
                 Submit(new LeadershipInput.WorkerConnected(status.Address));
         }
 
         // A server that neither votes nor takes commands would otherwise never learn of a change.
         if (_state.Voters.IsFromChange && status.Set.Version < _state.Voters.Id.Version)
             Submit(new LeadershipInput.Received(new VoterSetMessage.Ask(new ManagerRun(status.Address, status.Run), status.Set)));
-        if (!incoming.Accepted && _state.Voters.IsFromChange && _state.Voters.Voters.Contains(status.Address) && (status.Role & 2) != 0)
+        if (!incoming.Accepted && _state.Voters.IsFromChange && _state.Voters.Voters.Contains(status.Address) && ServerRole.IsManager(status.Role))
             _announcements.Dial(status.Address);
         if (status.Voter is { Leader: { } leader, Epoch: > 0 and var epoch } voter && voter.Lease > TimeSpan.Zero)
             Submit(new LeadershipInput.LeaderReported(leader, epoch));

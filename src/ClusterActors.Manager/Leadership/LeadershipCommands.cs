@@ -157,9 +157,9 @@ internal static class LeadershipReplies
 /// <summary>Another server's newest status, when it arrived, and whether a link to the server is open.</summary>
 internal sealed record KnownServer(PeerStatus Status, TimeSpan At, bool IsLinked)
 {
-    public bool IsManager => (Status.Role & 2) != 0;
+    public bool IsManager => ServerRole.IsManager(Status.Role);
 
-    public bool IsWorker => (Status.Role & 1) != 0;
+    public bool IsWorker => ServerRole.IsWorker(Status.Role);
 }
 
 /// <summary>A voter's self-reported status, for display.</summary>

@@ -136,7 +136,7 @@ internal static class SilentServers
             ServerState.Late,
             silent.Server.Ip,
             silent.Server.ClustersPort,
-            Role: 1,
+            Role: ServerRole.Worker,
             (long)age.TotalMilliseconds,
             new ServerReport())
         {

@@ -194,7 +194,7 @@ internal static class LiveWorkers
     }
 
     private static bool IsLiveWorker(ServerEntry server, ManagerSettings settings, TimeSpan now) =>
-        server.Role != 2
+        server.Role != ServerRole.Manager
         && server.Server.Kind == PeerKind.ClusterActors
         && server.Judge(settings, now).ToState() is ServerState.Up or ServerState.Late or ServerState.Draining;
 

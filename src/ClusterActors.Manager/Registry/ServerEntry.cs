@@ -56,8 +56,8 @@ internal sealed record ServerEntry
     /// <summary>Whether clients do not seem to reach it.</summary>
     public bool IsSuspect => Unclaimed >= ClaimWatch.SuspectThreshold;
 
-    /// <summary>1 worker, 2 manager, 3 both. A server that reports no role is a worker.</summary>
-    public int Role => Report.Role ?? 1;
+    /// <summary>Its <see cref="ServerRole"/>. A server that reports no role is a worker.</summary>
+    public int Role => Report.Role ?? ServerRole.Worker;
 
     /// <summary>Connected clients plus reserved slots.</summary>
     public int UsedSlots => Math.Max(0, Report.ClientCount) + Leases.Count;
@@ -120,7 +120,7 @@ internal sealed record ServerEntry
         _ when IsDoubted(settings) => Eligibility.Unreachable,
         _ when Silence(now) > settings.LateAfter(Server.Kind) => Eligibility.Late,
         _ when Report.Draining => Eligibility.Draining,
-        _ when Role == 2 => Eligibility.ManagerOnly,
+        _ when Role == ServerRole.Manager => Eligibility.ManagerOnly,
         _ when NextPort == 0 => Eligibility.NoPort,
         _ when UsedSlots >= Capacity(settings) => Eligibility.Full,
         _ when IsSuspect => Eligibility.Suspect,

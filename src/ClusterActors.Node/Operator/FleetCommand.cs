@@ -60,7 +60,7 @@ internal sealed class FleetCommand(Func<ManagerClient> connect, OperatorConsole 
         await using var client = connect();
         var view = await client.ViewAsync(cancellation);
         return [.. view.Nodes
-            .Where(server => (server.Role & 1) != 0 && server.State != ServerState.Gone)
+            .Where(server => ServerRole.IsWorker(server.Role) && server.State != ServerState.Gone)
             .OrderBy(server => server.Node, StringComparer.Ordinal)];
     }
 

@@ -19,7 +19,6 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
 {
     private const int MaxClients = 4;
     private const int MaxManagers = 16;
-    private const int ManagerRole = 2;
 
     private readonly SemaphoreSlim _free = new(MaxClients);
     private readonly ConcurrentBag<ManagerClient> _idle = [];
@@ -104,7 +103,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     /// <summary>Adds the managers in a view as fallbacks for the configured ones.</summary>
     public void Learn(ViewReply view)
     {
-        var discovered = view.Nodes.Where(server => (server.Role & ManagerRole) != 0 && server.ClustersPort > 0 && server.State == ServerState.Up)
+        var discovered = view.Nodes.Where(server => ServerRole.IsManager(server.Role) && server.ClustersPort > 0 && server.State == ServerState.Up)
             .Select(server => new ServerAddress(server.Ip, server.ClustersPort))
             .Concat(view.Voters.SelectMany(voter => ServerAddress.TryParse(voter.Address, out var address, out _) ? [address] : Array.Empty<ServerAddress>()));
         var all = managers.Concat(discovered).Distinct().Take(MaxManagers).ToImmutableArray();

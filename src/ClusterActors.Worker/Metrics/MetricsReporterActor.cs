@@ -122,7 +122,7 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
             Run = _gate.Run,
             Version = ProtocolVersion,
             Epoch = _gate.FenceEpoch,
-            Role = _settings.Role | (_manager.Current is null ? 0 : 2),
+            Role = _settings.Role | (_manager.Current is null ? 0 : ServerRole.Manager),
             Urls = _settings.UrlsOf(worker.Ports),
             Leases = worker.Leases,
             Movable = _moves.Movable,

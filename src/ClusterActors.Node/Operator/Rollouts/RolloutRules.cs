@@ -26,12 +26,12 @@ internal static class RolloutRules
         var voters = view.Voters.Select(voter => (Voter: voter, Address: ServerAddress.TryParse(voter.Address, out var address, out _) ? address : default)).ToList();
         var workers = view.Nodes.Where(server => server.State != ServerState.Gone).Select(server => new RolloutNode(server.Node, server.Ip, IsWorker: true)
         {
-            Manager = (server.Role & 2) == 0 ? null : voters.Where(each => each.Voter.Node == server.Node).Select(each => (ServerAddress?)each.Address).FirstOrDefault(),
+            Manager = !ServerRole.IsManager(server.Role) ? null : voters.Where(each => each.Voter.Node == server.Node).Select(each => (ServerAddress?)each.Address).FirstOrDefault(),
             Exempt = server.Report.Decommissioned == true ? "it is decommissioned" : server.Report.Version is null ? "it is a CshBBrain (Java) server" : null,
         });
-        var others = voters.Select(each => new RolloutNode(each.Voter.Node ?? each.Voter.Address, each.Address.Host, IsWorker: each.Voter.Role is 1 or 3)
+        var others = voters.Select(each => new RolloutNode(each.Voter.Node ?? each.Voter.Address, each.Address.Host, IsWorker: each.Voter.Role is ServerRole.Worker or ServerRole.Both)
         {
-            Manager = each.Voter.Role == 1 ? null : each.Address,
+            Manager = each.Voter.Role == ServerRole.Worker ? null : each.Address,
         });
         return [.. workers.Concat(others).DistinctBy(node => node.Name)];
     }
