@@ -40,6 +40,16 @@ public sealed partial record GroupMessage
     /// <summary>Relates a reply to its operation.</summary>
     public int Ticket { get; init; }
 
+    /// <summary>
+    /// For a close that reports a gap, the age in milliseconds of the newest message that may be lost; otherwise 0. A close has no
+    /// reply, so the age travels in the field of the ticket (PROTOCOL.md section 4.13).
+    /// </summary>
+    internal int GapAgeMs
+    {
+        get => Operation == GroupOperation.Close ? Ticket : 0;
+        init => Ticket = value;
+    }
+
     /// <summary>Whether this is a message for all members of a group, which version 0.6 understands too.</summary>
     public bool IsPlain => Operation == GroupOperation.Send && Connection.Length == 0 && Except.IsEmpty;
 }

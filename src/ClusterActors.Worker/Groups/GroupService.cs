@@ -148,13 +148,13 @@ internal sealed partial class GroupService(IActorRef groups, GroupsSettings sett
     /// <summary>Reports a gap to a group on all workers, after the messages sent before.</summary>
     /// <param name="name">Its <see cref="GroupName"/>.</param>
     /// <param name="age">The age of the newest message that may be lost. A worker whose first member joined later is not affected.</param>
-    /// <remarks>It travels as a close with a ticket, so that version 0.7 disconnects the members too (PROTOCOL.md section 4.13).</remarks>
+    /// <remarks>It travels as a close, so that version 0.7 disconnects the members too.</remarks>
     public async Task ReportGapAsync(string name, TimeSpan age)
     {
         var message = new GroupMessage(name, true, "Messages were lost. Reconnect and catch up."u8.ToArray())
         {
             Operation = GroupOperation.Close,
-            Ticket = Math.Max(WireAge.Of(age), 1),
+            GapAgeMs = Math.Max(WireAge.Of(age), 1),
         };
         await Budget.SendAsync(() => Post(message, null), CancellationToken.None).ConfigureAwait(false);
     }

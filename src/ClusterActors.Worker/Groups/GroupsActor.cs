@@ -198,9 +198,9 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         }
         else
         {
-            if (message.Ticket == 0)
+            if (message.GapAgeMs == 0)
                 _settings.Clients.Close(LanesOf(message.Group), CreateCloseRequest(message));
-            else if (_groups.GetValueOrDefault(message.Group) is { } group && group.CreatedAt <= now - TimeSpan.FromMilliseconds(message.Ticket))
+            else if (_groups.GetValueOrDefault(message.Group) is { } group && group.CreatedAt <= now - TimeSpan.FromMilliseconds(message.GapAgeMs))
                 ReportGap(send.Origin ?? _settings.Node, [group], []);
             send.Done();
         }
