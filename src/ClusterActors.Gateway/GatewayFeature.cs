@@ -21,8 +21,6 @@ internal sealed class GatewayFeature : INodeFeature
     // A manager replies within twice the command timeout: once in its queue, once waiting for the worker.
     private static readonly TimeSpan CommandAnswerMargin = TimeSpan.FromSeconds(5);
 
-    public static GatewaySettings ToGateway(NodeSettings settings) => ToGateway(settings, new LiveSettings(settings));
-
     public static GatewaySettings ToGateway(NodeSettings settings, LiveSettings live) => new()
     {
         Live = live,

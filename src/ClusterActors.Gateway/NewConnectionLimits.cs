@@ -24,9 +24,6 @@ internal sealed class NewConnectionLimits(int perAddress, int perSecond, TimePro
     /// <summary>Finds dead connections of an address that has reached its limit; null disables the check.</summary>
     public IdleConnectionProbe? IdleProbe { get; init; }
 
-    /// <summary>Addresses that have connections.</summary>
-    public int AddressCount => _open.Count;
-
     /// <summary>Changes the limits. Open connections stay open and still count.</summary>
     public void Change(int connectionsPerAddress, int connectionsPerSecond) => _limits = new Limits(connectionsPerAddress, connectionsPerSecond, time);
 

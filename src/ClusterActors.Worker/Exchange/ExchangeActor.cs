@@ -46,7 +46,6 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
             IsAlone = settings.IsAlone,
             Carries = "broadcasts",
             Queue = new QueueOptions(ExchangeQueue.Window, settings.ResendTimeout, settings.ResendMemory, () => new BroadcastGapNotice()),
-            IdleTimeout = settings.KeepsLink,
             Now = () => Now,
             Counters = settings.Counters,
             Log = _log,
@@ -292,9 +291,6 @@ internal sealed record ExchangeSettings
 
     /// <summary>The maximum number of exchange threads. They start on demand.</summary>
     public int MaxThreads { get; init; } = 16;
-
-    /// <summary>How long a link that is not used stays open.</summary>
-    public TimeSpan KeepsLink { get; init; } = TimeSpan.FromSeconds(60);
 
     public required TimeProvider Time { get; init; }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Configuration;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Transport.Polling;
@@ -12,10 +13,12 @@ public class SettingsMappingSpecs
     private static NodeSettings Read(string hocon) =>
         NodeSettings.Create(ConfigurationFactory.ParseString($"clusterActors {{ {hocon} }}"), "test");
 
+    private static GatewaySettings ToGateway(NodeSettings settings) => GatewayFeature.ToGateway(settings, new LiveSettings(settings));
+
     [Fact]
     public void Every_setting_of_connections_and_links_reaches_the_gateway()
     {
-        var settings = GatewayFeature.ToGateway(Read("""
+        var settings = ToGateway(Read("""
             node = n-1, host = "10.0.0.7", port = [7070], clustersPort = 9393, clustersRole = 1, clustersServer = ["10.0.0.1:9292", "10.0.0.2:9292"]
             connection { handshakeTimeout = 6s, maxHandshakeBytes = 2048, maxHttpHeadBytes = 4096, maxMessageBytes = 2MiB, pingAfter = 20s, idleTimeout = 90s, keepAlive = 30s, backlog = 77 }
             links { redialMin = 300ms, redialMax = 20s, timeout = 15s }
@@ -36,7 +39,7 @@ public class SettingsMappingSpecs
 
     [Fact]
     public void The_gateway_waits_longer_for_a_command_reply_than_the_command_timeout() =>
-        Assert.Equal(TimeSpan.FromSeconds(125), GatewayFeature.ToGateway(Read("manager.commandTimeout = 1m")).CommandAnswerLimit);
+        Assert.Equal(TimeSpan.FromSeconds(125), ToGateway(Read("manager.commandTimeout = 1m")).CommandAnswerLimit);
 
     [Fact]
     public void The_transport_gets_its_bounds()
@@ -86,7 +89,7 @@ public class SettingsMappingSpecs
     [InlineData("clustersSwitch = 0", false, 0, 0, true, false)] // alone
     public void Each_role_maps_to_its_ports_and_managers_and_role_flags(string hocon, bool clusterPort, int portals, int managers, bool worker, bool manager)
     {
-        var settings = GatewayFeature.ToGateway(Read(hocon));
+        var settings = ToGateway(Read(hocon));
 
         Assert.Equal(
             (clusterPort, portals, managers, worker, manager),
@@ -95,7 +98,7 @@ public class SettingsMappingSpecs
 
     [Fact]
     public void The_allocationReply_setting_selects_the_CshBBrain_format() =>
-        Assert.True(GatewayFeature.ToGateway(Read("compat.allocationReply = cshbbrain")).CshBBrainAllocationReplies);
+        Assert.True(ToGateway(Read("compat.allocationReply = cshbbrain")).CshBBrainAllocationReplies);
 
     [Theory]
     [InlineData("epoll", PollEngine.Epoll)]

@@ -221,10 +221,6 @@ internal sealed record RegisterLeaderState
     /// <summary>The number of pending requests.</summary>
     public int Waiting { get; init; }
 
-    /// <summary>The tickets of all pending requests.</summary>
-    public IEnumerable<long> Tickets =>
-        Queues.Values.SelectMany(queue => queue.InFlight is { } first ? queue.Waiting.Prepend(first) : queue.Waiting).Select(pending => pending.Ticket);
-
     /// <summary>Returns the value that the voters should store for a name.</summary>
     public Register Find(string name) => Registers!.GetValueOrDefault(name) ?? Register.None(name, Epoch);
 

@@ -189,10 +189,13 @@ internal sealed class RegisterSimulation
         }
     }
 
+    private bool IsPending(long ticket) => _holders.GetValueOrDefault(_epoch) is { } leader
+        && leader.Queues.Values.Any(queue => queue.InFlight?.Ticket == ticket || queue.Waiting.Any(pending => pending.Ticket == ticket));
+
     private void Ask(Client client, bool mishaps)
     {
         // Whoever waits gives up by chance.
-        if (client.Open is { } open && (mishaps ? _random.Next(20) != 0 : _holders.GetValueOrDefault(_epoch)?.Tickets.Contains(client.Ticket) == true))
+        if (client.Open is { } open && (mishaps ? _random.Next(20) != 0 : IsPending(client.Ticket)))
             return;
         client.Doubtful ??= client.Open is { Value: not null } ? client.Open : null;
         client.Name = client.Doubtful is { } doubtful ? Array.IndexOf(Names, doubtful.Name) : _random.Next(Names.Length);
