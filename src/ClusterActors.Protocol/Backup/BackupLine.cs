@@ -1,7 +1,4 @@
-using System.Buffers.Binary;
 using System.Globalization;
-using System.Numerics;
-using System.Runtime.CompilerServices;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 
@@ -155,24 +152,6 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
     {
         if (Error is null)
             Fail($"{System.Text.Encoding.ASCII.GetString(name)} {Wording.Quote(value)} must be {right}");
-    }
-}
-
-/// <summary>CRC-32C (Castagnoli, RFC 3720 section 12.1), hardware-accelerated where possible.</summary>
-internal static class Crc32C
-{
-    /// <summary>Returns the checksum of two concatenated spans.</summary>
-    public static uint Of(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second) => ~Add(Add(uint.MaxValue, first), second);
-
-    // Large records make few calls, so tiered compilation would keep this loop in slow code for gigabytes.
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private static uint Add(uint crc, ReadOnlySpan<byte> bytes)
-    {
-        for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])
-            crc = BitOperations.Crc32C(crc, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
-        foreach (var one in bytes)
-            crc = BitOperations.Crc32C(crc, one);
-        return crc;
     }
 }
 

@@ -41,5 +41,5 @@ public static class FleetPartitions
         key.IndexOf((byte)'{') is >= 0 and var open && key[(open + 1)..].IndexOf((byte)'}') is >= 0 and var length ? key.Slice(open + 1, length) : default;
 
     // CRC is linear, so similar keys would share partitions without the multiplication.
-    private static int Hash(ReadOnlySpan<byte> bytes, int count) => (int)((Crc32C.Of(bytes, default) * 2654435761u * (ulong)count) >> 32);
+    private static int Hash(ReadOnlySpan<byte> bytes, int count) => (int)((Crc32C.Of(bytes) * 2654435761u * (ulong)count) >> 32);
 }

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Numerics;
-using System.Runtime.CompilerServices;
+using ClusterActors.Protocol;
 
 namespace ClusterActors.Store.Log;
 
@@ -134,28 +133,5 @@ public static class RecordWriter
         record.Value.CopyTo(bytes[(RecordLimits.HeaderBytes + record.Key.Length)..]);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[RecordLayout.Checksum..], Crc32C.OfItem(bytes));
         output.Advance(record.Length);
-    }
-}
-
-/// <summary>CRC-32C (Castagnoli, RFC 3720 section 12.1), hardware-accelerated where possible.</summary>
-internal static class Crc32C
-{
-    private const uint Initial = uint.MaxValue;
-
-    /// <summary>Returns the checksum of a record or mark, without bytes 4-7, which hold the checksum itself.</summary>
-    /// <param name="item">The item, at least 8 bytes.</param>
-    public static uint OfItem(ReadOnlySpan<byte> item) => ~Add(Add(Initial, item[..4]), item[8..]);
-
-    public static uint Of(ReadOnlySpan<byte> bytes) => ~Add(Initial, bytes);
-
-    // Large records make few calls, so tiered compilation would keep this loop in slow code for gigabytes.
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private static uint Add(uint crc, ReadOnlySpan<byte> bytes)
-    {
-        for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])
-            crc = BitOperations.Crc32C(crc, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
-        foreach (var one in bytes)
-            crc = BitOperations.Crc32C(crc, one);
-        return crc;
     }
 }

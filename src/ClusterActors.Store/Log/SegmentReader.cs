@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Globalization;
+using ClusterActors.Protocol;
 
 namespace ClusterActors.Store.Log;
 

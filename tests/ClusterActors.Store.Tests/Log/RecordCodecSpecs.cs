@@ -1,4 +1,5 @@
 using System.Buffers;
+using ClusterActors.Protocol;
 using ClusterActors.Store.Log;
 using FsCheck.Xunit;
 

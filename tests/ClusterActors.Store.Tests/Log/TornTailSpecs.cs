@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using ClusterActors.Protocol;
 using ClusterActors.Store.Files;
 using ClusterActors.Store.Log;
 
