@@ -32,12 +32,6 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
 
     private sealed record PublishCustody : INoSerializationVerificationNeeded;
 
-    /// <summary>The link on which a primary replicates to this worker. <c>EndedAt</c> is null while it is open.</summary>
-    private sealed record Feed(IActorRef Link, string Node, TimeSpan? EndedAt);
-
-    /// <summary>What follows when an adopted store has been stopped on purpose. By default, nothing.</summary>
-    private sealed record Ending(PrimaryCommands.TakeOver? Restart = null, bool Deletes = false);
-
     private sealed record RefreshPeers : INoSerializationVerificationNeeded;
 
     private const string AdoptedFolder = "adopted";
@@ -57,26 +51,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly BackupActorOptions _options;
     private readonly BackupPeersFile _file;
-    private readonly Dictionary<string, IActorRef> _primaries = [];
-    private readonly Dictionary<string, IActorRef> _replicas = [];
-    private readonly HashSet<string> _released = [];
-
-    // Origins whose primary store is open here.
-    private readonly HashSet<string> _openPrimaries = [];
-
-    // Origins whose primary here is fenced or replaced, so that this worker may hold a replica for the next primary.
-    private readonly HashSet<string> _demoted = [];
-
-    // Links from the next primary that wait until the fenced primary has seeded the replica.
-    private readonly Dictionary<string, PeerLinkEvents.Offered> _seeding = [];
-
-    // Origins whose primary here has opened its store, but is not known to be named by the register.
-    private readonly HashSet<string> _unconfirmed = [];
-
-    // Origins whose takeover was ordered, until the register names their primary here.
-    private readonly HashSet<string> _takingOver = [];
-    private readonly Dictionary<string, Ending> _endings = [];
-    private readonly Dictionary<string, Feed> _feeds = [];
+    private readonly Dictionary<string, HeldStore> _stores = [];
     private readonly CustodyStores _custody;
     private KnownPeers _known = KnownPeers.None;
     private IActorRef? _watchdog;
@@ -131,14 +106,14 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         switch (message)
         {
             case SubscribeToStore:
-                _primaries[_options.Node].Forward(message);
+                Held(_options.Node).Primary.Forward(message);
                 _watchdog?.Forward(message);
                 break;
             case WorkerCommands.Execute { Command: ServerCommand.Backup order } execute:
                 Sender.Tell(new WorkerEvents.Executed(execute.Run, Execute(order)));
                 break;
             case PeerLinkEvents.ServeAlone:
-                _primaries[_options.Node].Tell(message);
+                Held(_options.Node).Primary.Tell(message);
                 break;
             case PeerLinkEvents.Offered offered:
                 HandleOffer(offered);
@@ -150,32 +125,29 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 HandleWorkers(answered);
                 break;
             case PrimaryEvents.Promoted owned:
-                _demoted.Remove(owned.Origin);
-                _openPrimaries.Add(owned.Origin);
-                _unconfirmed.Add(owned.Origin);
+                Change(owned.Origin, held => held with { IsDemoted = false, IsOpen = true, IsUnconfirmed = true });
 
                 // The primary cannot serve before it has replicas, so do not let it wait for the next peer list.
                 SendPeers(owned.Origin);
                 break;
             case LocalStoreStatus status:
-                if (status.Serves && _unconfirmed.FirstOrDefault(origin => Sender.Equals(_primaries[origin])) is { } confirmed)
+                if (status.Serves && _stores.FirstOrDefault(store => store.Value.IsUnconfirmed && Sender.Equals(store.Value.Primary)).Key is { } confirmed)
                     Confirm(confirmed);
                 break;
             case PrimaryEvents.Fenced fenced:
-                _demoted.Add(fenced.Origin);
+                Change(fenced.Origin, held => held with { IsDemoted = true });
                 break;
             case PrimaryEvents.Closed closed:
-                _openPrimaries.Remove(closed.Origin);
-                _unconfirmed.Remove(closed.Origin);
+                Change(closed.Origin, held => held with { IsOpen = false, IsUnconfirmed = false });
                 break;
             case PrimaryEvents.SeedingEnded seeded:
                 EndSeeding(seeded.Origin);
                 break;
             case PrimaryEvents.Lost lost when lost.Origin == _options.Node:
-                _demoted.Add(lost.Origin);
+                Change(lost.Origin, held => held with { IsDemoted = true });
                 break;
             case PrimaryEvents.Lost lost:
-                StopAdopted(lost.Origin, new Ending());
+                StopAdopted(lost.Origin, new StoreEnding());
                 break;
             case BackupCommands.PrepareToStop hurry:
                 PublishPeers(_known with { Leaving = hurry.Leaving });
@@ -189,8 +161,8 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 _log.Warning("The worker of {Origin} has been gone for {Time}. Serving its data (backup.adoptAfter)", due.Origin, _options.AdoptAfter);
                 _ = Execute(new ServerCommand.Backup(BackupOrder.Adopt, due.Origin, Force: false));
                 break;
-            case FeedEnded ended when _feeds.TryGetValue(ended.Origin, out var feed) && feed.Link.Equals(ended.Link):
-                _feeds[ended.Origin] = feed with { EndedAt = Now };
+            case FeedEnded ended when Held(ended.Origin).Feed is { } feed && feed.Link.Equals(ended.Link):
+                Change(ended.Origin, held => held with { Feed = feed with { EndedAt = Now } });
                 break;
             case ReplicaEvents.Released released:
                 Release(released.Origin);
@@ -209,7 +181,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             case PrimaryEnded ended:
                 HandleAdoptedEnded(ended.Origin);
                 break;
-            case GatewayEvents.WorkersUnavailable when _replicas.Count > 0 && _known.Live.Length <= MaxEagerWorkers:
+            case GatewayEvents.WorkersUnavailable when _stores.Values.Any(held => held.Replica is not null) && _known.Live.Length <= MaxEagerWorkers:
                 _options.Gateway.Tell(new GatewayCommands.RedialManagers());
                 Timers.StartPeriodicTimer(nameof(RefreshPeers), new RefreshPeers(), _options.Rules.SurveyDelay / 4, PeerRefreshInterval);
                 break;
@@ -219,6 +191,16 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 Unhandled(message);
                 break;
         }
+    }
+
+    private HeldStore Held(string origin) => _stores.GetValueOrDefault(origin, HeldStore.None);
+
+    private void Change(string origin, Func<HeldStore, HeldStore> change)
+    {
+        if (change(Held(origin)) is var held && held == HeldStore.None)
+            _stores.Remove(origin);
+        else
+            _stores[origin] = held;
     }
 
     /// <summary>Stops the node because a newer version wrote a replica here. The files stay untouched for that version.</summary>
@@ -290,7 +272,8 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             }).WithDispatcher(loop?.Dispatcher ?? PrimaryActor.Dispatcher),
             "origin-" + NodeFolder.NameOf(origin));
         store.Bind(primary);
-        _primaries[origin] = Context.WatchWith(primary, new PrimaryEnded(origin));
+        Context.WatchWith(primary, new PrimaryEnded(origin));
+        Change(origin, held => held with { Primary = primary });
         primary.Tell(new SubscribeToStore());
     }
 
@@ -300,12 +283,12 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         var isInCustody = _custody.Contains(origin);
         StartPrimary(origin, AdoptedPath(origin), isInCustody ? new OriginStore(_options.Clock) : _options.Stores.Adopt(origin), null, order);
         if (order is not null)
-            _takingOver.Add(origin);
+            Change(origin, held => held with { IsTakingOver = true });
         SendPeers(origin);
         if (!isInCustody)
             return;
         Timers.StartPeriodicTimer(nameof(PublishCustody), new PublishCustody(), CustodyInterval);
-        if (_options.AdoptAfter - (Now - (_feeds.GetValueOrDefault(origin)?.EndedAt ?? Now)) is { } left)
+        if (_options.AdoptAfter - (Now - (Held(origin).Feed?.EndedAt ?? Now)) is { } left)
             Timers.StartSingleTimer(new AdoptionDue(origin), new AdoptionDue(origin), left > CustodyInterval ? left : CustodyInterval);
     }
 
@@ -314,28 +297,28 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     /// <summary>The register names the primary here. Until then, a failed takeover would still have needed the replica.</summary>
     private void Confirm(string origin)
     {
-        _unconfirmed.Remove(origin);
+        var wasTakingOver = Held(origin).IsTakingOver;
+        Change(origin, held => held with { IsUnconfirmed = false, IsTakingOver = false });
         Release(origin);
-        if (_takingOver.Remove(origin))
+        if (wasTakingOver)
             SendPeers(origin);
     }
 
-    private void StopAdopted(string origin, Ending ending)
+    private void StopAdopted(string origin, StoreEnding ending)
     {
-        _endings.TryAdd(origin, ending);
+        Change(origin, held => held with { Ending = held.Ending ?? ending });
         _options.Stores.Remove(origin);
-        Context.Stop(_primaries[origin]);
+        Context.Stop(Held(origin).Primary);
     }
 
     private void HandleAdoptedEnded(string origin)
     {
-        _primaries.Remove(origin);
-        foreach (var set in (HashSet<string>[])[_demoted, _openPrimaries, _unconfirmed, _takingOver])
-            set.Remove(origin);
+        var ending = Held(origin).Ending;
+        Change(origin, held => held.WithoutPrimary());
         _options.Stores.Remove(origin);
         _options.Origins.Remove(origin);
         EndSeeding(origin);
-        if (!_endings.Remove(origin, out var ending))
+        if (ending is null)
         {
             _log.Error("The store of {Origin} has failed and is not served. Run 'backup adopt {Origin} --by NODE' to open it again", origin, origin);
             _options.Origins.Publish(new OriginView(origin, OriginState.Broken) { Why = $"the store has failed; see the log of {_options.Node}", IsInCustody = _custody.Contains(origin) });
@@ -374,17 +357,18 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 Clock = _options.Clock,
             }),
             "copy-" + NodeFolder.NameOf(origin));
-        return _replicas[origin] = Context.WatchWith(replica, new ReplicaEnded(origin));
+        Change(origin, held => held with { Replica = replica });
+        return Context.WatchWith(replica, new ReplicaEnded(origin));
     }
 
     /// <summary>Routes a link to its store. A replication link creates the replica if there is none.</summary>
     private void HandleOffer(PeerLinkEvents.Offered offered, bool maySeed = true)
     {
-        var primary = _primaries.GetValueOrDefault(offered.Origin);
-        var replica = _replicas.GetValueOrDefault(offered.Origin);
+        var held = Held(offered.Origin);
+        var (primary, replica) = (held.Primary, held.Replica);
         if (!NodeFolder.IsNode(offered.Origin))
             Refuse(FailureCode.BadRequest, $"origin must be a node id: {NodeFolder.Allowed}");
-        else if (_released.Contains(offered.Origin))
+        else if (held.IsReleased)
             Refuse(FailureCode.Unreachable, "the previous replica is being deleted; try again in a moment");
         else if (offered.Use == StreamUse.Read && IsOpening())
             Refuse(FailureCode.Unreachable, $"{_options.Node} is opening its store of {offered.Origin}; try again in a moment");
@@ -392,27 +376,27 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             offered.Link.Tell(new PeerLinkCommands.Accept(store, _options.Node));
         else if (offered.Use == StreamUse.Read)
             Refuse(FailureCode.UnknownNode, $"{_options.Node} has no data of {offered.Origin}");
-        else if (primary is not null && !_demoted.Contains(offered.Origin))
+        else if (primary is not null && !held.IsDemoted)
             Refuse(FailureCode.Unreachable, $"{_options.Node} is the primary of {offered.Origin}, or was until now");
-        else if (_seeding.ContainsKey(offered.Origin))
+        else if (held.Seeding is not null)
             Refuse(FailureCode.Unreachable, "the replica is being created; try again in a moment");
-        else if (maySeed && replica is null && primary is not null && _openPrimaries.Contains(offered.Origin))
+        else if (maySeed && replica is null && primary is not null && held.IsOpen)
             BeginSeeding(primary, offered);
         else
             Follow(replica ?? StartReplica(offered.Origin));
 
         // A store that is being checked must not pass for lost. A takeover on this worker needs the replica.
-        bool IsOpening() => primary is not null && offered.Node != _options.Node
-            && !_openPrimaries.Contains(offered.Origin) && !_demoted.Contains(offered.Origin) && !_takingOver.Contains(offered.Origin);
+        bool IsOpening() => offered.Node != _options.Node && held is { Primary: not null, IsOpen: false, IsDemoted: false, IsTakingOver: false };
 
         // A takeover needs the store that the register names.
-        bool IsReadAtPrimary() => _openPrimaries.Contains(offered.Origin) && (replica is null || !_unconfirmed.Contains(offered.Origin));
+        bool IsReadAtPrimary() => held.IsOpen && (replica is null || !held.IsUnconfirmed);
 
-        void Follow(IActorRef held)
+        void Follow(IActorRef follower)
         {
-            _feeds[offered.Origin] = new Feed(Context.WatchWith(offered.Link, new FeedEnded(offered.Origin, offered.Link)), offered.Node, null);
+            Context.WatchWith(offered.Link, new FeedEnded(offered.Origin, offered.Link));
+            Change(offered.Origin, current => current with { Feed = new ReplicaFeed(offered.Link, offered.Node, null) });
             _options.Stores.Follow(offered.Origin, offered.Node);
-            offered.Link.Tell(new PeerLinkCommands.Accept(held, _options.Node));
+            offered.Link.Tell(new PeerLinkCommands.Accept(follower, _options.Node));
         }
 
         void Refuse(string code, string msg) => offered.Link.Tell(new PeerLinkCommands.Refuse(code, msg));
@@ -420,14 +404,16 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
 
     private void BeginSeeding(IActorRef primary, PeerLinkEvents.Offered offered)
     {
-        _seeding[offered.Origin] = offered;
+        Change(offered.Origin, held => held with { Seeding = offered });
         primary.Tell(new PrimaryCommands.SeedReplica(ReplicaDisk(offered.Origin)));
     }
 
     private void EndSeeding(string origin)
     {
-        if (_seeding.Remove(origin, out var offered))
-            HandleOffer(offered, maySeed: false);
+        if (Held(origin).Seeding is not { } offered)
+            return;
+        Change(origin, held => held with { Seeding = null });
+        HandleOffer(offered, maySeed: false);
     }
 
     /// <summary>Starts a command of an operator or the leader. Its progress appears in the reports.</summary>
@@ -455,13 +441,13 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         return order.What switch
         {
             _ when !NodeFolder.IsNode(origin) => $"origin must be a node id: {NodeFolder.Allowed}",
-            _ when _endings.ContainsKey(origin) => $"{node} is closing the store of {origin}; try again in a moment",
+            _ when Held(origin).Ending is not null => $"{node} is closing the store of {origin}; try again in a moment",
             BackupOrder.Scrub when !isServed && !_custody.Status.IsPrimary(node, origin) => $"{node} is not the primary of {origin}; 'backup status' shows which worker is",
             BackupOrder.Restore or BackupOrder.Adopt when isServed => $"{node} is already the primary of {origin}",
-            BackupOrder.Keep when _primaries.ContainsKey(origin) => $"{node} already has the store of {origin}",
+            BackupOrder.Keep when Held(origin).Primary is not null => $"{node} already has the store of {origin}",
 
             // Only the leader has lost that primary. Custody would take the store away from its clients.
-            BackupOrder.Keep when _feeds.GetValueOrDefault(origin) is { EndedAt: null } feed && !_known.Live.Any(peer => peer.Node == feed.Node) =>
+            BackupOrder.Keep when Held(origin).Feed is { EndedAt: null } feed && !_known.Live.Any(peer => peer.Node == feed.Node) =>
                 $"{feed.Node} still replicates {origin} to {node}",
             BackupOrder.Discard when !_custody.Contains(origin) => $"{node} is not the custodian of {origin}",
             _ => null,
@@ -470,7 +456,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
 
     private void Begin(ServerCommand.Backup order, string origin)
     {
-        var (primary, takeOver) = (_primaries.GetValueOrDefault(origin), new PrimaryCommands.TakeOver(order.Force));
+        var (primary, takeOver) = (Held(origin).Primary, new PrimaryCommands.TakeOver(order.Force));
         switch (order.What)
         {
             case BackupOrder.Scrub:
@@ -485,7 +471,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 DeleteRetired(origin);
                 break;
             case BackupOrder.Discard:
-                StopAdopted(origin, new Ending(Deletes: true));
+                StopAdopted(origin, new StoreEnding(Deletes: true));
                 break;
             case var _ when primary is null:
                 _custody.Remove(origin);
@@ -493,10 +479,10 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 break;
             case var _ when _custody.Contains(origin):
                 // The store reopens for handlers, with the configured rules.
-                StopAdopted(origin, new Ending(takeOver));
+                StopAdopted(origin, new StoreEnding(takeOver));
                 break;
             default:
-                _takingOver.Add(origin);
+                Change(origin, held => held with { IsTakingOver = true });
                 primary.Tell(takeOver);
                 break;
         }
@@ -508,7 +494,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     /// </summary>
     private void HandleOrphan(ReplicaEvents.Orphaned lost)
     {
-        if (!_known.IsSettled || _primaries.ContainsKey(lost.Origin) || _known.Live.Any(peer => peer.Node == lost.PrimaryNode))
+        if (!_known.IsSettled || Held(lost.Origin).Primary is not null || _known.Live.Any(peer => peer.Node == lost.PrimaryNode))
             return;
         _log.Warning("{Owner} has been unreachable for {Time}. Adopting the data of {Origin} (backup.adoptAfter)", lost.PrimaryNode, _options.AdoptAfter, lost.Origin);
         _custody.Remove(lost.Origin);
@@ -538,27 +524,27 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     private void PublishPeers(KnownPeers known)
     {
         _known = known;
-        foreach (var origin in _primaries.Keys)
+        foreach (var (origin, _) in _stores.Where(store => store.Value.Primary is not null))
             SendPeers(origin);
     }
 
-    private void SendPeers(string origin) => _primaries[origin].Tell(_known.For(_takingOver.Contains(origin)));
+    private void SendPeers(string origin) => Held(origin).Primary.Tell(_known.For(Held(origin).IsTakingOver));
 
     private void Release(string origin)
     {
-        if (!_replicas.TryGetValue(origin, out var replica))
+        if (Held(origin).Replica is not { } replica)
             return;
-        _released.Add(origin);
+        Change(origin, held => held with { IsReleased = true });
         Context.Stop(replica);
     }
 
     /// <summary>Handles a stopped replica, and deletes its files if it was released.</summary>
     private void Forget(string origin)
     {
-        _replicas.Remove(origin);
-        _feeds.Remove(origin);
+        var isReleased = Held(origin).IsReleased;
+        Change(origin, held => held.WithoutReplica());
         _options.Stores.Forget(origin);
-        if (!_released.Remove(origin))
+        if (!isReleased)
             return;
         DirectoryMove.Remove(Path.Combine(_options.Directory, ReplicasFolder, NodeFolder.NameOf(origin)));
     }
