@@ -19,7 +19,7 @@ internal sealed record ProgramRow(string Node, string Role, string Release, stri
     // A peer chooses the uptime, and a TimeSpan has a limit.
     private static ProgramRow Of(string node, int? role, string? release, string? handler, long? uptime) => new(
         node,
-        role switch { 1 => "worker", 2 => "manager", 3 => "both", _ => HumanUnits.Unknown },
+        role switch { ServerRole.Worker => "worker", ServerRole.Manager => "manager", ServerRole.Both => "both", _ => HumanUnits.Unknown },
         release ?? HumanUnits.Unknown,
         handler ?? HumanUnits.Unknown,
         uptime is >= 0 and < 1L << 48 ? HumanUnits.Duration(TimeSpan.FromMilliseconds(uptime.Value)) : HumanUnits.Unknown);

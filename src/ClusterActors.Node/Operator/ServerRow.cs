@@ -63,7 +63,7 @@ internal sealed record ServerRow
     // Older managers do not report the role.
     private static string MarkOf(int? role) => role switch
     {
-        2 => "manager",
+        ServerRole.Manager => "manager",
         null => "voter",
         _ => "no report yet",
     };
