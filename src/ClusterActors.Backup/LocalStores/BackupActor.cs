@@ -49,7 +49,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     private static readonly TimeSpan CustodyInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
-    private readonly BackupActorOptions _options;
+    private readonly StoreOptions _options;
     private readonly BackupPeersFile _file;
     private readonly Dictionary<string, HeldStore> _stores = [];
     private readonly CustodyStores _custody;
@@ -57,7 +57,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     private IActorRef? _watchdog;
     private long _ticket;
 
-    public BackupActor(BackupActorOptions options)
+    public BackupActor(StoreOptions options)
     {
         _options = options;
         _file = new BackupPeersFile(options.Directory);
@@ -70,7 +70,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
 
     private TimeSpan Now => _options.Clock.GetElapsedTime(0);
 
-    public static Props Props(BackupActorOptions options) => Akka.Actor.Props.Create(() => new BackupActor(options));
+    public static Props Props(StoreOptions options) => Akka.Actor.Props.Create(() => new BackupActor(options));
 
     // A failed primary may have acknowledged writes that it lacks. A replica acknowledges only what is on its disk, and
     // reopens when its primary reconnects.
@@ -91,7 +91,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
 
     protected override void OnReceive(object message)
     {
-        if (message is not BackupCommands.StoreLoopReady)
+        if (message is not StoreLoopReady)
         {
             Stash.Stash();
             return;

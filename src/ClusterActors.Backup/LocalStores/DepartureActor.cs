@@ -177,7 +177,7 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
     private void Evacuate(bool on)
     {
         _options.Worker.Tell(new WorkerCommands.Execute(0, new ServerCommand.Drain(on)));
-        _options.Partitions?.Tell(new DepartureCommands.Evacuate(on));
+        _options.Partitions?.Tell(new WorkerContracts.Evacuate(on));
     }
 }
 
@@ -193,9 +193,6 @@ internal sealed record DepartureOptions(string Node, string Directory, IActorRef
 /// <summary>Commands for the <see cref="DepartureActor"/>.</summary>
 internal static class DepartureCommands
 {
-    /// <summary>Sent to the partitions. Has the leader move all partitions away from this worker, or lets it hold partitions again.</summary>
-    public sealed record Evacuate(bool On) : INoSerializationVerificationNeeded;
-
     /// <summary>The worker is about to stop.</summary>
     /// <param name="Limit">The longest wait.</param>
     /// <param name="Done">Called when the shutdown may continue.</param>

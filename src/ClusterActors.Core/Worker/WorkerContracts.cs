@@ -23,6 +23,9 @@ internal static class WorkerContracts
 
     /// <summary>Decommissions the worker.</summary>
     public interface IDeparture;
+
+    /// <summary>Sent to <see cref="IPartitions"/>. Has the leader move all partitions away from this worker, or lets it hold partitions again.</summary>
+    public sealed record Evacuate(bool On) : INoSerializationVerificationNeeded;
 }
 
 /// <summary>Marks a handler whose clients belong on the event loop that is reserved for the local store.</summary>

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Custody;
 using ClusterActors.Actors.Backup.Planner;
 using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Configuration;
@@ -123,7 +122,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
                 _isWanted = true;
                 ExpediteReport();
                 break;
-            case DepartureCommands.Evacuate evacuate:
+            case WorkerContracts.Evacuate evacuate:
                 _isEvacuating = evacuate.On;
                 ExpediteReport();
                 break;

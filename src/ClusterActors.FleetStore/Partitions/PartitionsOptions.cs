@@ -10,7 +10,7 @@ namespace ClusterActors.Actors.Backup.Partitions;
 internal sealed record PartitionsOptions
 {
     /// <summary>The settings that partitions share with local stores.</summary>
-    public required BackupActorOptions Stores { get; init; }
+    public required StoreOptions Stores { get; init; }
 
     /// <summary>Receives the stores and the table.</summary>
     public required PartitionStores Partitions { get; init; }

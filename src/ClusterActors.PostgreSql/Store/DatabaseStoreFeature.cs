@@ -23,7 +23,7 @@ internal sealed class DatabaseStoreFeature : INodeFeature
             return;
         var exports = node.System.ActorOf(ExportActor.Props(database, node.Settings.Node), "store-export");
         node.Get<RequestRoutes>().Add<BackupStreamRequest>((stream, source) =>
-            stream.Use == StreamUse.Read && FleetPartitions.NumberOf(stream.Origin) == 0 ? LocalStoreFeature.StreamTo(exports, stream, source) : null);
+            stream.Use == StreamUse.Read && FleetPartitions.NumberOf(stream.Origin) == 0 ? StoreWiring.StreamTo(exports, stream, source) : null);
     }
 
     private static void ReportDisk(NodeContext node, bool isFull)

@@ -74,7 +74,7 @@ public class PrimaryActorSpecs : TestKit
     {
         var stores = new OriginStores("worker-1", _steady);
         var startup = new Startup(clusterPort: true, businessPorts: 0);
-        var actor = Sys.ActorOf(BackupActor.Props(new BackupActorOptions
+        var actor = Sys.ActorOf(BackupActor.Props(new StoreOptions
         {
             Node = "worker-1",
             Host = "127.0.0.1",

@@ -78,7 +78,7 @@ internal sealed class LinkHost : IAsyncDisposable
         MembershipFeature.RouteQueries(routes, new LivingCluster(), host.Gateway);
         if (withBackup)
         {
-            routes.Add<BackupStreamRequest>((stream, source) => LocalStoreFeature.StreamTo(host.Backup.Ref, stream, source));
+            routes.Add<BackupStreamRequest>((stream, source) => StoreWiring.StreamTo(host.Backup.Ref, stream, source));
             system.EventStream.Subscribe(host.Backup.Ref, typeof(PeerLinkEvents.ServeAlone));
         }
 

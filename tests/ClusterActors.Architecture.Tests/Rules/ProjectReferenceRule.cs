@@ -6,7 +6,7 @@ internal static class ProjectReferenceRule
     private const string WithoutPackages = "ClusterActors.Protocol";
 
     /// <summary>The projects that ship inside the package ClusterActors.Actors.</summary>
-    public static readonly string[] Duties = Names("Abstractions Core Gateway Manager Worker Backup FleetStore Membership Rooms");
+    public static readonly string[] Duties = Names("Abstractions Core Gateway Manager Worker Replication Backup FleetStore Membership Rooms");
 
     // A project may also use what its references use.
     private static readonly Dictionary<string, string[]> Allowed = new()
@@ -21,8 +21,9 @@ internal static class ProjectReferenceRule
         ["ClusterActors.Gateway"] = Names("Core"),
         ["ClusterActors.Manager"] = Names("Gateway"),
         ["ClusterActors.Worker"] = Names("Manager"),
-        ["ClusterActors.Backup"] = Names("Manager"),
-        ["ClusterActors.FleetStore"] = Names("Backup"),
+        ["ClusterActors.Replication"] = Names("Gateway"),
+        ["ClusterActors.Backup"] = Names("Replication"),
+        ["ClusterActors.FleetStore"] = Names("Manager Replication"),
         ["ClusterActors.Membership"] = Names("Manager"),
         ["ClusterActors.Rooms"] = Names("Membership"),
         ["ClusterActors.Actors"] = [.. Names("Analyzers Protocol Store Transport"), .. Duties],

@@ -160,7 +160,7 @@ public sealed class AdoptedStoreSpecs : IAsyncLifetime, IDisposable
     private void Start(TimeSpan? adoptAfter = null)
     {
         Func<bool> namesPrimaries = () => _namesPrimaries;
-        _backup = _system.ActorOf(BackupActor.Props(new BackupActorOptions
+        _backup = _system.ActorOf(BackupActor.Props(new StoreOptions
         {
             Node = "b",
             Host = "127.0.0.1",

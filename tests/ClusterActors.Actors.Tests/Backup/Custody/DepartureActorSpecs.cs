@@ -118,6 +118,6 @@ public sealed class DepartureActorSpecs : IAsyncLifetime, IDisposable
     private async Task EvacuatesAsync(bool on)
     {
         Assert.Equal(new ServerCommand.Drain(on), (await _worker.NextAsync<WorkerCommands.Execute>()).Message.Command);
-        Assert.Equal(new DepartureCommands.Evacuate(on), (await _partitions.NextAsync<DepartureCommands.Evacuate>()).Message);
+        Assert.Equal(new WorkerContracts.Evacuate(on), (await _partitions.NextAsync<WorkerContracts.Evacuate>()).Message);
     }
 }

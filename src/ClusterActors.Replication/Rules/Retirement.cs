@@ -1,7 +1,7 @@
 using System.Globalization;
 using ClusterActors.Actors.Backup.Rules;
 
-namespace ClusterActors.Actors.Backup.Custody;
+namespace ClusterActors.Actors.Backup.Rules;
 
 /// <summary>
 /// The register of a retired store names no primary and has the member <c>retired</c>. Workers of every version ignore that

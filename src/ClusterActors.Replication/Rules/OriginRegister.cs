@@ -15,7 +15,7 @@ internal sealed record OriginRegister(long Issued, Ownership? Active)
     /// <summary>The id of the fleet store that a partition belongs to; null for a local store, or if version 0.7 wrote the value.</summary>
     public string? Fleet { get; init; }
 
-    /// <summary>Whether an operator has given the store up. The next change removes the mark (see <see cref="Custody.Retirement"/>).</summary>
+    /// <summary>Whether an operator has given the store up. The next change removes the mark (see <see cref="Retirement"/>).</summary>
     public bool IsRetired { get; init; }
 
     /// <summary>The register of an origin that never had a primary.</summary>

@@ -64,7 +64,7 @@ internal sealed class FleetStoreFeature : INodeFeature
         }
 
         router.Actor.Tell(new RouterCommands.UseDatabase(node.Get<IDatabaseStore>()), ActorRefs.NoSender);
-        node.Get<RequestRoutes>().Add<BackupStreamRequest>((stream, source) => stream.Use == StreamUse.Forward ? LocalStoreFeature.StreamTo(router.Actor, stream, source) : null);
+        node.Get<RequestRoutes>().Add<BackupStreamRequest>((stream, source) => stream.Use == StreamUse.Forward ? StoreWiring.StreamTo(router.Actor, stream, source) : null);
     }
 
     private static void StartPartitions(NodeContext node)
@@ -75,7 +75,7 @@ internal sealed class FleetStoreFeature : INodeFeature
         loop.Attach(node.Loops);
         if (router.Partitions.IsUsed && settings.ClustersSwitch)
             readiness.StoreProblem = "this server is waiting for the leader to send the placement of the fleet store";
-        var stores = LocalStoreFeature.OptionsOf(node);
+        var stores = StoreWiring.OptionsOf(node);
         var options = new PartitionsOptions
         {
             Stores = stores,
@@ -98,7 +98,7 @@ internal sealed class FleetStoreFeature : INodeFeature
         links.Tell(new SharedLinksActor.Begin(partitions, router.Actor), ActorRefs.NoSender);
         router.Actor.Tell(new RouterCommands.Begin(partitions, links), ActorRefs.NoSender);
         node.Get<RequestRoutes>().Add<BackupStreamRequest>(
-            (stream, source) => LocalStoreFeature.IsLocal(stream) ? null : LocalStoreFeature.StreamTo(stream.IsShared ? links : partitions, stream, source));
+            (stream, source) => StoreWiring.IsLocal(stream) ? null : StoreWiring.StreamTo(stream.IsShared ? links : partitions, stream, source));
         system.OnStop(StopStage.HandOver, "hand-over-partitions", () =>
         {
             // The actor keeps the time limit itself, unless its disk is stalled.
@@ -110,7 +110,7 @@ internal sealed class FleetStoreFeature : INodeFeature
         });
     }
 
-    private static void WatchDisk(NodeContext node, BackupActorOptions stores)
+    private static void WatchDisk(NodeContext node, StoreOptions stores)
     {
         // The local stores watch the same disk already.
         if (node.Handler is { UsesData: true })

@@ -20,28 +20,6 @@ namespace ClusterActors.Actors.Hosting;
 /// <param name="stores">The stores that the worker serves.</param>
 internal sealed class LocalStoreFeature(OriginStores stores) : INodeFeature
 {
-    /// <summary>Returns the options of the local stores, which the partitions share.</summary>
-    public static BackupActorOptions OptionsOf(NodeContext node) =>
-        ToBackup(node.Settings, node.Get<OriginStores>(), node.Get<OriginStatusTable>(), node.Startup, node.Time) with { Gateway = node.GetActor<GatewayActor>() };
-
-    /// <summary>Returns the route of a link that offers itself to an actor as a replication stream.</summary>
-    public static Route StreamTo(IActorRef target, BackupStreamRequest stream, RequestSource source) =>
-        new(target, new PeerLinkEvents.Offered(source.Link, stream.Origin, stream.Use, stream.Node))
-        {
-            Service = "the backup service",
-            Timeout = Route.QueryTimeout,
-            ToReply = static answer => answer switch
-            {
-                PeerLinkCommands.Accept { IsShared: true } accept => Reply.Done(new Parameter("node", accept.Node), new Parameter("shared", "1")),
-                PeerLinkCommands.Accept accept => Reply.Done(new Parameter("node", accept.Node)),
-                PeerLinkCommands.Refuse refuse => Reply.Failed(refuse.Code, refuse.Msg),
-                _ => null,
-            },
-        };
-
-    /// <summary>Whether a stream concerns a local store, and not the fleet store.</summary>
-    public static bool IsLocal(BackupStreamRequest stream) => stream.Use != StreamUse.Forward && FleetPartitions.NumberOf(stream.Origin) is null;
-
     public void Start(StartStage stage, NodeContext node)
     {
         switch (stage)
@@ -84,42 +62,14 @@ internal sealed class LocalStoreFeature(OriginStores stores) : INodeFeature
             : NodeStages.StepAsync(done => departure.Tell(new DepartureCommands.HandOver(limit, done), ActorRefs.NoSender), limit + TimeSpan.FromSeconds(1)));
     }
 
-    private static BackupActorOptions ToBackup(NodeSettings settings, OriginStores stores, OriginStatusTable origins, Startup startup, TimeProvider time) => new()
-    {
-        Node = settings.Node,
-        Host = settings.ClustersHost,
-        Directory = NodeFolder.PathOf(settings.DataDirectory, settings.Node, ""),
-        SegmentBytes = settings.Store.SegmentSize,
-        MemoryBytes = settings.Store.Memory,
-        ReserveBytes = settings.Store.Reserve,
-        StallTimeout = settings.Store.StallTimeout,
-        KeepBytes = settings.Backup.Keep,
-        ScrubInterval = settings.Backup.ScrubEvery,
-        Rules = new BackupRules
-        {
-            Lease = settings.Authority.Lease,
-            Replicas = settings.Backup.Copies,
-            Acks = settings.Backup.Acks,
-            Degrades = settings.Backup.Degrades,
-            IsStandalone = !settings.ClustersSwitch,
-        },
-        AdoptAfter = settings.Backup.AdoptAfter,
-        Stores = stores,
-        Origins = origins,
-        Startup = startup,
-        FreeBytes = directory => new DriveInfo(directory).AvailableFreeSpace,
-        Time = time,
-        Clock = BootClock.Instance,
-    };
-
     private void StartStores(NodeContext node)
     {
-        var options = OptionsOf(node) with { Loop = new StoreLoop(node.GetActor<IoActor>()) };
+        var options = StoreWiring.OptionsOf(node) with { Loop = new StoreLoop(node.GetActor<IoActor>()) };
         StoreInstruments.RegisterData(node.Metrics.Meter, options.Origins);
         StoreInstruments.RegisterDisk(node.Metrics.Meter, options.Origins, () => options.FreeBytes(options.Directory));
         var backup = node.StartActor<WorkerContracts.ILocalStores>(BackupActor.Props(options), "backup");
         node.System.EventStream.Subscribe(backup, typeof(PeerLinkEvents.ServeAlone));
-        node.Get<RequestRoutes>().Add<BackupStreamRequest>((stream, source) => IsLocal(stream) ? StreamTo(backup, stream, source) : null);
+        node.Get<RequestRoutes>().Add<BackupStreamRequest>((stream, source) => StoreWiring.IsLocal(stream) ? StoreWiring.StreamTo(backup, stream, source) : null);
         node.Get<WorkerAdditions>().Outputs.Add(("writes", () => DataExtensions.WriteAsync(stores.Own, PrimaryWrite.Barrier)));
     }
 }

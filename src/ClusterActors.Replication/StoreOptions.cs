@@ -3,8 +3,8 @@ using ClusterActors.Actors.Backup.Rules;
 
 namespace ClusterActors.Actors.Backup;
 
-/// <summary>Configures a <see cref="BackupActor"/>.</summary>
-internal sealed record BackupActorOptions
+/// <summary>What all stores of a worker share, both local stores and partitions.</summary>
+internal sealed record StoreOptions
 {
     /// <summary>Node id of this worker.</summary>
     public required string Node { get; init; }

@@ -16,7 +16,7 @@ internal sealed class StoreLoop(IActorRef io) : IStoreLoop
     public string Dispatcher => IoActor.ReservedDispatcher;
 
     /// <inheritdoc/>
-    public void NotifyWhenReady(IActorRef actor) => io.Tell(new IoActor.WhenReady { Answer = new BackupCommands.StoreLoopReady() }, actor);
+    public void NotifyWhenReady(IActorRef actor) => io.Tell(new IoActor.WhenReady { Answer = new StoreLoopReady() }, actor);
 
     /// <inheritdoc/>
     public bool CallAfterNextRound(Action call, TimeSpan atMost) => IoLoop.CallAfterNextRound(new Call(call), atMost);

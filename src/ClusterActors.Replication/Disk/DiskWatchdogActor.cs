@@ -123,7 +123,7 @@ internal sealed class DiskWatchdogActor : UntypedActor, IWithTimers
 internal sealed record DiskWatchdogOptions(string Node, string Directory, TimeSpan Timeout, OriginStatusTable Origins, Props Probe)
 {
     /// <summary>Returns the options for the disk of a worker's stores; null if <c>store.stallTimeout</c> is off.</summary>
-    public static DiskWatchdogOptions? Of(BackupActorOptions stores) => stores.StallTimeout is { } timeout
+    public static DiskWatchdogOptions? Of(StoreOptions stores) => stores.StallTimeout is { } timeout
         ? new DiskWatchdogOptions(stores.Node, stores.Directory, timeout, stores.Origins, DiskProbeActor.Props(stores.Directory, stores.FreeBytes))
         : null;
 }

@@ -11,7 +11,7 @@ internal interface IStoreLoop
     /// <summary>The dispatcher that runs actors on the loop once it is ready.</summary>
     string Dispatcher { get; }
 
-    /// <summary>Sends <see cref="BackupCommands.StoreLoopReady"/> to an actor as soon as the loop can run actors.</summary>
+    /// <summary>Sends <see cref="StoreLoopReady"/> to an actor as soon as the loop can run actors.</summary>
     void NotifyWhenReady(IActorRef actor);
 
     /// <summary>Calls back after the next round, which starts on input or after a timeout. Call it on the loop only.</summary>
@@ -22,3 +22,6 @@ internal interface IStoreLoop
     /// <returns>False if the loop is stopping and will not call back.</returns>
     bool CallAfterSending(Action call);
 }
+
+/// <summary>The <see cref="IStoreLoop"/> is ready to run actors.</summary>
+internal sealed record StoreLoopReady : INoSerializationVerificationNeeded;

@@ -1,0 +1,68 @@
+using Akka.Actor;
+using ClusterActors.Actors.Backup;
+using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Links;
+using ClusterActors.Actors.Leadership;
+using ClusterActors.Protocol.Backup;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
+
+namespace ClusterActors.Actors.Hosting;
+
+/// <summary>Connects the stores of a worker to its node.</summary>
+internal static class StoreWiring
+{
+    public static StoreOptions OptionsOf(NodeContext node) =>
+        ToOptions(node.Settings, node.Get<OriginStores>(), node.Get<OriginStatusTable>(), node.Startup, node.Time) with
+        {
+            Gateway = node.GetActor<GatewayActor>(),
+        };
+
+    /// <summary>Returns the route of a link that offers itself to an actor as a replication stream.</summary>
+    public static Route StreamTo(IActorRef target, BackupStreamRequest stream, RequestSource source) =>
+        new(target, new PeerLinkEvents.Offered(source.Link, stream.Origin, stream.Use, stream.Node))
+        {
+            Service = "the backup service",
+            Timeout = Route.QueryTimeout,
+            ToReply = static answer => answer switch
+            {
+                PeerLinkCommands.Accept { IsShared: true } accept => Reply.Done(new Parameter("node", accept.Node), new Parameter("shared", "1")),
+                PeerLinkCommands.Accept accept => Reply.Done(new Parameter("node", accept.Node)),
+                PeerLinkCommands.Refuse refuse => Reply.Failed(refuse.Code, refuse.Msg),
+                _ => null,
+            },
+        };
+
+    /// <summary>Whether a stream concerns a local store, and not the fleet store.</summary>
+    public static bool IsLocal(BackupStreamRequest stream) => stream.Use != StreamUse.Forward && FleetPartitions.NumberOf(stream.Origin) is null;
+
+    private static StoreOptions ToOptions(NodeSettings settings, OriginStores stores, OriginStatusTable origins, Startup startup, TimeProvider time) => new()
+    {
+        Node = settings.Node,
+        Host = settings.ClustersHost,
+        Directory = NodeFolder.PathOf(settings.DataDirectory, settings.Node, ""),
+        SegmentBytes = settings.Store.SegmentSize,
+        MemoryBytes = settings.Store.Memory,
+        ReserveBytes = settings.Store.Reserve,
+        StallTimeout = settings.Store.StallTimeout,
+        KeepBytes = settings.Backup.Keep,
+        ScrubInterval = settings.Backup.ScrubEvery,
+        Rules = new BackupRules
+        {
+            Lease = settings.Authority.Lease,
+            Replicas = settings.Backup.Copies,
+            Acks = settings.Backup.Acks,
+            Degrades = settings.Backup.Degrades,
+            IsStandalone = !settings.ClustersSwitch,
+        },
+        AdoptAfter = settings.Backup.AdoptAfter,
+        Stores = stores,
+        Origins = origins,
+        Startup = startup,
+        FreeBytes = directory => new DriveInfo(directory).AvailableFreeSpace,
+        Time = time,
+        Clock = BootClock.Instance,
+    };
+}
