@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
+using ClusterActors.Actors;
 
-namespace ClusterActors.Actors;
+namespace ClusterActors.Core;
 
 /// <summary>
 /// Reserves the port of Akka.Remote until it starts. This gives a short error for a port in use, where Akka reports a

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ClusterActors.Actors.Leadership;
+namespace ClusterActors.Core;
 
 /// <summary>
 /// The time since boot, including time spent suspended, so that a leader sees after a resume that its lease has expired.

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace ClusterActors.Actors;
+namespace ClusterActors.Core;
 
 /// <summary>Chooses the address on which a port listens.</summary>
 internal static class ListenAddress

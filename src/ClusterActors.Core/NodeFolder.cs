@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace ClusterActors.Actors;
+namespace ClusterActors.Core;
 
 /// <summary>A node's directory in <c>dataDirectory</c>. Its name is the node id, escaped for all file systems.</summary>
 internal static class NodeFolder

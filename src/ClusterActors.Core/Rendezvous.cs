@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Core;
 
 /// <summary>
 /// Rendezvous (highest random weight) hashing: a key belongs to the worker with the highest score for it. When a worker leaves,

@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace ClusterActors.Actors;
+namespace ClusterActors.Core;
 
 /// <summary>The version and the age of this process, as operators see them.</summary>
 internal static class RunningProgram

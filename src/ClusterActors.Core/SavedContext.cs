@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors;
+namespace ClusterActors.Core;
 
 /// <summary>
 /// The execution context of one of our threads. Restoring it after a call into user code discards the

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace ClusterActors.Actors;
+namespace ClusterActors.Core;
 
 /// <summary>
 /// Lets one thread sleep until another has work for it. It does not spin first. With sparse work, spinning costs more than

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace ClusterActors.Actors;
+namespace ClusterActors.Core;
 
 /// <summary>
 /// Runs work that blocks, in order, on a thread that starts when it is first needed and sleeps without spinning. Its users limit

@@ -1,14 +1,15 @@
 using Akka.Event;
 using Akka.Hosting;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Telemetry;
+using ClusterActors.Core.Logs;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>An inbound connection. Reads the handshake, enforces the connection limit, and accepts or refuses the peer.</summary>
 /// <remarks><paramref name="takesHttp"/> enables WebSocket clients (PROTOCOL.md section 7).</remarks>

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Gateway;
 using ClusterActors.Transport.Loops;
 
 namespace ClusterActors.Actors.Gateway;

@@ -1,5 +1,6 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway.Links;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Frames;
@@ -8,7 +9,7 @@ using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Tls;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>
 /// An outbound connection to another server. Sends the handshake and reads the response (PROTOCOL.md section 1).

@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>Events of the exchange between workers.</summary>
 internal static class ExchangeEvents

@@ -4,7 +4,7 @@ using System.Text;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Handshake;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>What a client asks for with its handshake.</summary>
 internal enum ClientIntent

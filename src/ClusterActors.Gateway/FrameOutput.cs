@@ -3,7 +3,7 @@ using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>Writes typed messages as frames of a link.</summary>
 internal static class FrameOutput

@@ -1,13 +1,15 @@
 using System.Net;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Logs;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>
 /// Connects the node to other servers. Opens the cluster port (and the client ports of a manager-only server), dials every

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway.Links;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Gateway;

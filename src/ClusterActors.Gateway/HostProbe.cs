@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using ClusterActors.Actors.Configuration;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>Checks whether the network leads to other nodes, without opening a link.</summary>
 internal static class HostProbe

@@ -3,8 +3,9 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
+using ClusterActors.Actors.Gateway;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>Limits connections per address and new connections per second. Refused ones do not count. Thread-safe.</summary>
 /// <param name="perAddress">Concurrent connections from one address; 0 for no limit.</param>

@@ -2,13 +2,14 @@ using System.Buffers;
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Handshake;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>The peer of an accepted connection, after a valid handshake and before the response.</summary>
 internal abstract record Peer

@@ -2,8 +2,8 @@ using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 

@@ -2,14 +2,15 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Logs;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Listening;
 using ClusterActors.Transport.Loops;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>
 /// Owns the accept loop of one port, and sends <see cref="PortEvents.Opened"/> or <see cref="PortEvents.Failed"/> to its

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Protocol.Frames;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>
 /// A token bucket. Its state is one timestamp, the time at which it is full again (the generic cell rate algorithm), so

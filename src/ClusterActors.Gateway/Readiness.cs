@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>Something that keeps a part of this node from doing its work.</summary>
 /// <param name="Reason">The cause, for an operator.</param>

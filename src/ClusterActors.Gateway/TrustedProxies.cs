@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using System.Net;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>
 /// Finds the address of a client behind the proxies in <c>security.trustedProxies</c> (PROTOCOL.md section 7.2). Immutable.

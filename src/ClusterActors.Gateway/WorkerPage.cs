@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Text;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Handshake;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Gateway;
 
 /// <summary>The page and script that a worker's client port serves (PROTOCOL.md section 7).</summary>
 /// <param name="page">The page, in UTF-8; <c>{managers}</c> in it becomes <paramref name="managers"/>.</param>

@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace ClusterActors.Actors;
+namespace ClusterActors.Manager;
 
 /// <summary>A node's manager, started by its role or when leadership is transferred to the node. Thread-safe.</summary>
 /// <param name="start">Starts the manager; called at most once.</param>

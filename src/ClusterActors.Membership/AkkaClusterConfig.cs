@@ -3,11 +3,12 @@ using System.Net;
 using Akka.Actor;
 using Akka.Configuration;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Configuration.Hocon;
-using ClusterActors.Actors.Gateway.Remote;
-using ClusterActors.Actors.Membership.Leases;
+using ClusterActors.Core;
+using ClusterActors.Core.Configuration.Hocon;
+using ClusterActors.Membership.Leases;
+using ClusterActors.Membership.Remote;
 
-namespace ClusterActors.Actors.Membership;
+namespace ClusterActors.Membership;
 
 /// <summary>
 /// The configuration of the membership system. The <c>akka</c> section of the user's file overrides <see cref="Of"/>.

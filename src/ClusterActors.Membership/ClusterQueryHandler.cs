@@ -1,9 +1,10 @@
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Links;
+using ClusterActors.Actors.Membership;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Membership;
+namespace ClusterActors.Membership;
 
 /// <summary>Replies to one link's queries for the live Akka.Cluster (PROTOCOL.md section 4.7), and forwards the members they list.</summary>
 /// <param name="cluster">The reply.</param>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using ClusterActors.Actors.Configuration;
 
-namespace ClusterActors.Actors.Membership;
+namespace ClusterActors.Membership;
 
 /// <summary>
 /// Decides which Akka.Cluster this node joins (PROTOCOL.md section 4.7). Two clusters never merge by themselves, so these

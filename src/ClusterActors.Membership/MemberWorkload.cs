@@ -3,7 +3,7 @@ using Akka.Actor.Setup;
 using Akka.Cluster;
 using Akka.Configuration;
 
-namespace ClusterActors.Actors.Membership;
+namespace ClusterActors.Membership;
 
 /// <summary>What a node runs in each of its membership systems: rooms, users' actors or both. Such a node is a host.</summary>
 /// <param name="Roles">Additional Akka.Cluster roles.</param>

@@ -2,13 +2,15 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager;
-using ClusterActors.Actors.Membership.Leases;
+using ClusterActors.Actors.Membership;
+using ClusterActors.Core.Logs;
+using ClusterActors.Manager;
+using ClusterActors.Membership.Leases;
 using ClusterActors.Protocol.Messages;
 using Cluster = Akka.Cluster.Cluster;
 
-namespace ClusterActors.Actors.Membership;
+namespace ClusterActors.Membership;
 
 /// <summary>
 /// Joins this node to the fleet's Akka.Cluster, notifies the manager of member changes, and publishes the running cluster.

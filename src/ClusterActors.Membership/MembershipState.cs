@@ -3,7 +3,7 @@ using Akka.Actor;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Membership;
+namespace ClusterActors.Membership;
 
 /// <summary>
 /// The immutable state from which <see cref="Joining"/> decides how to join the fleet's Akka.Cluster. Times are measured

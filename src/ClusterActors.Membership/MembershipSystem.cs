@@ -2,13 +2,15 @@ using System.Net;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway.Remote;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Membership.Leases;
+using ClusterActors.Core;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Logs;
+using ClusterActors.Membership.Leases;
+using ClusterActors.Membership.Remote;
 
-namespace ClusterActors.Actors.Membership;
+namespace ClusterActors.Membership;
 
 /// <summary>
 /// Creates the actor system in which this node is an Akka.Cluster member. A member that was unreachable for too long must

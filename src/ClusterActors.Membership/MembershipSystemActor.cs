@@ -1,10 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Actors;
+using ClusterActors.Core.Logs;
+using ClusterActors.Gateway.Links;
 
-namespace ClusterActors.Actors.Membership;
+namespace ClusterActors.Membership;
 
 /// <summary>
 /// Keeps this node in the fleet's Akka.Cluster by running a separate actor system. It starts the system when the node is

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ClusterActors.Actors.Membership;
+namespace ClusterActors.Membership;
 
 /// <summary>
 /// Recognizes the warnings that Akka logs in a healthy fleet, and tells when one of them keeps recurring. Pure.

@@ -1,5 +1,5 @@
 using ClusterActors.Actors;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Rooms.PostgreSql;
 using Npgsql;
 

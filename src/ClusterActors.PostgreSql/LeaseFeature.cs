@@ -1,7 +1,8 @@
-using ClusterActors.Actors.FleetStore;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Database;
+using ClusterActors.Core.Hosting;
+using ClusterActors.FleetStore.Routing;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Leadership.Database;
 
 namespace ClusterActors.PostgreSql;
 

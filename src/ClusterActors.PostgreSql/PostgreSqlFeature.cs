@@ -1,5 +1,7 @@
 using Akka.Hosting;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
+using ClusterActors.PostgreSql.Store;
 using ClusterActors.Rooms.PostgreSql;
 
 namespace ClusterActors.PostgreSql;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ClusterActors.Actors.Leadership.Database;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Manager.Leadership.Database;
+using ClusterActors.Manager.Leadership.Rules;
 using Npgsql;
 
 namespace ClusterActors.PostgreSql;

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>Events that a primary gets from its supervisor.</summary>
 internal static class BackupEvents
@@ -24,5 +25,5 @@ internal static class BackupEvents
 
 /// <summary>What a primary of a partition aims for.</summary>
 /// <param name="Replicas">The number of replicas.</param>
-/// <param name="KeepsReplica">See <see cref="Rules.BackupRules.KeepsReplica"/>.</param>
+/// <param name="KeepsReplica">See <see cref="BackupRules.KeepsReplica"/>.</param>
 internal sealed record Redundancy(int Replicas, bool KeepsReplica);

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Core;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>Another worker that could hold a replica.</summary>
 /// <param name="Node">Its node id.</param>

@@ -1,13 +1,14 @@
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Hashing;
 using System.Numerics;
-using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Data;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>
 /// The committed entries of a primary: RocksDB, overlaid by the newest writes in memory. Those are applied a few hundred at

@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>
 /// The reserved event loop that runs the local store's primary, its clients and its replica links. Code on this loop may

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Backup;

@@ -2,10 +2,11 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using ClusterActors.Actors.Data;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Replication.Disk;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>
 /// The <see cref="IDataStore"/> of one origin. Reads go to the committed entries on the caller's thread while the lease is

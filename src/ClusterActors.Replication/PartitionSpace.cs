@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>
 /// Connects the primary and the replica of a partition on one worker with the planner's view of full disks (rule B17). Thread-safe.

@@ -2,7 +2,7 @@ using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>Converts terms and points between their log and wire types.</summary>
 internal static class PeerPoints

@@ -2,15 +2,16 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>
 /// One term of a primary: its store, writes, replicas and remote readers. Used by one actor, whose thread it blocks on the

@@ -1,16 +1,19 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Engine;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>
 /// The primary of an origin, and its only writer. It blocks on the disk, so it has its own thread or the reserved loop.
@@ -206,7 +209,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             case PeerLinkEvents.Came late:
                 late.Taken();
                 break;
-            case LogSlowStart or PrimaryCommands.Scrub or PrimaryCommands.Break or PrimaryCommands.TakeOver or FailoverEvents.Progress or PeerLinkEvents.Ended or PeerLinkEvents.Failed or Gateway.GatewayEvents.RegisterAnswered:
+            case LogSlowStart or PrimaryCommands.Scrub or PrimaryCommands.Break or PrimaryCommands.TakeOver or FailoverEvents.Progress or PeerLinkEvents.Ended or PeerLinkEvents.Failed or GatewayEvents.RegisterAnswered:
                 break;
             case PeerLinkEvents.Opened opened:
                 opened.Link.Tell(new PeerLinkCommands.Close("this server does not have the data open now"));

@@ -1,8 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>Commands for a <see cref="PrimaryActor"/>.</summary>
 internal static class PrimaryCommands

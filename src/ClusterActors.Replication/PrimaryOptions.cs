@@ -1,8 +1,12 @@
 using Akka.Actor;
-using ClusterActors.Actors.Backup.Rules;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Actors;
+using ClusterActors.Actors.Backup;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Engine;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>Configures a <see cref="PrimaryActor"/>.</summary>
 internal sealed record PrimaryOptions

@@ -1,15 +1,17 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>
 /// Executes the decisions of <see cref="PrimaryRules"/>: connects to replicas, sends them what they lack, and queries the
@@ -189,7 +191,7 @@ internal sealed class PrimaryReplicas : IDisposable
         return null;
     }
 
-    private Configuration.HostAndPort? AddressOf(string node) => _peers.GetValueOrDefault(node)?.Address;
+    private HostAndPort? AddressOf(string node) => _peers.GetValueOrDefault(node)?.Address;
 
     private void HandlePeers(BackupEvents.BackupPeersKnown known)
     {

@@ -3,10 +3,11 @@ using System.Text;
 using Akka.Event;
 using ClusterActors.Actors.Data;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Replication.Disk;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>
 /// The write path of a primary. The writes of one event loop round, or of a few (<see cref="BatchPacing"/>), form a

@@ -1,8 +1,8 @@
 using Akka.Actor;
-using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>Queries the register of one origin. Only the reply to the latest query counts. Not thread-safe.</summary>
 /// <param name="gateway">Forwards queries to the leader.</param>

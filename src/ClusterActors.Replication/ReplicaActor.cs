@@ -1,15 +1,18 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol.Backup;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Engine;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>
 /// Holds a replica of another worker's store. It syncs and acknowledges what the primary sends, and serves its data to a

@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Protocol.Backup;
+using ClusterActors.Replication.Engine;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>Commands for a <see cref="ReplicaActor"/>.</summary>
 internal static class ReplicaCommands

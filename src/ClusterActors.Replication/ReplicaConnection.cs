@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>The connection to a worker that holds, or will hold, a replica.</summary>
 internal sealed class ReplicaConnection

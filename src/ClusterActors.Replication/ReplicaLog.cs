@@ -1,7 +1,9 @@
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>Makes a replica's log match its primary's.</summary>
 internal static class ReplicaLog

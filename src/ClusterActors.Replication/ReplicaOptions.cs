@@ -1,7 +1,8 @@
 using Akka.Actor;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>Configures a <see cref="ReplicaActor"/>.</summary>
 internal sealed record ReplicaOptions

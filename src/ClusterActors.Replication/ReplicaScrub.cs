@@ -1,7 +1,7 @@
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Store.Entries;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>The replica's side of a scrub.</summary>
 internal static class ReplicaScrub

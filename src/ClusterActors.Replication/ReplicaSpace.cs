@@ -1,7 +1,8 @@
 using Akka.Event;
+using ClusterActors.Replication.Disk;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>
 /// Decides what a replica accepts when its disk is full (rule B17). It accepts removals, so that clients can free space. After

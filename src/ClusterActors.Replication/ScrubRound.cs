@@ -2,10 +2,11 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Backup;
+using ClusterActors.Replication.Disk;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>
 /// Compares a snapshot of the primary's entries with all replicas concurrently, one key range at a time. Reading the entries

@@ -1,7 +1,7 @@
 using Akka.Actor;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>
 /// Decides what happens to a replica whose primary has long been silent. A replica that the register no longer names is

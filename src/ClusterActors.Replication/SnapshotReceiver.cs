@@ -1,6 +1,7 @@
 using ClusterActors.Protocol.Backup;
+using ClusterActors.Replication.Disk;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>Builds a store from the parts that <see cref="SnapshotSender"/> sends. Not thread-safe.</summary>
 internal sealed class SnapshotReceiver(StorePlace place) : IDisposable

@@ -1,10 +1,11 @@
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Backup;
+using ClusterActors.Replication.Disk;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>Sends a snapshot of all entries to a replica that is too far behind for the log. Not thread-safe.</summary>
 /// <param name="disk">The primary's store.</param>

@@ -1,8 +1,11 @@
 using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Actors;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Engine;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>
 /// The place of an origin's store on this worker. Opens, replaces or clears the store in it. Not thread-safe; every

@@ -1,7 +1,9 @@
 using Akka.Actor;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors;
+using ClusterActors.Actors.Backup;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>What all stores of a worker share, both local stores and partitions.</summary>
 internal sealed record StoreOptions

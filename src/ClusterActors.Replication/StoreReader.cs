@@ -1,10 +1,11 @@
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Backup;
+using ClusterActors.Replication.Disk;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>
 /// Serves a store to readers on links: first a consistent snapshot of the entries, however long that takes, then the records

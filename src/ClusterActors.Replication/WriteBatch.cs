@@ -1,9 +1,10 @@
 using System.Runtime.InteropServices;
 using ClusterActors.Actors.Data;
+using ClusterActors.Core;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication;
 
 /// <summary>A batch of writes that are synced together, and their waiters. Not thread-safe.</summary>
 /// <param name="term">The term of the writes.</param>

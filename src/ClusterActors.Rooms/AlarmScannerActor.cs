@@ -1,9 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Rooms.Storage;
-using ClusterActors.Rooms;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>
 /// Wakes the rooms whose entries in one shard of the alarm index are due, and then removes those entries. It holds one page

@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>
 /// Sends an actor a message at the earliest of the times that it has asked for. Asking for a later time costs one comparison,

@@ -1,6 +1,4 @@
-using ClusterActors.Rooms;
-
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>A call that a turn has made to a room.</summary>
 /// <param name="Room">The target.</param>

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>Tells a room's actor when its next alarm or timer is due. It belongs to one <see cref="RoomActor"/>.</summary>
 internal sealed class DueTimer(RoomNode node, LiveRoom live) : IDisposable

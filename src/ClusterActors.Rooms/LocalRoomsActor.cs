@@ -1,8 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Rooms;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>The parent of all rooms on a node that is alone. It starts a room for its first request, and stops it when it asks.</summary>
 internal sealed class LocalRoomsActor(RoomRuntime runtime) : UntypedActor

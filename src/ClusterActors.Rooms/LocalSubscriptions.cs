@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Rooms;
+using ClusterActors.Core.Worker;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>Subscribes this worker's clients to the rooms that know their subscribers, and tells those rooms who has left. Thread-safe.</summary>
 /// <remarks>The room itself adds the client to its group, in order with its messages. That is why none is missed or repeated.</remarks>

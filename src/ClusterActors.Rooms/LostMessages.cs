@@ -1,7 +1,6 @@
-using ClusterActors.Actors.Rooms.Storage;
-using ClusterActors.Rooms;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>Makes sure that subscribers learn of messages that a room has committed and may not have sent.</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
-using ClusterActors.Actors.Rooms.Json;
-using ClusterActors.Rooms;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Json;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>A call before it has an id. The members are those of <see cref="RoomRequest"/>.</summary>
 internal readonly record struct OutgoingCall(RoomKey Room, RoomRequestKind Kind, string Call, byte[] Json, long SentAt, long Deadline)

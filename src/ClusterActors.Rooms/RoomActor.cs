@@ -1,9 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Rooms.Storage;
-using ClusterActors.Rooms;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>
 /// Hosts one instance of a room from its load to its stop. The first request names the room and starts the load. Requests wait in a

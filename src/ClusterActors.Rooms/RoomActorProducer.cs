@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>Creates the actors of rooms without reflection.</summary>
 internal sealed class RoomActorProducer(RoomRuntime runtime, IRoomParent parent) : IIndirectActorProducer

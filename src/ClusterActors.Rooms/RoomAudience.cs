@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using System.Text;
-using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Rooms;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>Connects rooms with their subscribed clients. Thread-safe.</summary>
 internal interface IRoomAudience

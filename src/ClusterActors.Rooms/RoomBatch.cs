@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>A reply that waits for a write.</summary>
 /// <param name="Request">The request.</param>

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
-using ClusterActors.Rooms;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>
 /// The table of a worker's calls in flight. It finds the call for a reply, and one timer drives the retries and deadlines of

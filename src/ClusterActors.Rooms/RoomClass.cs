@@ -1,8 +1,8 @@
 using System.Reflection;
 using System.Text.Json.Nodes;
-using ClusterActors.Actors.Rooms.Json;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Json;
 
 namespace ClusterActors.Actors.Rooms;
 

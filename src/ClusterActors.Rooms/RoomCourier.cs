@@ -1,9 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Rooms.Storage;
-using ClusterActors.Rooms;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>Delivers a room's one-way calls once they are durable, one at a time for each target. It belongs to one <see cref="RoomActor"/>.</summary>
 /// <remarks>The time of a retry is in the record, and the alarm index wakes the room for it.</remarks>

@@ -1,7 +1,6 @@
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>Deletes rooms for an operator. Each room's own actor does it, so that a live instance ends too. None of its code runs.</summary>
 internal static class RoomDeletion

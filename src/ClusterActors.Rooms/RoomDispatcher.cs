@@ -1,9 +1,9 @@
 using System.Buffers.Text;
 using System.Text.Json;
 using Akka.Actor;
-using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>
 /// Decides what a loaded room does next. It runs one turn at a time. While a write is in flight it runs further turns, which share the

@@ -1,9 +1,8 @@
 using System.Linq.Expressions;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using ClusterActors.Rooms;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>The method of a room class that handles one type of call.</summary>
 /// <param name="Method">A method of <c>IHandle</c>, or a public one named <c>Handle</c> or <c>HandleAsync</c>.</param>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>What a worker has said about its store.</summary>
 /// <param name="StoreId">The identity of the store; <see langword="null"/> if the worker has never reached it.</param>

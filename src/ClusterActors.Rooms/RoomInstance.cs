@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
-using ClusterActors.Actors.Rooms.Json;
-using ClusterActors.Actors.Rooms.Storage;
-using ClusterActors.Rooms;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>
 /// A loaded room: the user's object, its timers, and its record with the changes of all completed turns, whether or not they

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>Does a worker's periodic work for rooms.</summary>
 /// <remarks>It keeps the alarm scanners and subscribed rooms running, stops idle rooms and finds disconnected subscribers.</remarks>

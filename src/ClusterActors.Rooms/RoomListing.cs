@@ -1,10 +1,10 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Actors.Rooms;
 using ClusterActors.Protocol;
-using ClusterActors.Rooms;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>A stored room as the running code would load it.</summary>
 /// <param name="Id">The room's id.</param>

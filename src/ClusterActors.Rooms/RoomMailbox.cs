@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>The requests that wait for one room. Once it is closed, it refuses all requests. It belongs to one <see cref="RoomActor"/>.</summary>
 /// <param name="runtime">The worker's rooms.</param>

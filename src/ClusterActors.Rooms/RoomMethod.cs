@@ -1,9 +1,8 @@
 using System.Reflection;
 using System.Text.Json;
-using ClusterActors.Actors.Rooms.Json;
-using ClusterActors.Rooms;
+using ClusterActors.Rooms.Json;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>Serializes one type of call and runs its handler.</summary>
 internal abstract class RoomMethod(string name, JsonCarrier call)

@@ -1,14 +1,13 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Akka.Event;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Rooms.Json;
-using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Core.Logs;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>The metrics, traces and log of a worker's rooms. Thread-safe.</summary>
 internal sealed class RoomMonitor : IDisposable

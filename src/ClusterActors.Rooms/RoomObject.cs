@@ -1,7 +1,6 @@
-using ClusterActors.Rooms;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>The user's object of a room, with the scope of its services. The turn that starts it creates both. Thread-safe.</summary>
 /// <param name="runtime">The worker's rooms.</param>

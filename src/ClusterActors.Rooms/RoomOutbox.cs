@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>
 /// The replies and messages of one room that wait for a write. One batch is being written while the next one collects the turns

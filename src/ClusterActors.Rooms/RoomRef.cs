@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.Text;
-using ClusterActors.Actors.Rooms.Json;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Json;
 
 namespace ClusterActors.Actors.Rooms;
 

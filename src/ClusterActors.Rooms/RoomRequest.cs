@@ -1,7 +1,6 @@
-using ClusterActors.Actors.Rooms.Json;
-using ClusterActors.Rooms;
+using ClusterActors.Rooms.Json;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>Identifies a call. Every attempt of the call has the same id.</summary>
 /// <remarks>

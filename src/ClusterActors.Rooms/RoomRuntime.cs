@@ -4,15 +4,15 @@ using System.Globalization;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Rooms.Json;
-using ClusterActors.Actors.Rooms.Storage;
-using ClusterActors.Actors.Worker;
-using ClusterActors.Rooms;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Worker;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>What rooms need from their node.</summary>
 /// <param name="Store">Stores records and the alarm index.</param>

@@ -2,14 +2,14 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Rooms.Json;
-using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
-using ClusterActors.Rooms;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Storage;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>What a turn runs.</summary>
 internal enum TurnKind

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using Akka.Actor;
-using ClusterActors.Actors.Rooms.Json;
-using ClusterActors.Rooms;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Json;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>What a worker has done with one room type since it started.</summary>
 /// <param name="Type">The room type.</param>

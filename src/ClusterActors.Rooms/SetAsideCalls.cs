@@ -1,9 +1,8 @@
 using System.Text;
-using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>Lets an operator see a room's one-way calls, and retry or drop those that are set aside.</summary>
 internal static class SetAsideCalls

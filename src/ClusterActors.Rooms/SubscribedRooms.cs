@@ -1,6 +1,4 @@
-using ClusterActors.Rooms;
-
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>Keeps rooms running while they have subscribers. No method throws.</summary>
 /// <remarks>

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>
 /// Ends the subscriptions whose worker has not done so, because it has died or could not reach the room. It asks the workers for the

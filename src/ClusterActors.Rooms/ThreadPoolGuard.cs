@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>
 /// Adds threads to the pool when all of them are blocked. The pool itself adds one or two a second, so a few rooms that block

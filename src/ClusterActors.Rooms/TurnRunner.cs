@@ -1,8 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
-using ClusterActors.Actors.Rooms.Json;
-using ClusterActors.Rooms;
+using ClusterActors.Rooms.Json;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms;
 
 /// <summary>Runs one turn of a room at a time, cancels it at its deadline, and applies or drops its changes.</summary>
 /// <remarks>It belongs to one <see cref="RoomActor"/>.</remarks>

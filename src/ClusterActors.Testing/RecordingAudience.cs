@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Text;
-using ClusterActors.Actors.Rooms;
-using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Worker;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Testing;
 

@@ -1,6 +1,7 @@
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Core;
 using ClusterActors.Rooms;
 using Microsoft.Extensions.DependencyInjection;
 

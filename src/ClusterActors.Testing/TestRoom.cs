@@ -3,9 +3,9 @@ using System.Text;
 using System.Text.Json;
 using Akka.Actor;
 using ClusterActors.Actors.Rooms;
-using ClusterActors.Actors.Rooms.Storage;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 

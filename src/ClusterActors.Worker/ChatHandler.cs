@@ -1,10 +1,11 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Worker.Chat;
+namespace ClusterActors.Worker;
 
 /// <summary>The <c>chat</c> handler (PROTOCOL.md section 8.5). Each room is a group with message history.</summary>
 internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler

@@ -1,9 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Hosting;
 
-namespace ClusterActors.Actors.Worker;
+namespace ClusterActors.Worker;
 
 /// <summary>The source of <see cref="IBusinessHost.Draining"/>. Thread-safe.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A cancellation source without a timer holds nothing.")]

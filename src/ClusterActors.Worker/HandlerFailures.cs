@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Net;
 using Akka.Event;
+using ClusterActors.Actors.Worker;
 
-namespace ClusterActors.Actors.Worker;
+namespace ClusterActors.Worker;
 
 /// <summary>Logs and counts the exceptions of a handler. Thread-safe.</summary>
 internal sealed class HandlerFailures(ILoggingAdapter log, string handler)

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Net;
 using Akka.Actor;
-using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Worker.Ports;
+namespace ClusterActors.Worker;
 
 /// <summary>A worker's client ports in request order, and the rules for opening and closing them.</summary>
 internal sealed record PortTable

@@ -2,15 +2,18 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Worker.Commands;
-using ClusterActors.Actors.Worker.Ports;
-using ClusterActors.Actors.Worker.Threads;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Commands;
+using ClusterActors.Worker.Threads;
 
-namespace ClusterActors.Actors.Worker;
+namespace ClusterActors.Worker;
 
 /// <summary>Owns a worker's client ports and worker threads, changes them at run time, and reports their status.</summary>
 internal sealed class WorkerActor : UntypedActor, IWithTimers

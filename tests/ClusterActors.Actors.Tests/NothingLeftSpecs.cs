@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Akka.Actor;
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.TestSupport;
 using ClusterActors.Transport.Loops;
 
 namespace ClusterActors.Actors.Tests;

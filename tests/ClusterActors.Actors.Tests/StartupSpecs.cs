@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests;
 

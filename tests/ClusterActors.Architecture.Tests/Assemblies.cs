@@ -22,6 +22,8 @@ internal static class Assemblies
     /// <summary>The sample with that name.</summary>
     public static TypeDefinition Sample(string name) => Samples.Single(type => type.Name == name);
 
+    public static ModuleDefinition ModuleOf(string project) => Product.First(type => type.Module.Assembly.Name.Name == project).Module;
+
     private static Collection<TypeDefinition> TypesOf(string file) =>
         AssemblyDefinition.ReadAssembly(Path.Combine(AppContext.BaseDirectory, file), Parameters).MainModule.Types;
 

@@ -1,6 +1,6 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using ClusterActors.Architecture.Tests.Rules;
-using Mono.Cecil;
 
 namespace ClusterActors.Architecture.Tests;
 
@@ -30,8 +30,8 @@ public class DutyProjectSpecs
     [Fact]
     public void Every_public_type_of_a_duty_is_forwarded_from_the_package_assembly()
     {
-        var forwarded = ModuleOf(Package).ExportedTypes.Select(type => type.FullName);
-        var moved = ProjectReferenceRule.Duties.SelectMany(duty => ModuleOf(duty).Types).Where(type => type.IsPublic).Select(type => type.FullName).ToArray();
+        var forwarded = Assemblies.ModuleOf(Package).ExportedTypes.Select(type => type.FullName);
+        var moved = ProjectReferenceRule.Duties.SelectMany(duty => Assemblies.ModuleOf(duty).Types).Where(type => type.IsPublic).Select(type => type.FullName).ToArray();
 
         Assert.NotEmpty(moved);
         Assert.Empty(moved.Except(forwarded));
@@ -59,5 +59,15 @@ public class DutyProjectSpecs
     public void An_internal_property_that_the_released_hub_package_reads_still_resolves(string type, string property) => Assert.NotNull(
         Type.GetType($"{Package}.{type}, {Package}", throwOnError: true)!.GetProperty(property, BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic));
 
-    private static ModuleDefinition ModuleOf(string project) => Assemblies.Product.First(type => type.Module.Assembly.Name.Name == project).Module;
+    [Fact]
+    public void The_internals_that_the_hub_package_of_version_0_8_uses_still_exist_and_are_visible_to_it()
+    {
+        Assert.Empty(ReleasedInternals.UsedByHubs.Except(Assemblies.Product.SelectMany(ReleasedInternals.NamesIn)));
+        Assert.All(ReleasedInternals.UsedByHubs.Select(line => line.Split(' ')[0]).Distinct(), project => Assert.Contains(
+            Assembly.Load(project).GetCustomAttributes<InternalsVisibleToAttribute>(), grant => grant.AssemblyName == "ClusterActors.SignalR"));
+    }
+
+    [Fact]
+    public void A_type_that_moved_to_Replication_resolves_in_the_assembly_of_version_0_8() =>
+        Assert.NotNull(Type.GetType("ClusterActors.Actors.Backup.OriginStatusTable, ClusterActors.Backup"));
 }

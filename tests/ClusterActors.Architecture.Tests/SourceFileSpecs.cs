@@ -20,6 +20,7 @@ public class SourceFileSpecs
         { "Lease.cs", "public class Lease;\n", "Lease.cs has no file-scoped namespace" },
         { "Lease.cs", "namespace A;\npublic class Lease\n{\n    #region Fields\n    #endregion\n}\n", "Lease.cs has a region" },
         { "Lease.cs", $"namespace A;\npublic class Lease;\npublic class Token\n{{{new string('\n', 98)}}}\n", "Lease.cs hides the large type Token" },
+        { "Program.cs", $"\n{new string('/', 161)}\n", "Program.cs:2 has more than 160 columns" },
         { "Program.cs", new string('\n', 601), "Program.cs has 601 lines" },
     };
 

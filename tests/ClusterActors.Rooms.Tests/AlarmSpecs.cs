@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.FleetStore;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Configuration;
+using ClusterActors.FleetStore.Routing;
+using ClusterActors.Gateway;
 using ClusterActors.PostgreSql;
 using ClusterActors.Protocol.Data;
 using ClusterActors.TestSupport;

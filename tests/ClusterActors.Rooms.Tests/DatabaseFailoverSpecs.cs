@@ -1,5 +1,4 @@
 using System.Text;
-using ClusterActors.Protocol.Data;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;

@@ -1,8 +1,8 @@
 using Akka.Hosting;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Gateway;
 using ClusterActors.PostgreSql;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,3 @@
-using ClusterActors.Actors.Rooms;
-
 namespace ClusterActors.Rooms.Tests;
 
 public class HostingStateSpecs

@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

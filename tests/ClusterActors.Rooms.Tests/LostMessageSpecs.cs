@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,6 +1,5 @@
 using System.Text;
-using ClusterActors.Actors.Rooms;
-using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;

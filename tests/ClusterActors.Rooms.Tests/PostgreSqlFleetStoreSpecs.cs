@@ -1,6 +1,5 @@
-using ClusterActors.Actors.Rooms;
-using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Npgsql;

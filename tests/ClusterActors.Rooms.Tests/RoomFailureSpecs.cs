@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Akka.Actor;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 

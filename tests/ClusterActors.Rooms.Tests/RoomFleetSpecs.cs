@@ -1,6 +1,5 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Rooms;
+using ClusterActors.Gateway;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;

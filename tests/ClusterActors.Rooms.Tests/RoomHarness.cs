@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
-using ClusterActors.Actors.Rooms;
-using ClusterActors.Actors.Rooms.Storage;
-using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.Core.Worker;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

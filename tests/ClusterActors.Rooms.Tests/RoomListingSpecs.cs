@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 

@@ -1,6 +1,6 @@
 using System.Text;
-using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;

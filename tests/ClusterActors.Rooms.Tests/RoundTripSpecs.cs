@@ -5,7 +5,7 @@ using System.Numerics;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -219,7 +219,7 @@ public class RoundTripSpecs
     public async Task State_stored_by_the_previous_version_still_loads()
     {
         await using var room = Start(new WithUnreadableProperty());
-        var format = ((Actors.Rooms.RoomRuntime)room.Rooms).FindType("box")!.State!;
+        var format = ((RoomRuntime)room.Rooms).FindType("box")!.State!;
         var stored = RoomRecord.Empty with { State = Encoding.UTF8.GetBytes("""{"count":3,"order":{}}""") };
 
         Assert.Equal(3, ((WithUnreadableProperty)format.Read(stored)!.Value).Count);

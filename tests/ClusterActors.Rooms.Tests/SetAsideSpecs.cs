@@ -1,11 +1,10 @@
 using System.Collections.Concurrent;
 using System.Text;
 using System.Text.RegularExpressions;
-using ClusterActors.Actors.Rooms;
-using ClusterActors.Actors.Rooms.Sharding;
-using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
+using ClusterActors.Rooms.Sharding;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;

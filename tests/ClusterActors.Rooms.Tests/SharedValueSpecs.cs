@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using ClusterActors.Actors.Rooms.Json;
+using ClusterActors.Rooms.Json;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

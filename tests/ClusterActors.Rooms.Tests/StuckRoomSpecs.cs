@@ -1,5 +1,4 @@
 using System.Text;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;

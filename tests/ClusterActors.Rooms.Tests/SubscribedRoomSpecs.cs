@@ -1,5 +1,4 @@
 using System.Globalization;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;

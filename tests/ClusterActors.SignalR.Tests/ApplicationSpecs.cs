@@ -2,6 +2,7 @@ using System.Net;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;

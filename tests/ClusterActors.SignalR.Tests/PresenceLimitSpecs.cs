@@ -1,11 +1,11 @@
 using System.Net;
 using ClusterActors.Actors.Gateway.Clients;
-using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
+using ClusterActors.Worker.Groups;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.Tests;

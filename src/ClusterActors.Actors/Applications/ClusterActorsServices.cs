@@ -1,6 +1,6 @@
 using ClusterActors.Actors;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Worker;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 

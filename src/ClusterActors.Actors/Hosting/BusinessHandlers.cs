@@ -1,6 +1,7 @@
 using System.Reflection;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Worker.Chat;
+using ClusterActors.Actors.Hosting;
+using ClusterActors.Worker;
 
 namespace ClusterActors.Actors.Worker;
 

@@ -1,7 +1,8 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Gateway;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Leadership.Rules;
 
 namespace ClusterActors.Actors.Hosting;
 

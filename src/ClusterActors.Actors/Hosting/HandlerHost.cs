@@ -1,10 +1,12 @@
 using System.Reflection;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Worker;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -3,7 +3,7 @@ using System.Collections.Frozen;
 using System.Reflection;
 using System.Runtime.Loader;
 
-namespace ClusterActors.Actors.Worker;
+namespace ClusterActors.Actors.Hosting;
 
 /// <summary>
 /// Loads a handler's assembly that the program was not built with. The handler gets the versions and the native libraries that its

@@ -3,8 +3,10 @@ using Akka.Actor;
 using Akka.DependencyInjection;
 using Akka.Event;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.FleetStore;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Worker;
+using ClusterActors.FleetStore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Actors.Hosting;

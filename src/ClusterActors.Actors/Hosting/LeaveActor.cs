@@ -1,12 +1,16 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Clients.Dispatch;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
+using ClusterActors.Manager.Leadership;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Loops;
+using ClusterActors.Worker.Clients.Dispatch;
+using ClusterActors.Worker.Hosting;
 
 namespace ClusterActors.Actors.Hosting;
 

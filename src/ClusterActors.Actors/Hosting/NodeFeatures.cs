@@ -1,7 +1,16 @@
 using System.Runtime.CompilerServices;
 using Akka.Hosting;
-using ClusterActors.Actors.Backup;
+using ClusterActors.Backup.Hosting;
+using ClusterActors.Core.Hosting;
+using ClusterActors.FleetStore.Hosting;
+using ClusterActors.Gateway.Hosting;
+using ClusterActors.Manager.Hosting;
+using ClusterActors.Membership.Hosting;
+using ClusterActors.Replication;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Store.Entries;
+using ClusterActors.Worker.Hosting;
+using RuntimeFeature = ClusterActors.Core.Hosting.RuntimeFeature;
 
 namespace ClusterActors.Actors.Hosting;
 

@@ -1,5 +1,8 @@
 using System.Runtime.CompilerServices;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Backup.Handler;
+using ClusterActors.Core.Worker;
+using ClusterActors.Replication.Sessions;
 
 namespace ClusterActors.Actors.Data;
 

@@ -1,8 +1,10 @@
 using System.Buffers;
+using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Replication.Sessions;
 
-namespace ClusterActors.Actors.Data;
+namespace ClusterActors.Backup.Handler;
 
 /// <summary>
 /// One client of the <c>data</c> handler. Requests take effect and are answered in order. Writes are pipelined. Any other

@@ -1,20 +1,22 @@
 using Akka.Actor;
+using ClusterActors.Actors;
 using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Backup.Custody;
-using ClusterActors.Actors.Backup.Rules;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Hosting;
+using ClusterActors.Backup.LocalStores;
+using ClusterActors.Core;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Backup;
-using ClusterActors.Protocol.Messages;
-using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication;
+using ClusterActors.Replication.Hosting;
 using ClusterActors.Store.Entries;
 using ClusterActors.Transport.Loops;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Backup.Hosting;
 
 /// <summary>Starts the local stores of a worker whose handler uses data, and the actor that hands a worker's data over when it goes.</summary>
 /// <param name="stores">The stores that the worker serves.</param>

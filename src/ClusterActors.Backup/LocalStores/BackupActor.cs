@@ -1,17 +1,20 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Custody;
+using ClusterActors.Actors;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Replication;
+using ClusterActors.Replication.Disk;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Backup.LocalStores;
 
 /// <summary>
 /// Supervises the stores on this worker: its local store, adopted stores, stores in custody, and replicas. It tracks the other

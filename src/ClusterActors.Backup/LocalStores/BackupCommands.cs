@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Backup.LocalStores;
 
 /// <summary>Commands for the <see cref="BackupActor"/>.</summary>
 internal static class BackupCommands

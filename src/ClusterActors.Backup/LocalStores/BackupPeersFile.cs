@@ -1,10 +1,9 @@
 using System.Text.Json;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Replication;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Backup.LocalStores;
 
 /// <summary>
 /// Stores the last known addresses of the other workers in <c>neighbours.json</c>, so that a restarted primary finds its

@@ -1,9 +1,11 @@
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors.Backup;
+using ClusterActors.Core;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Backup.Custody;
+namespace ClusterActors.Backup.LocalStores;
 
 /// <summary>
 /// The stores that this worker keeps as custodian. Such a store is an adopted store with a marker file in <c>custody</c>. Its

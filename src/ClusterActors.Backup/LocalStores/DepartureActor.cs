@@ -1,14 +1,14 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Backup.Custody;
+namespace ClusterActors.Backup.LocalStores;
 
 /// <summary>
 /// Prepares a worker for leaving its fleet. It executes <c>decommission</c>, after which the leader moves the data. When the

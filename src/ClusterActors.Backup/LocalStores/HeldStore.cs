@@ -1,7 +1,8 @@
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Replication;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Backup.LocalStores;
 
 /// <summary>What this worker holds of one origin: its primary, a replica, or both while the primary changes.</summary>
 internal sealed record HeldStore

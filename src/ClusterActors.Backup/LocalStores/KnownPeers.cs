@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using ClusterActors.Replication;
 
-namespace ClusterActors.Actors.Backup.Custody;
+namespace ClusterActors.Backup.LocalStores;
 
 /// <summary>The other workers, as the primaries of local stores should see them. Immutable; time is passed in.</summary>
 internal sealed record KnownPeers

@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
 
-namespace ClusterActors.Actors.Gateway.Certificates;
+namespace ClusterActors.Core.Certificates;
 
 /// <summary>
 /// Polls the certificate files and applies renewed certificates to the client ports. If the files are unusable, the

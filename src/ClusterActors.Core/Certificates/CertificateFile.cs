@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ClusterActors.Protocol;
 
-namespace ClusterActors.Actors.Gateway.Certificates;
+namespace ClusterActors.Core.Certificates;
 
 /// <summary>The certificates and private keys of one file: PEM (RFC 7468), PFX (PKCS #12), or a single certificate or key in DER.</summary>
 internal sealed class CertificateFile

@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Gateway.Certificates;
+namespace ClusterActors.Core.Certificates;
 
 /// <summary>Reads files with certificates, keys or passwords.</summary>
 internal static class KeyFiles

@@ -1,6 +1,6 @@
 using System.Formats.Asn1;
 
-namespace ClusterActors.Actors.Gateway.Certificates;
+namespace ClusterActors.Core.Certificates;
 
 /// <summary>Looks at the ASN.1 structure of a key that .NET rejects, to tell a damaged key from an unsupported one.</summary>
 internal static class KeyStructure

@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace ClusterActors.Actors.Gateway.Certificates;
+namespace ClusterActors.Core.Certificates;
 
 /// <summary>
 /// Self-signed certificates that a server creates at startup. Identity is proven separately, so they need no distribution or

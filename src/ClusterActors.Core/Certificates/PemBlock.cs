@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.RegularExpressions;
 using ClusterActors.Protocol;
 
-namespace ClusterActors.Actors.Gateway.Certificates;
+namespace ClusterActors.Core.Certificates;
 
 /// <summary>One block of a PEM file (RFC 7468). Unlike .NET's reader, this one reports damaged blocks and their lines.</summary>
 /// <param name="Label">What the block holds, such as <c>CERTIFICATE</c>.</param>

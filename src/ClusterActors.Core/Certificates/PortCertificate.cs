@@ -8,7 +8,7 @@ using ClusterActors.Protocol;
 using ClusterActors.Store.Files;
 using ClusterActors.Transport.Tls;
 
-namespace ClusterActors.Actors.Gateway.Certificates;
+namespace ClusterActors.Core.Certificates;
 
 /// <summary>The TLS certificate of client ports, as loaded from its files.</summary>
 /// <param name="Role">The TLS options for a connection.</param>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Transport.Tls;
 
-namespace ClusterActors.Actors.Gateway.Certificates;
+namespace ClusterActors.Core.Certificates;
 
 /// <summary>The TLS configurations of all client ports. Thread-safe.</summary>
 internal sealed class ClientPortTls

@@ -1,6 +1,6 @@
 using Akka.Configuration;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>The node's defaults for Akka's own configuration. The user's <c>akka</c> section overrides them.</summary>
 internal static class AkkaReference

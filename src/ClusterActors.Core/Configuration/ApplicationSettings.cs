@@ -1,7 +1,8 @@
-using ClusterActors.Actors.Configuration.Hocon;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration.Hocon;
 using Microsoft.Extensions.Configuration;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>
 /// Reads the settings of a node inside an application whose own server has the connections. It has other defaults than a node

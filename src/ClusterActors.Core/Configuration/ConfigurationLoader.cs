@@ -1,5 +1,6 @@
 using Akka.Configuration;
-using ClusterActors.Actors.Configuration.Hocon;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Configuration.Hocon;
 using Microsoft.Extensions.Configuration;
 
 namespace ClusterActors.Actors.Configuration;

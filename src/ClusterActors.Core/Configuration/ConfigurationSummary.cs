@@ -1,5 +1,7 @@
 using System.Net;
-using ClusterActors.Actors.Gateway.Certificates;
+using ClusterActors.Core;
+using ClusterActors.Core.Certificates;
+using ClusterActors.Core.Configuration;
 
 namespace ClusterActors.Actors.Configuration;
 

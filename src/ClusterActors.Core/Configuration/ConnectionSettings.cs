@@ -1,3 +1,5 @@
+using ClusterActors.Core.Configuration;
+
 namespace ClusterActors.Actors.Configuration;
 
 /// <summary>Section <c>connection</c>: the limits of each connection, on client ports and on the cluster port.</summary>

@@ -1,9 +1,10 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Security.Cryptography;
-using ClusterActors.Actors.Configuration.Hocon;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration.Hocon;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Completes the settings of a node on PostgreSQL, which has no stable name, address or disk.</summary>
 internal static class DisposableNode

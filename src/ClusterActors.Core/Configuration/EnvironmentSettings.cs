@@ -1,7 +1,7 @@
-using ClusterActors.Actors.Configuration.Hocon;
+using ClusterActors.Core.Configuration.Hocon;
 using Microsoft.Extensions.Configuration;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>The option <c>--env</c>: settings in variables such as <c>ClusterActors__worker__threads</c>, as in a .NET host.</summary>
 internal static class EnvironmentSettings

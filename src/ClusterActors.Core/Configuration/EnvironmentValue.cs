@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>
 /// Reads the value of an environment variable as a shell or Docker Compose would read its line in an env file.

@@ -1,6 +1,7 @@
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Protocol.Partitions;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Section <c>fleetStore</c>. Replication follows the section <c>backup</c>.</summary>
 /// <param name="Partitions">The number of partitions of a new store. Key <c>partitions</c>.</param>

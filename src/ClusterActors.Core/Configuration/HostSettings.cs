@@ -1,9 +1,9 @@
 using System.Globalization;
-using ClusterActors.Actors.Configuration.Hocon;
+using ClusterActors.Core.Configuration.Hocon;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.EnvironmentVariables;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Reads settings from the configuration of a .NET host, such as appsettings.json or environment variables.</summary>
 internal static class HostSettings

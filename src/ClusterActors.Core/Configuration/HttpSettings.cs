@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Text;
+using ClusterActors.Core.Configuration;
 
 namespace ClusterActors.Actors.Configuration;
 

@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Gateway.Tokens;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Interprets <c>tokens.keys</c>, which names a file, a JWKS URL or a discovery URL.</summary>
 internal static class KeyLocation

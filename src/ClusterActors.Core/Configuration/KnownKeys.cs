@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Configuration.Hocon;
+using ClusterActors.Core.Configuration.Hocon;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>The keys of reference.hocon, for suggestions after a typo.</summary>
 internal sealed class KnownKeys

@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>The limits of leader election that settings are checked against.</summary>
 internal static class LeadershipLimits

@@ -1,7 +1,9 @@
 using Akka.Actor;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Reloading;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>
 /// The settings that a running node uses now. Only <see cref="Reloader"/> replaces them, and any thread may read them.
@@ -43,7 +45,7 @@ internal sealed class LiveSettings(NodeSettings initial)
     }
 }
 
-/// <summary>Asks a node to read its configuration again. The reply is a <see cref="Protocol.Messages.Reply"/>.</summary>
+/// <summary>Asks a node to read its configuration again. The reply is a <see cref="Reply"/>.</summary>
 /// <param name="Request">The request.</param>
 /// <param name="From">The caller's address, for the audit log.</param>
 internal sealed record ReloadOrder(ReloadRequest Request, string From) : INoSerializationVerificationNeeded;

@@ -1,5 +1,6 @@
 using System.Net;
 using Akka.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Actors.Configuration;

@@ -1,7 +1,8 @@
 using System.Net;
-using ClusterActors.Actors.Configuration.Hocon;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration.Hocon;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Builds <see cref="NodeSettings"/> from a configuration and collects all its errors.</summary>
 internal static class NodeSettingsReader

@@ -1,4 +1,6 @@
-namespace ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Configuration;
+
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Checks combinations of values that are each valid alone.</summary>
 internal static class NodeSettingsRules

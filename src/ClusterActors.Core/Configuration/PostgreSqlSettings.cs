@@ -1,7 +1,8 @@
 using System.Data.Common;
 using System.Text;
+using ClusterActors.Actors.Configuration;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Section <c>postgreSql</c>: the database of a fleet whose instances have no disk.</summary>
 /// <param name="ConnectionString">A secret, which must never be shown; empty without a database. Key <c>connectionString</c>.</param>

@@ -1,7 +1,8 @@
 using System.Globalization;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>
 /// The address for external clients, if it differs from the one that a worker listens on. Key <c>publicAddress</c>.

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
-using ClusterActors.Actors.Gateway.Tokens;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Protocol.Reloading;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Decides which changes of a configuration a running node applies, and which need a restart. Immutable.</summary>
 /// <param name="Next">The configuration to use from now on.</param>

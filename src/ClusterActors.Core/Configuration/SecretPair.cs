@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ClusterActors.Protocol.Access;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>The purposes for which a node has secrets.</summary>
 internal enum SecretKind

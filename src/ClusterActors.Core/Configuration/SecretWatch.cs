@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using ClusterActors.Actors.Configuration;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>
 /// Decides when changed secret files take effect. Their content counts only when two consecutive polls agree on it, because files

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Store.Files;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Configuration.Hocon;
+using ClusterActors.Core.Configuration.Hocon;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>The option <c>--set key=value</c>, or <c>--set key+=value</c> to append to a list.</summary>
 internal static class SetOption

@@ -3,10 +3,11 @@ using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
-using ClusterActors.Actors.Configuration.Hocon;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration.Hocon;
 using ClusterActors.Protocol.Access;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Parses setting values: numbers, durations, sizes, switches, choices and lists.</summary>
 internal static class SettingParsers

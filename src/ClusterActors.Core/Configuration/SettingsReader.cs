@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
-using ClusterActors.Actors.Configuration.Hocon;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration.Hocon;
 using ClusterActors.Protocol.Access;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>
 /// Reads the values of one section. An invalid value is recorded and replaced by its default, so that one pass finds all

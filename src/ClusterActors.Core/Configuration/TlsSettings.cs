@@ -1,4 +1,5 @@
-using ClusterActors.Actors.Gateway.Certificates;
+using ClusterActors.Core.Certificates;
+using ClusterActors.Core.Configuration;
 
 namespace ClusterActors.Actors.Configuration;
 

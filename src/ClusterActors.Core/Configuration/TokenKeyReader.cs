@@ -2,11 +2,11 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using ClusterActors.Actors.Gateway.Certificates;
+using ClusterActors.Core.Certificates;
 using ClusterActors.Protocol;
 using Microsoft.IdentityModel.Tokens;
 
-namespace ClusterActors.Actors.Gateway.Tokens;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Reads the public keys that verify tokens, from PEM (RFC 7468) or from a JSON Web Key Set (RFC 7517).</summary>
 internal sealed class TokenKeyReader

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Configuration.Hocon;
-using ClusterActors.Actors.Gateway.Tokens;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Configuration.Hocon;
 
 namespace ClusterActors.Actors.Configuration;
 

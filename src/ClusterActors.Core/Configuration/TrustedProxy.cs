@@ -1,7 +1,7 @@
 using System.Net;
-using ClusterActors.Actors.Configuration.Hocon;
+using ClusterActors.Core.Configuration.Hocon;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>How a trusted proxy reports the address of a client.</summary>
 internal enum ProxyKind

@@ -1,3 +1,5 @@
+using ClusterActors.Core.Configuration;
+
 namespace ClusterActors.Actors.Configuration;
 
 /// <summary>Section <c>worker</c>: how clients are served.</summary>

@@ -2,7 +2,7 @@ using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Transport.Listening;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Core.Hosting;
 
 /// <summary>Checks at startup that the process may open a socket for each client.</summary>
 internal static class DescriptorLimit

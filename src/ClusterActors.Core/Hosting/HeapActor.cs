@@ -2,7 +2,7 @@ using System.Runtime;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Core.Hosting;
 
 /// <summary>
 /// Returns memory to the operating system after a peak. .NET releases a little with each garbage collection, but an idle

@@ -3,8 +3,10 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Hosting;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Transport.Loops;
 using Microsoft.Extensions.DependencyInjection;
 

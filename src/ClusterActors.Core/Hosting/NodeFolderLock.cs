@@ -1,9 +1,10 @@
 using System.Runtime.InteropServices;
 using Akka.Event;
+using ClusterActors.Actors;
 using ClusterActors.Store.Files;
 using Microsoft.Win32.SafeHandles;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Core.Hosting;
 
 /// <summary>
 /// Locks a node's data directory for one process, because two processes with one ballot file could vote twice. The

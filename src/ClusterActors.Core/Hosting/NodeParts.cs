@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Core.Hosting;
 
 /// <summary>The objects that exist once per actor system, by type. This is the node's only Akka extension. Thread-safe.</summary>
 internal sealed class NodeParts : IExtension

@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using Akka;
 using Akka.Actor;
+using ClusterActors.Actors;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Core.Hosting;
 
 /// <summary>The stages in which a node starts, in their order. Within a stage, features run in the order in which they were added.</summary>
 internal enum StartStage

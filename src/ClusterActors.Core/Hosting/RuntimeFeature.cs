@@ -1,12 +1,14 @@
 using Akka.Event;
+using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Telemetry;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.Core.Worker;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Transport.Polling;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Core.Hosting;
 
 /// <summary>Starts what every node has: the lock of its folder, its event loops and its meter.</summary>
 internal sealed class RuntimeFeature : INodeFeature

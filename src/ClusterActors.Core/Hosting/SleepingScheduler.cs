@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
+using ClusterActors.Core.Hosting;
 
 namespace ClusterActors.Actors.Hosting;
 

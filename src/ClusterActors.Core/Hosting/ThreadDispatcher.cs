@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using Akka.Dispatch;
+using ClusterActors.Core;
 
 namespace ClusterActors.Actors.Hosting;
 

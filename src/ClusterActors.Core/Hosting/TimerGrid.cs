@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Core.Hosting;
 
 /// <summary>Chooses when timers fire. Each may be a little late, so that many fire with one wake-up.</summary>
 /// <param name="Tick">The most by which a single timer is late (<c>akka.scheduler.tick-duration</c>).</param>

@@ -1,6 +1,7 @@
 using System.Text;
 using Akka.Event;
 using Akka.Util;
+using ClusterActors.Core.Logs;
 using ClusterActors.Protocol;
 
 namespace ClusterActors.Actors.Logs;

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
 using Akka.Hosting.Logging;
+using ClusterActors.Core.Logs;
 using Microsoft.Extensions.Logging;
 using AkkaLevel = Akka.Event.LogLevel;
 
@@ -9,7 +10,7 @@ namespace ClusterActors.Actors.Logs;
 
 /// <summary>
 /// Forwards the log to the host's <see cref="ILogger"/>, with the named values and the actor's path as <c>ActorPath</c>. The
-/// category is the type that logs, as in <c>"Logging": { "LogLevel": { "ClusterActors.Actors.Manager": "Warning" } }</c>.
+/// category names the type that logs, as in <c>"Logging": { "LogLevel": { "ClusterActors.Actors.Manager": "Warning" } }</c>.
 /// </summary>
 internal sealed class HostLogger : UntypedActor, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
 {
@@ -42,10 +43,12 @@ internal sealed class HostLogger : UntypedActor, IRequiresMessageQueue<ILoggerMe
         }
     }
 
+    private ILogger CreateLogger(Type type) => LogCategories.Of(type) is { } category ? _factory.CreateLogger(category) : _factory.CreateLogger(type);
+
     private void Log(LogEvent entry)
     {
         if (!_loggers.TryGetValue(entry.LogClass, out var logger))
-            _loggers.Add(entry.LogClass, logger = _factory.CreateLogger(entry.LogClass));
+            _loggers.Add(entry.LogClass, logger = CreateLogger(entry.LogClass));
         var level = LevelOf(entry.LogLevel());
         if (!logger.IsEnabled(level))
             return;

@@ -1,6 +1,6 @@
 using Akka.Event;
 
-namespace ClusterActors.Actors.Logs;
+namespace ClusterActors.Core.Logs;
 
 /// <summary>Gives console lines their priority in systemd's journal, which otherwise files all of them as "info".</summary>
 internal static class Journal

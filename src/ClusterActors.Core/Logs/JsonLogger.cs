@@ -5,6 +5,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 using Akka.Event;
+using ClusterActors.Core.Logs;
 
 namespace ClusterActors.Actors.Logs;
 

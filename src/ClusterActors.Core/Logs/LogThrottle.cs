@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 
-namespace ClusterActors.Actors.Logs;
+namespace ClusterActors.Core.Logs;
 
 /// <summary>
 /// Rate-limits log lines that a remote peer can trigger, such as rejections. The first of a kind is logged immediately, and the

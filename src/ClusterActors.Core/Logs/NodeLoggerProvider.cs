@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 using AkkaLevel = Akka.Event.LogLevel;
 using HostLevel = Microsoft.Extensions.Logging.LogLevel;
 
-namespace ClusterActors.Actors.Logs;
+namespace ClusterActors.Core.Logs;
 
 /// <summary>Forwards a handler's <see cref="ILogger"/> output to the node's log.</summary>
 /// <param name="system">The node's actor system.</param>

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Logs;
+namespace ClusterActors.Core.Logs;
 
 /// <summary>
 /// The log level of each part of a node. A part is a top-level actor with its children, such as <c>manager</c>. Unlike

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 
-namespace ClusterActors.Actors.Telemetry;
+namespace ClusterActors.Core.Telemetry;
 
 /// <summary>
 /// Times handler calls: all of them while a listener is attached to the histogram, and a few after each report for the dashboard.

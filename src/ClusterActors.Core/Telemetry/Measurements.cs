@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 
-namespace ClusterActors.Actors.Telemetry;
+namespace ClusterActors.Core.Telemetry;
 
 /// <summary>
 /// Helpers for observable instruments, which read existing state on collection. Names and units follow OpenTelemetry's

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Akka.Actor;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 
-namespace ClusterActors.Actors.Telemetry;
+namespace ClusterActors.Core.Telemetry;
 
 /// <summary>
 /// A node's .NET meter <c>ClusterActors</c>. Components keep their own counters, which observable instruments read on

@@ -1,10 +1,10 @@
 using System.Globalization;
 using Akka.Event;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Worker.Commands;
+namespace ClusterActors.Core.Worker;
 
 /// <summary>
 /// Logs an audit line for each command, with its sender, the manager, and the old and new value. Lines for refused

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Worker.Commands;
+namespace ClusterActors.Core.Worker;
 
 /// <summary>An action that the <c>WorkerCommandQueue</c> has decided on.</summary>
 internal abstract record CommandEffect

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ClusterActors.Actors.Worker.Commands;
+namespace ClusterActors.Core.Worker;
 
 /// <summary>The settings that commands have overridden. Null means as configured. Port 0 stays any free port.</summary>
 internal sealed record WorkerChanges(int? Threads = null, int? ReaderWriters = null, ImmutableArray<int>? Ports = null)

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Worker;

@@ -1,7 +1,9 @@
 using Akka.Actor;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Worker;
+namespace ClusterActors.Core.Worker;
 
 /// <summary>
 /// Keys of the actors that a feature uses without knowing their type. This file has what the worker, its stores and its rooms
@@ -80,7 +82,7 @@ internal interface ISubscriberGroups
     void CheckLimits(IClient client, string name);
 }
 
-/// <summary>What features add to a worker. They add it before <see cref="Hosting.StartStage.Listen"/>.</summary>
+/// <summary>What features add to a worker. They add it before <see cref="StartStage.Listen"/>.</summary>
 internal sealed class WorkerAdditions
 {
     /// <summary>Add their figures to each report. They run on the reporter's thread.</summary>

@@ -1,20 +1,28 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
-using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Backup.Partitions;
-using ClusterActors.Actors.Backup.Planner;
-using ClusterActors.Actors.FleetStore;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Inventory;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Manager;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Hosting;
+using ClusterActors.Core;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Worker;
+using ClusterActors.FleetStore.Inventory;
+using ClusterActors.FleetStore.Links;
+using ClusterActors.FleetStore.Partitions;
+using ClusterActors.FleetStore.Placement;
+using ClusterActors.FleetStore.Routing;
+using ClusterActors.Gateway;
+using ClusterActors.Gateway.Links;
+using ClusterActors.Manager;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Links;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Hosting;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.FleetStore.Hosting;
 
 /// <summary>Starts the fleet store: a worker's router and partitions, and the planner and inventory that serve while the node leads.</summary>
 internal sealed class FleetStoreFeature : INodeFeature

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Inventory;
+namespace ClusterActors.FleetStore.Inventory;
 
 /// <summary>
 /// Decides which local stores must move: into custody when their worker is gone, back when it returns, and off a

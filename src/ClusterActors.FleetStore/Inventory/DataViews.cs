@@ -1,9 +1,9 @@
 using System.Globalization;
-using ClusterActors.Actors.Backup.Planner;
+using ClusterActors.FleetStore.Placement;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Partitions;
 
-namespace ClusterActors.Actors.Inventory;
+namespace ClusterActors.FleetStore.Inventory;
 
 /// <summary>Builds the view of all data (PROTOCOL.md section 4.15). Pure.</summary>
 internal static class DataViews

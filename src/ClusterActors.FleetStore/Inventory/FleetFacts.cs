@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Backup.Planner;
-using ClusterActors.Actors.Backup.Rules;
-using ClusterActors.Actors.Leadership.Registers;
+using ClusterActors.FleetStore.Placement;
+using ClusterActors.Manager.Leadership.Registers;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Inventory;
+namespace ClusterActors.FleetStore.Inventory;
 
 /// <summary>What the leader knows about the data of the fleet at one moment.</summary>
 /// <param name="Leader">Node id of the leader.</param>

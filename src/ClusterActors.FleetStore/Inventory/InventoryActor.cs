@@ -2,18 +2,20 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Planner;
-using ClusterActors.Actors.Backup.Rules;
-using ClusterActors.Actors.FleetStore;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Registers;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager;
+using ClusterActors.Core.Logs;
+using ClusterActors.FleetStore.Placement;
+using ClusterActors.FleetStore.Routing;
+using ClusterActors.Manager;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Leadership.Registers;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Inventory;
+namespace ClusterActors.FleetStore.Inventory;
 
 /// <summary>
 /// Keeps track of all data while this node is the leader. It serves the <see cref="InventoryRequest"/>s, publishes the view for

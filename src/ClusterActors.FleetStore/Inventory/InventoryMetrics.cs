@@ -1,9 +1,9 @@
 using System.Diagnostics.Metrics;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Inventory;
+namespace ClusterActors.FleetStore.Inventory;
 
 /// <summary>
 /// The instruments about the data of the whole fleet (<c>docs/reference/metrics.md</c>). Only the leader reports them, so a

@@ -1,7 +1,7 @@
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Inventory;
+namespace ClusterActors.FleetStore.Inventory;
 
 /// <summary>Describes a local store, its problem, and the action that the problem needs. Pure.</summary>
 internal static class LocalStoreViews

@@ -3,7 +3,7 @@ using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Links;
 
 /// <summary>
 /// One stream on a shared link. Its owner uses it like a link of its own. Messages to send go straight to the link, and other

@@ -1,14 +1,13 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication.Hosting;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Links;
 
 /// <summary>
 /// Keeps one link to each other worker, which carries the replication of all partitions and the forwarded requests in both

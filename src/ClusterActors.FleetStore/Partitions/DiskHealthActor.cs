@@ -1,9 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Planner;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.FleetStore.Placement;
+using ClusterActors.Gateway;
+using ClusterActors.Replication.Disk;
 
-namespace ClusterActors.Actors.Backup.Partitions;
+namespace ClusterActors.FleetStore.Partitions;
 
 /// <summary>
 /// Reports a stalled or full disk of the fleet store to the health checks. It reads only memory, so no disk can block it. It has one

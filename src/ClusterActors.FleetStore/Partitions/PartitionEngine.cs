@@ -1,11 +1,14 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Planner;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Actors;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.FleetStore.Placement;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Engine;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Backup.Partitions;
+namespace ClusterActors.FleetStore.Partitions;
 
 /// <summary>
 /// Opens and closes a worker's <see cref="StoreEngine"/>. Damage to it counts as a lost disk: its files are set aside, and the

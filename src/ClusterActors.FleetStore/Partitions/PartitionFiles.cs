@@ -1,10 +1,13 @@
 using System.Globalization;
 using System.Text.Json;
-using ClusterActors.Actors.Backup.Planner;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Core;
+using ClusterActors.FleetStore.Placement;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Engine;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Backup.Partitions;
+namespace ClusterActors.FleetStore.Partitions;
 
 /// <summary>
 /// A worker's directory of the fleet store: <c>placement.json</c>, and the <see cref="StoreEngine"/> with the partitions.

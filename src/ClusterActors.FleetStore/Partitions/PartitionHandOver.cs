@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Planner;
+using ClusterActors.FleetStore.Placement;
 
-namespace ClusterActors.Actors.Backup.Partitions;
+namespace ClusterActors.FleetStore.Partitions;
 
 /// <summary>
 /// Decides how long a stopping worker waits for its partitions to move, and logs what it leaves behind. It waits while the

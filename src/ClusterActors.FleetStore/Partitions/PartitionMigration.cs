@@ -1,9 +1,12 @@
 using Akka.Event;
+using ClusterActors.Actors;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Engine;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Files;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup.Partitions;
+namespace ClusterActors.FleetStore.Partitions;
 
 /// <summary>
 /// Moves stores that have a directory of their own, as the partitions of version 0.7 do, into the engine. A directory is removed

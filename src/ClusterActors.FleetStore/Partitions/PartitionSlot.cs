@@ -1,16 +1,19 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Planner;
-using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.FleetStore.Placement;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Engine;
+using ClusterActors.Replication.Hosting;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup.Partitions;
+namespace ClusterActors.FleetStore.Partitions;
 
 /// <summary>
 /// One partition on this worker: its primary, its replica, and the changes between the two. A store changes its role in place

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Backup.Planner;
+using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Data;
+using ClusterActors.FleetStore.Placement;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication;
 
-namespace ClusterActors.Actors.Backup.Partitions;
+namespace ClusterActors.FleetStore.Partitions;
 
 /// <summary>
 /// The partitions as the rest of this worker sees them. Each has a store for the life of the node, which refuses requests

@@ -2,21 +2,23 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Planner;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.Core.Worker;
+using ClusterActors.FleetStore.Placement;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Backup.Partitions;
+namespace ClusterActors.FleetStore.Partitions;
 
 /// <summary>
 /// Supervises this worker's partitions of the fleet store. It reports them to the leader, and does what the table in the reply

@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Planner;
-using ClusterActors.Actors.Backup.Rules;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.FleetStore.Placement;
+using ClusterActors.Replication;
+using ClusterActors.Replication.Hosting;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup.Partitions;
+namespace ClusterActors.FleetStore.Partitions;
 
 /// <summary>Configures a <see cref="PartitionsActor"/>.</summary>
 internal sealed record PartitionsOptions

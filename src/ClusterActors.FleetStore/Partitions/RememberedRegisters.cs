@@ -1,7 +1,7 @@
-using ClusterActors.Actors.Backup.Planner;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.FleetStore.Placement;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup.Partitions;
+namespace ClusterActors.FleetStore.Partitions;
 
 /// <summary>
 /// The newest entry of each partition's register that this worker has seen. The worker stores them with the table, so that the

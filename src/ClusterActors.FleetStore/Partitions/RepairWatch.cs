@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Backup.Partitions;
+namespace ClusterActors.FleetStore.Partitions;
 
 /// <summary>
 /// Decides when files that were refused are opened again. A failed disk operation is simply repeated. Damaged files are verified

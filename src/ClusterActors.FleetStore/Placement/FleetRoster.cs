@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ClusterActors.Actors.Backup.Planner;
+namespace ClusterActors.FleetStore.Placement;
 
 /// <summary>
 /// The value of the register <c>fleet-roster</c>, which tells a fleet that has two workers by plan from one that has lost its

@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Backup.Planner;
+namespace ClusterActors.FleetStore.Placement;
 
 /// <summary>
 /// The last part of a <see cref="PartitionPlanner"/> run. It spreads each partition over machines, then evens the number of

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup.Planner;
+namespace ClusterActors.FleetStore.Placement;
 
 /// <summary>One partition during one run of the <see cref="PartitionPlanner"/>: how it stands, and what has been decided so far.</summary>
 internal sealed class PartitionDraft

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 
-namespace ClusterActors.Actors.Backup.Planner;
+namespace ClusterActors.FleetStore.Placement;
 
 /// <summary>The result of a <see cref="PartitionPlanner"/> run.</summary>
 /// <param name="Rows">The decisions, for the workers.</param>

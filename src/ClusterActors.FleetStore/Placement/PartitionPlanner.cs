@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Core;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 
-namespace ClusterActors.Actors.Backup.Planner;
+namespace ClusterActors.FleetStore.Placement;
 
 /// <summary>
 /// Decides where the partitions of the fleet store go (rule B12). It knows two steps: building a replica, and making an

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Protocol.Partitions;
 
-namespace ClusterActors.Actors.Backup.Planner;
+namespace ClusterActors.FleetStore.Placement;
 
 /// <summary>
 /// Decides which partitions deserve a warning. The leader knows them only from reports, which lag during a start or a rollout, so a

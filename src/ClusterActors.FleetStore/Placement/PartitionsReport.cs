@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
-using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup.Planner;
+namespace ClusterActors.FleetStore.Placement;
 
 /// <summary>What a worker holds of the fleet store, as it reports to the leader (PROTOCOL.md section 4.14).</summary>
 /// <param name="Node">Node id of the worker.</param>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Backup.Planner;
+namespace ClusterActors.FleetStore.Placement;
 
 /// <summary>Publishes the planner's latest view for operators and metrics. Thread-safe.</summary>
 internal sealed class PlacementBoard

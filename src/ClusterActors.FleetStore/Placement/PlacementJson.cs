@@ -2,11 +2,12 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Core;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup.Planner;
+namespace ClusterActors.FleetStore.Placement;
 
 /// <summary>The JSON of reports, tables and the store's register (PROTOCOL.md section 4.14). Unknown members are ignored.</summary>
 internal static class PlacementJson

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text.Json.Serialization;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Replication;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup.Planner;
+namespace ClusterActors.FleetStore.Placement;
 
 /// <summary>
 /// Where the partitions of the fleet store are and should be: the leader's reply to a <see cref="PartitionsReport"/>

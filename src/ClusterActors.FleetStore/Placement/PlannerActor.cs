@@ -2,15 +2,16 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Registers;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Leadership.Registers;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup.Planner;
+namespace ClusterActors.FleetStore.Placement;
 
 /// <summary>
 /// Runs the <see cref="PartitionPlanner"/> while this node is the leader. It answers each worker's report with the placement

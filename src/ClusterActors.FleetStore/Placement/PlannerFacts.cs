@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup.Planner;
+namespace ClusterActors.FleetStore.Placement;
 
 /// <summary>What the leader knows when it plans: the workers' reports and the partitions' registers.</summary>
 internal sealed record PlannerFacts

@@ -1,6 +1,6 @@
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup.Planner;
+namespace ClusterActors.FleetStore.Placement;
 
 /// <summary>
 /// Checks the partitions' registers against what the workers remember, because the voters' disks can be lost or go back in

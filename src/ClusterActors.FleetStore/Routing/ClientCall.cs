@@ -1,10 +1,10 @@
 using System.Buffers;
-using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication.Sessions;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>A request of a client of handler <c>store</c> whose reply is deferred.</summary>
 /// <param name="request">The request.</param>

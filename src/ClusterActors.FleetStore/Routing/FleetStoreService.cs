@@ -5,8 +5,9 @@ using ClusterActors.Actors.Data;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication.Sessions;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>The <see cref="IFleetStore"/> of a node. It checks arguments, and turns responses into results and exceptions.</summary>
 internal sealed class FleetStoreService(StoreRouter router, bool failsFast = false) : IFleetStore

@@ -1,14 +1,13 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
-using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Backup.Partitions;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.FleetStore.Partitions;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication.Hosting;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>
 /// Serves the requests that another worker or an operator forwards on one link (PROTOCOL.md section 4.14). It has one behavior,

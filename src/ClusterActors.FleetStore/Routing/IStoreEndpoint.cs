@@ -1,6 +1,6 @@
 using ClusterActors.Protocol.Partitions;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>Executes requests within this process. It sends its owner <see cref="PartitionEndpoint.Responded"/> when there are responses.</summary>
 internal interface IStoreEndpoint : IDisposable

@@ -3,13 +3,14 @@ using System.Text;
 using System.Text.Unicode;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Backup.Partitions;
 using ClusterActors.Actors.Data;
+using ClusterActors.FleetStore.Partitions;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication;
+using ClusterActors.Replication.Sessions;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>
 /// Executes the requests of one caller on this worker's partitions. The caller is another worker's link or this worker's own

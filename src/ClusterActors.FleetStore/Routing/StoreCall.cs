@@ -1,6 +1,6 @@
 using ClusterActors.Protocol.Partitions;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>A request on its way through the <see cref="StoreRouterActor"/>, which owns it until it completes.</summary>
 /// <param name="request">The request. With <see cref="StoreRequest.AnyPartition"/>, the router finds the partition by the key.</param>

@@ -1,6 +1,7 @@
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Worker;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>The built-in handler <c>store</c>. It serves the fleet store with the protocol of handler <c>data</c> (PROTOCOL.md section 8).</summary>
 internal sealed class StoreHandler(StoreRouter router) : IBusinessHandler, IRunsOnStoreLoop

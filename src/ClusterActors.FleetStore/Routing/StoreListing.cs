@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Partitions;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>Merges the sorted lists of all partitions into one. It holds one page per partition.</summary>
 internal static class StoreListing

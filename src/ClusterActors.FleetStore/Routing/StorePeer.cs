@@ -5,7 +5,7 @@ using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Partitions;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>A worker to which the router sends requests, and the calls that wait for its responses. Not thread-safe.</summary>
 /// <param name="node">Its node id.</param>

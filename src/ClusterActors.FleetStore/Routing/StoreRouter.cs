@@ -1,11 +1,11 @@
 using System.Text.Unicode;
 using Akka.Actor;
-using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Backup.Partitions;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Worker;
+using ClusterActors.FleetStore.Partitions;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>
 /// The entrance to the fleet store on one worker. It admits calls up to a limit, and queues them for the

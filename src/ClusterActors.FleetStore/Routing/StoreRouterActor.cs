@@ -2,17 +2,16 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Backup.Partitions;
-using ClusterActors.Actors.Backup.Planner;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
+using ClusterActors.FleetStore.Partitions;
+using ClusterActors.FleetStore.Placement;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication.Hosting;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>
 /// Sends each call to the primary of its partition, on this worker or over a link. A request that certainly did nothing is

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
-using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication;
+using ClusterActors.Replication.Sessions;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>
 /// One client of the <c>store</c> handler. Replies are sent in request order. Gets, puts and removes run concurrently, except

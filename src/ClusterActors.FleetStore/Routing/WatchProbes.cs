@@ -1,6 +1,6 @@
 using ClusterActors.Protocol.Partitions;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>
 /// Finds watched partitions whose changes no longer arrive. Silence proves nothing, so it reads from each one regularly. A read

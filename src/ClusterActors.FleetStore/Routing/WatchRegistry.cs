@@ -1,7 +1,7 @@
-using ClusterActors.Actors.Data;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication.Sessions;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>Receives the changes of its watches, on the router's thread. Implementations must not block or throw.</summary>
 internal interface IStoreWatcher

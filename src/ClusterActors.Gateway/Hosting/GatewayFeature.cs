@@ -3,17 +3,20 @@ using System.Net;
 using Akka.Actor;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Certificates;
-using ClusterActors.Actors.Gateway.Clients;
-using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Actors.Hosting;
+using ClusterActors.Core;
+using ClusterActors.Core.Certificates;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.Protocol.Reloading;
 using ClusterActors.Transport.Listening;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Transport.Tls;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Gateway.Hosting;
 
 /// <summary>Creates the gateway before all features that use it, and lets it listen after they have added their routes.</summary>
 internal sealed class GatewayFeature : INodeFeature
@@ -54,7 +57,7 @@ internal sealed class GatewayFeature : INodeFeature
         Access = new AccessPolicy(() => live.Current.Security, settings.Compat.Peers),
         ClusterTls = settings.Security.Secret is null ? null : new TlsRole.Listener(OwnCertificate.Create(), TakesPlain: true),
         ClientPortTls = new ClientPortTls(settings.Tls),
-        CshBBrainAllocationReplies = settings.Compat.AllocationReply == Configuration.AllocationReply.CshBBrain,
+        CshBBrainAllocationReplies = settings.Compat.AllocationReply == AllocationReply.CshBBrain,
     };
 
     public void Start(StartStage stage, NodeContext node)

@@ -2,12 +2,13 @@ using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Reloading;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Gateway.Hosting;
 
 /// <summary>
 /// Changes the settings of a running node. It reads the whole configuration on a <see cref="ReloadOrder"/>, and polls the files of

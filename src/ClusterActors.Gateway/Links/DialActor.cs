@@ -2,10 +2,11 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
 using Akka.Actor;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Dialing;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Gateway.Links;
 
 /// <summary>
 /// Makes one attempt to open a link, and then watches the link. The parent receives <see cref="LinkEvents.Opened"/> on

@@ -1,12 +1,13 @@
 using System.Globalization;
 using Akka.Actor;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Gateway.Links;
 
 /// <summary>
 /// A link that this node dialed to exchange data with another worker (PROTOCOL.md section 4.11). After the handshake, it

@@ -1,9 +1,12 @@
 using Akka.Actor;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
+using ConnectionSettings = ClusterActors.Transport.Connections.ConnectionSettings;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Gateway.Links;
 
 /// <summary>
 /// Passes the exchange requests of an accepted link to this node's handler (PROTOCOL.md section 4.11), and writes the
@@ -52,7 +55,7 @@ internal sealed class ExchangeRequestHandler(IActorRef? exchange, Connection con
         if (_open++ == 0)
             connection.Settings = Bounds(connection.Settings, MaxPending, maxMessageBytes);
         if (request is { Node: { } node, Address: { } address } && PeerAddress.Of(address, connection.Remote.Address) is { Port: > 0 } peer)
-            exchange!.Tell(new ExchangeEvents.PeerConnected(node, new Configuration.HostAndPort(peer.Ip, peer.Port)), self);
+            exchange!.Tell(new ExchangeEvents.PeerConnected(node, new HostAndPort(peer.Ip, peer.Port)), self);
         exchange!.Tell(new ExchangeLinkEvents.RequestReceived(self, request.Node ?? connection.Remote.ToString(), request), self);
     }
 

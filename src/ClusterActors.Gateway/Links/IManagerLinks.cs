@@ -1,8 +1,9 @@
 using Akka.Actor;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Gateway.Links;
 
 /// <summary>What the gateway needs from the way in which its fleet is led: who leads, and the actors of the links between servers.</summary>
 internal interface IManagerLinks

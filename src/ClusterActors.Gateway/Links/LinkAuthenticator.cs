@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Net;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Backup;
@@ -14,7 +14,7 @@ using ClusterActors.Protocol.Reloading;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Gateway.Links;
 
 /// <summary>Defines which messages need which scope, and which secret proves each scope (PROTOCOL.md section 6).</summary>
 /// <param name="security">Returns the current secrets, and whether they are required.</param>

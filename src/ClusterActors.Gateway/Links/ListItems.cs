@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Unicode;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Gateway.Links;
 
 /// <summary>Items of the lists in link messages. The separators <c>% , =</c> are escaped as <c>%XX</c>, so split first, then decode.</summary>
 internal static class ListItems

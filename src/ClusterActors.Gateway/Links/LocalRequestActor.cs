@@ -1,7 +1,8 @@
 using Akka.Actor;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Gateway.Links;
 
 /// <summary>
 /// Serves one request from this node to itself, and replies as a remote link would. It stops after the reply or the caller's

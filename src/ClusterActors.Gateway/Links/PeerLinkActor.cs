@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Frames;
@@ -6,7 +7,7 @@ using ClusterActors.Protocol.Handshake;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Gateway.Links;
 
 /// <summary>
 /// A replication link that this node dialed to another worker (PROTOCOL.md section 4.10). It performs the handshake and

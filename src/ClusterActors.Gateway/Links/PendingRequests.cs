@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Gateway.Links;
 
 /// <summary>Requests to other servers that are waiting for replies, in the order in which they were sent.</summary>
 /// <param name="Capacity">The maximum number of pending requests.</param>

@@ -1,11 +1,12 @@
 using System.Globalization;
 using Akka.Actor;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Gateway.Links;
 
 /// <summary>Sends this node's requests to other servers. A request to the leader gets exactly one reply or a timeout.</summary>
 internal sealed class QuestionsActor : UntypedActor, IWithTimers

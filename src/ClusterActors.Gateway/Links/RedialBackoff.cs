@@ -1,6 +1,6 @@
 using ClusterActors.Protocol;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Gateway.Links;
 
 /// <summary>
 /// Exponential backoff with jitter for redialing a manager. A link that lasted less than the pause before it counts as a

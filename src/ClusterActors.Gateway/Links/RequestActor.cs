@@ -1,15 +1,16 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway.Certificates;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Telemetry;
+using ClusterActors.Core.Certificates;
+using ClusterActors.Core.Logs;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Gateway.Links;
 
 /// <summary>
 /// An accepted connection that carries requests: a link to the cluster port (PROTOCOL.md sections 1 to 5), or a client on the

@@ -4,7 +4,7 @@ using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Gateway.Links;
 
 /// <summary>
 /// Maps requests to the actors that serve them. Accepted links and a node's link to itself use the same table. Features fill it

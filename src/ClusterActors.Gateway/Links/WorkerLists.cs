@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Gateway.Links;
 
 /// <summary>
 /// The answer to action 73 (PROTOCOL.md section 4.9): whether the registry is settled, and the workers as <c>node=address,node=address</c>, encoded as in

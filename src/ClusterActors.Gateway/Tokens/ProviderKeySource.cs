@@ -1,10 +1,11 @@
 using System.Text.Json;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway.Certificates;
+using ClusterActors.Core.Certificates;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol;
 using Microsoft.IdentityModel.Protocols;
 
-namespace ClusterActors.Actors.Gateway.Tokens;
+namespace ClusterActors.Gateway.Tokens;
 
 /// <summary>
 /// Fetches keys from an identity provider, by a JWKS URL or by discovery. <see cref="ConfigurationManager{T}"/> decides

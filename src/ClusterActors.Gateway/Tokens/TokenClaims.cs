@@ -6,7 +6,7 @@ using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
-namespace ClusterActors.Actors.Gateway.Tokens;
+namespace ClusterActors.Gateway.Tokens;
 
 /// <summary>Converts the payload of a verified token into the forms that handlers see.</summary>
 internal static class TokenClaims

@@ -5,10 +5,11 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Configuration;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
-namespace ClusterActors.Actors.Gateway.Tokens;
+namespace ClusterActors.Gateway.Tokens;
 
 /// <summary>Admits clients that have a valid JSON Web Token (RFC 7519). Safe to call from many threads.</summary>
 internal sealed class TokenGate : IClientGate

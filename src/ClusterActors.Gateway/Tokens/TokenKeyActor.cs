@@ -3,11 +3,12 @@ using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
 using Microsoft.IdentityModel.Tokens;
 
-namespace ClusterActors.Actors.Gateway.Tokens;
+namespace ClusterActors.Gateway.Tokens;
 
 /// <summary>
 /// Keeps the keys that verify tokens up to date. It polls their source, and refreshes them when a token has an unknown

@@ -1,13 +1,15 @@
 using System.Globalization;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Core.Logs;
+using ClusterActors.Gateway.Links;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Actors.Manager.ManagerEvents;
 
-namespace ClusterActors.Actors.Manager.Commands;
+namespace ClusterActors.Manager.Commands;
 
 /// <summary>Completes commands when the worker replies, its link closes, or the timeout expires.</summary>
 internal static class CommandCompletion

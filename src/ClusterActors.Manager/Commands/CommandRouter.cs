@@ -3,10 +3,12 @@ using System.Globalization;
 using System.Text;
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Manager.Commands;
+namespace ClusterActors.Manager.Commands;
 
 /// <summary>Maps links and tickets to actors, and delivers command effects. Only the manager actor uses it.</summary>
 /// <param name="authority">The leadership actor. It forwards a command only while this node is the leader.</param>

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Gateway;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Leadership.Rules;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Manager.Hosting;
 
 /// <summary>
 /// Decides whether a node is a working part of its fleet, so that an orchestrator may stop the next one. A starting node must

@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
+using ClusterActors.Gateway;
+using ClusterActors.Manager.Leadership;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Manager.Hosting;
 
 /// <summary>
 /// Keeps <see cref="Readiness.FleetProblem"/> and the impairments of a fleet on a database current, as <see cref="FleetContact"/>

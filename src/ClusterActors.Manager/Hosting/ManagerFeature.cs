@@ -1,19 +1,24 @@
 using Akka.Actor;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Database;
-using ClusterActors.Actors.Leadership.Files;
-using ClusterActors.Actors.Manager;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Hosting;
+using ClusterActors.Core;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
+using ClusterActors.Gateway.Links;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Leadership.Database;
+using ClusterActors.Manager.Leadership.Files;
+using ClusterActors.Manager.Links;
+using ClusterActors.Manager.Registry;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Manager.Hosting;
 
 /// <summary>Starts leader election and the manager, and routes their requests.</summary>
 internal sealed class ManagerFeature : INodeFeature
 {
-    public static Manager.ManagerSettings ToManager(NodeSettings settings) => new()
+    public static ClusterActors.Actors.Manager.ManagerSettings ToManager(NodeSettings settings) => new()
     {
         Node = settings.Node,
         LeaseTime = settings.Allocation.LeaseTime,

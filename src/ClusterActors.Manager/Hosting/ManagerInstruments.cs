@@ -1,11 +1,11 @@
 using System.Diagnostics.Metrics;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Gateway;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
-using static ClusterActors.Actors.Telemetry.Measurements;
+using static ClusterActors.Core.Telemetry.Measurements;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Manager.Hosting;
 
 /// <summary>The observable instruments of the manager and of leadership.</summary>
 internal static class ManagerInstruments

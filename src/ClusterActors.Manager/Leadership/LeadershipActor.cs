@@ -2,14 +2,14 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership.Database;
-using ClusterActors.Actors.Leadership.Files;
-using ClusterActors.Actors.Leadership.Registers;
-using ClusterActors.Actors.Leadership.Rules;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
+using ClusterActors.Manager.Leadership.Database;
+using ClusterActors.Manager.Leadership.Files;
+using ClusterActors.Manager.Leadership.Registers;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Leadership;
+namespace ClusterActors.Manager.Leadership;
 
 /// <summary>
 /// Runs this node's voter, candidate, leader and worker fence. It feeds messages, file results and time to

@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership.Database;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Core;
+using ClusterActors.Manager.Leadership.Database;
+using ClusterActors.Manager.Leadership.Rules;
 
-namespace ClusterActors.Actors.Leadership;
+namespace ClusterActors.Manager.Leadership;
 
 /// <summary>
 /// Announces the gate's newest state to other servers and to this node's gateway and manager. Used by one actor only.

@@ -4,10 +4,11 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Leadership;
+namespace ClusterActors.Manager.Leadership;
 
 /// <summary>Commands for the <see cref="LeadershipActor"/>.</summary>
 internal static class LeadershipCommands
@@ -22,7 +23,7 @@ internal static class LeadershipCommands
 
     /// <summary>
     /// Sends a command on a worker's link if this node may command the worker now. Otherwise the sender receives
-    /// <see cref="Manager.ManagerEvents.CommandAnswered"/> with the reason. A CshBBrain worker does not support epochs.
+    /// <see cref="ManagerEvents.CommandAnswered"/> with the reason. A CshBBrain worker does not support epochs.
     /// </summary>
     public sealed record Order(IActorRef Link, LinkId Id, PeerKind Kind, CommandRequest Request) : INoSerializationVerificationNeeded;
 

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ClusterActors.Actors.Leadership.Registers;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Core;
+using ClusterActors.Manager.Leadership.Registers;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Leadership;
+namespace ClusterActors.Manager.Leadership;
 
 /// <summary>
 /// Lets any thread check, without blocking, whether this node may act as leader, whether a command may still run, and which

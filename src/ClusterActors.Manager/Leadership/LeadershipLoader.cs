@@ -1,11 +1,11 @@
 using System.Globalization;
 using Akka.Event;
-using ClusterActors.Actors.Leadership.Database;
-using ClusterActors.Actors.Leadership.Files;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Manager.Leadership.Database;
+using ClusterActors.Manager.Leadership.Files;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Leadership;
+namespace ClusterActors.Manager.Leadership;
 
 /// <summary>Builds a node's first state from its files and new random ids.</summary>
 internal static class LeadershipLoader

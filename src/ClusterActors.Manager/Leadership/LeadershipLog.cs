@@ -1,7 +1,7 @@
 using Akka.Event;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Manager.Leadership.Rules;
 
-namespace ClusterActors.Actors.Leadership;
+namespace ClusterActors.Manager.Leadership;
 
 /// <summary>Logs leadership events. A recurring problem is logged at most once a minute. Used by one actor only.</summary>
 internal sealed class LeadershipLog(ILoggingAdapter log, string node)

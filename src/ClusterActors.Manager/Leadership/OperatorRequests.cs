@@ -1,12 +1,13 @@
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Leadership.Rules;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Logs;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Leadership;
+namespace ClusterActors.Manager.Leadership;
 
 /// <summary>
 /// Tracks the operators' pending leadership requests. One handover and one takeover may run at a time, and further ones are
@@ -330,7 +331,7 @@ internal sealed record Handover(string Node, string Target, TimeSpan Since, Time
     /// <summary>Builds the reply that names the new leader.</summary>
     public static Reply Done(string node, string name, long epoch, TimeSpan took)
     {
-        var (host, port) = Configuration.HostAndPort.TryParse(name, out var address) ? (address.Host, address.Port) : (name, 0);
+        var (host, port) = HostAndPort.TryParse(name, out var address) ? (address.Host, address.Port) : (name, 0);
         return Reply.Done(
             new Parameter("node", node),
             new Parameter("ip", host),

@@ -1,12 +1,12 @@
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Leadership.Rules;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Leadership;
+namespace ClusterActors.Manager.Leadership;
 
 /// <summary>
 /// Adds or removes one voter for an operator (A14). It stores the next voter set in a register, passes it to its parent, and

@@ -1,9 +1,9 @@
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Leadership;
+namespace ClusterActors.Manager.Leadership;
 
 /// <summary>The leader's next step in adding or removing a voter.</summary>
 internal abstract record VoterChangeStep

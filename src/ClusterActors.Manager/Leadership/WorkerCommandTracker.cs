@@ -2,13 +2,13 @@ using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership.Rules;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager;
-using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Worker;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Leadership;
+namespace ClusterActors.Manager.Leadership;
 
 /// <summary>
 /// Tracks the manager's commands from the leadership check until they reach their link. A command for a newly connected

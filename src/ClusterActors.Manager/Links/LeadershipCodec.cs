@@ -1,11 +1,12 @@
 using Akka.Actor;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Registers;
+using ClusterActors.Gateway;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Leadership.Registers;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>Sends and receives the leadership messages of one link (PROTOCOL.md section 4.5).</summary>
 /// <param name="authority">Receives incoming messages; null if this node takes no part in leadership.</param>

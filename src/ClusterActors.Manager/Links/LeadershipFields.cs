@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Leadership.Registers;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Manager.Leadership.Registers;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>
 /// Reads the parameters of a leadership note (PROTOCOL.md section 4.5). It never throws. A missing or invalid parameter

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Gateway.Links;
+using ClusterActors.Manager.Leadership.Rules;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>
 /// The list formats of actions 60-69 (PROTOCOL.md section 4.5). A table is <c>address=number:id,address=number:id</c>, and

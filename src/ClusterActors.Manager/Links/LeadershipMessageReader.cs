@@ -1,10 +1,10 @@
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Registers;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Leadership.Registers;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>Parses leadership notes (actions 60-69 and 49, PROTOCOL.md sections 4.5 and 4.8). The input is untrusted.</summary>
 internal static class LeadershipMessageReader

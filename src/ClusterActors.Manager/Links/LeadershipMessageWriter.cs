@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Registers;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Leadership.Registers;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>Serializes leadership messages as notes (actions 60-69 and 49, PROTOCOL.md sections 4.5 and 4.8).</summary>
 internal static class LeadershipMessageWriter

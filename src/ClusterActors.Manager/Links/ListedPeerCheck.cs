@@ -1,7 +1,7 @@
-using ClusterActors.Actors.Leadership;
+using ClusterActors.Manager.Leadership;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>
 /// In a fleet on a database, keeps the node that has dialed a link out of the fleet until this node has seen it write to the same

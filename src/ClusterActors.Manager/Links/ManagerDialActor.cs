@@ -1,10 +1,13 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Logs;
+using ClusterActors.Gateway;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Frames;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>
 /// Maintains the link to one manager and never gives up. States: Dialing (until the link opens or fails), Linked (until it

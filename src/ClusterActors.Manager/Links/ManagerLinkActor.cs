@@ -1,15 +1,18 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
+using ClusterActors.Core.Logs;
+using ClusterActors.Gateway;
+using ClusterActors.Gateway.Links;
+using ClusterActors.Manager.Leadership;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>
 /// An accepted link as the manager sees it. Reports and leadership messages arrive on it. On a reporting link the manager's

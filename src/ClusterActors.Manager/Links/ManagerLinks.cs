@@ -1,9 +1,12 @@
 using Akka.Actor;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
+using ClusterActors.Gateway.Links;
+using ClusterActors.Manager.Leadership;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>Connects the gateway's links to this node's manager and its leadership actor.</summary>
 /// <param name="Manager">This node's manager, if it is or becomes one.</param>

@@ -1,11 +1,14 @@
 using System.Buffers;
 using System.Globalization;
 using Akka.Actor;
-using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
+using ClusterActors.Gateway;
+using ClusterActors.Gateway.Links;
+using ClusterActors.Manager.Leadership;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>Routes requests to this node's manager and leadership actor, and to other actors that serve only on the leader.</summary>
 /// <param name="links">The manager and its leadership.</param>

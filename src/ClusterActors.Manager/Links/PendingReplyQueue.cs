@@ -1,6 +1,6 @@
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>
 /// The pending replies of a link. Replies to requests without <c>seq</c> are sent in request order, and the others as

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ClusterActors.Actors.Leadership.Registers;
+using ClusterActors.Gateway.Links;
+using ClusterActors.Manager.Leadership.Registers;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>
 /// The list of registers inside action 49 (PROTOCOL.md section 4.8): <c>name=epoch:revision:value,name=epoch:revision:value</c>, encoded as in

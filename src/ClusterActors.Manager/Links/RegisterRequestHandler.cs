@@ -1,8 +1,9 @@
 using Akka.Actor;
-using ClusterActors.Actors.Leadership;
+using ClusterActors.Gateway.Links;
+using ClusterActors.Manager.Leadership;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>
 /// Passes a link's register requests to this node's leadership actor (PROTOCOL.md section 4.8), and returns the replies

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using ClusterActors.Actors.Manager;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>
 /// Batches the reports that one lane's links pass to the manager. The first report is sent immediately and starts a pause.

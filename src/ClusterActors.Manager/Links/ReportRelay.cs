@@ -1,6 +1,6 @@
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>
 /// Paces a link's reports to the manager: at most one in flight, and no faster than the manager can use them. Faster

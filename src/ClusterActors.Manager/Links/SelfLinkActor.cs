@@ -2,13 +2,16 @@ using System.Net;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
+using ClusterActors.Core.Logs;
+using ClusterActors.Gateway;
+using ClusterActors.Gateway.Links;
+using ClusterActors.Manager.Leadership;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway.Links;
+namespace ClusterActors.Manager.Links;
 
 /// <summary>
 /// The in-process link of a server that is both manager and worker. It passes reports to the manager, commands to the

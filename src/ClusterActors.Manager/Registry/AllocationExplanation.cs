@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Core;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>Explains an allocation, server by server.</summary>
 internal static class AllocationExplanation

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Core;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Actors.Manager.ManagerQueries;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>Chooses the worker for a client.</summary>
 /// <remarks>

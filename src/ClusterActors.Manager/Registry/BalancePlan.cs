@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using ClusterActors.Actors.Manager;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>One worker in a <see cref="BalancePlan"/>.</summary>
 /// <param name="Node">Its node id.</param>

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Manager;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>A lease that its client has not presented yet.</summary>
 /// <param name="Token">The lease token.</param>

@@ -1,8 +1,9 @@
 using System.Globalization;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Manager;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>Whether a server can be allocated to and, if not, the first reason against it.</summary>
 internal enum Eligibility

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Manager.Leadership;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>The recent fleet events that this manager saw (PROTOCOL.md section 4.3). They are for display only.</summary>
 internal sealed record FleetEvents

@@ -2,11 +2,14 @@ using System.Collections.Immutable;
 using System.Globalization;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Core;
+using ClusterActors.Manager.Leadership;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Actors.Manager.ManagerQueries;
+using ManagerSettings = ClusterActors.Actors.Manager.ManagerSettings;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>Builds this node's view of leadership (PROTOCOL.md section 4.3).</summary>
 internal static class LeaderViews

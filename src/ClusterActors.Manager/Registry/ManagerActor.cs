@@ -2,14 +2,16 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Manager.Commands;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Core;
+using ClusterActors.Core.Logs;
+using ClusterActors.Manager.Commands;
+using ClusterActors.Manager.Leadership;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Actors.Manager.ManagerEvents;
 using static ClusterActors.Actors.Manager.ManagerQueries;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>
 /// Maintains the registry of servers, allocates workers to clients, and forwards operators' commands to workers. Pure functions

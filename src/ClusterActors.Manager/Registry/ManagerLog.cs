@@ -1,11 +1,12 @@
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Manager.Commands;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Core.Logs;
+using ClusterActors.Manager.Commands;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Actors.Manager.ManagerQueries;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>Every line that the manager logs.</summary>
 internal static class ManagerLog

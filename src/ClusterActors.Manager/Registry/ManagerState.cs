@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Manager.Commands;
+using ClusterActors.Manager.Commands;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Actors.Manager.ManagerEvents;
 

@@ -1,9 +1,10 @@
 using Akka.Actor;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Actors.Manager.ManagerQueries;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>The manager's counters and latest state, for metrics. Only the manager writes them; any thread can read.</summary>
 internal sealed class ManagerStatistics

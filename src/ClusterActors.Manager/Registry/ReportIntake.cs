@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Globalization;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Core;
 using static ClusterActors.Actors.Manager.ManagerEvents;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>Applies a report to the registry.</summary>
 /// <remarks>

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using ClusterActors.Actors.Manager;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>A registered server: its latest report, its link and its leases. Times are on the manager's clock.</summary>
 internal sealed record ServerEntry

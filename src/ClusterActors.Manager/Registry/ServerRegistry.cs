@@ -2,6 +2,8 @@ using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Core;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol;
 using static ClusterActors.Actors.Manager.ManagerEvents;
 

@@ -2,15 +2,14 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Hosting;
-using ClusterActors.Actors.Membership;
-using ClusterActors.Actors.Membership.Leases;
+using ClusterActors.Membership.Leases;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using ServiceProvider = Microsoft.Extensions.DependencyInjection.ServiceProvider;
 
-namespace ClusterActors.Actors.FleetActors;
+namespace ClusterActors.Membership.FleetActors;
 
 /// <summary>
 /// Starts the user's actors in each membership system of the node. Akka.Hosting expects one actor system per container, so each

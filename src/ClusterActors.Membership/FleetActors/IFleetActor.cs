@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Hosting;
-using ClusterActors.Actors.FleetActors;
+using ClusterActors.Membership.FleetActors;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 

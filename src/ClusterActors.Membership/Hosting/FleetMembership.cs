@@ -1,13 +1,16 @@
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Membership;
-using ClusterActors.Actors.Membership.Leases;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
+using ClusterActors.Manager;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Membership.Leases;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Membership.Hosting;
 
 /// <summary>Starts the node's membership in the fleet's Akka.Cluster, with the workloads that run in it, and ends it.</summary>
 /// <param name="node">The node.</param>

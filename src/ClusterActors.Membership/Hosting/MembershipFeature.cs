@@ -1,12 +1,16 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
-using ClusterActors.Actors.FleetActors;
+using ClusterActors.Actors;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Links;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Membership;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Gateway;
+using ClusterActors.Gateway.Links;
+using ClusterActors.Membership.FleetActors;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Membership.Hosting;
 
 /// <summary>Makes a node a member of the fleet's Akka.Cluster, and answers other servers' queries for that cluster.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The termination of the node's actor system disposes of it.")]

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ClusterActors.Actors.Membership.Leases;
+namespace ClusterActors.Membership.Leases;
 
 /// <summary>A member that has not been downed, as the leader sees it.</summary>
 /// <param name="IsHost">Whether it runs rooms or users' actors.</param>

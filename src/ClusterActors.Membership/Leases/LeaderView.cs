@@ -1,6 +1,6 @@
-using ClusterActors.Actors.Leadership;
+using ClusterActors.Manager.Leadership;
 
-namespace ClusterActors.Actors.Membership.Leases;
+namespace ClusterActors.Membership.Leases;
 
 /// <summary>What the membership needs to know about the election, at one moment.</summary>
 /// <param name="Epoch">The epoch at which this node may act as leader; null if it may not.</param>

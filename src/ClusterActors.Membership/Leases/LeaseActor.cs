@@ -3,10 +3,10 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
 using Akka.Remote;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
 using Cluster = Akka.Cluster.Cluster;
 
-namespace ClusterActors.Actors.Membership.Leases;
+namespace ClusterActors.Membership.Leases;
 
 /// <summary>
 /// Renews this member's lease, replies to the other members' requests, and on the leader downs lost members. It applies the

@@ -4,7 +4,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Serialization;
 
-namespace ClusterActors.Actors.Membership.Leases;
+namespace ClusterActors.Membership.Leases;
 
 /// <summary>A message of the lease protocol. Only members with <see cref="MemberRoles.Leases"/> can read it.</summary>
 internal interface ILeaseMessage : IDeadLetterSuppression

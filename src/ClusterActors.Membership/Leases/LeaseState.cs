@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ClusterActors.Actors.Membership.Leases;
+namespace ClusterActors.Membership.Leases;
 
 /// <summary>
 /// Decides until when this member has certainly not been downed. Members are named by address and incarnation. Times are on

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Coordination;
 
-namespace ClusterActors.Actors.Membership.Leases;
+namespace ClusterActors.Membership.Leases;
 
 /// <summary>
 /// Lets any thread check whether this member may run rooms and actors now. Each membership system has its own, in its setup.

@@ -11,7 +11,7 @@ using Akka.Remote.Transport;
 using ClusterActors.Protocol.Access;
 using Google.Protobuf;
 
-namespace ClusterActors.Actors.Gateway.Remote;
+namespace ClusterActors.Membership.Remote;
 
 /// <summary>
 /// An Akka.Remote connection between two members. Each message has a four-byte little-endian length prefix. A negative length

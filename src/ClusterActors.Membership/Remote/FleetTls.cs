@@ -5,11 +5,11 @@ using System.Security.Authentication.ExtendedProtection;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor.Setup;
-using ClusterActors.Actors.Gateway.Certificates;
+using ClusterActors.Core.Certificates;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Transport.Tls;
 
-namespace ClusterActors.Actors.Gateway.Remote;
+namespace ClusterActors.Membership.Remote;
 
 /// <summary>
 /// The secrets with which members authenticate each other by mutual TLS. <see cref="FleetTransport"/> reads it from the actor

@@ -10,7 +10,7 @@ using Akka.Remote.Transport;
 using ClusterActors.Transport.Dialing;
 using ClusterActors.Transport.Tls;
 
-namespace ClusterActors.Actors.Gateway.Remote;
+namespace ClusterActors.Membership.Remote;
 
 /// <summary>
 /// The Akka.Remote transport of a fleet that has a secret: <see cref="FleetTls"/> over TCP. It replaces Akka's transport and

@@ -1,5 +1,5 @@
-using ClusterActors.Actors;
 using ClusterActors.Client;
+using ClusterActors.Core;
 using ClusterActors.Node.Operator;
 using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Access;

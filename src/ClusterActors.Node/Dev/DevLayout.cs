@@ -2,8 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Client;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Gateway;
 using Microsoft.Extensions.Configuration;
 
 namespace ClusterActors.Node.Dev;

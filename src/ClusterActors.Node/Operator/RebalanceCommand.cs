@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Client;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Messages;
 

@@ -1,5 +1,6 @@
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Configuration;
 
 namespace ClusterActors.Node.Run;
 

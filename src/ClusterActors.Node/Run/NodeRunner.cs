@@ -2,6 +2,8 @@ using System.Runtime.InteropServices;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Logs;
 using ClusterActors.Node.Operator;
 
 namespace ClusterActors.Node.Run;

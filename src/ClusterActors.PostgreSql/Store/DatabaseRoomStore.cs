@@ -1,13 +1,13 @@
 using System.Text;
-using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.PostgreSql;
+using ClusterActors.Rooms.Storage;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 
-namespace ClusterActors.PostgreSql;
+namespace ClusterActors.PostgreSql.Store;
 
 /// <summary>The rooms in the fleet's schema. While they are idle, it answers from the poll and sends no statement of its own.</summary>
 internal sealed class DatabaseRoomStore(FleetDatabase database, StorePoller poller, ILogger log)

@@ -1,16 +1,16 @@
 using System.Buffers;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Data;
-using ClusterActors.Actors.FleetStore;
+using ClusterActors.FleetStore.Routing;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication;
+using ClusterActors.Replication.Sessions;
 using ClusterActors.Rooms.PostgreSql;
 using Microsoft.Extensions.Logging;
 using Npgsql;
-using static ClusterActors.PostgreSql.StoreRows;
+using static ClusterActors.PostgreSql.Store.StoreRows;
 
-namespace ClusterActors.PostgreSql;
+namespace ClusterActors.PostgreSql.Store;
 
 /// <summary>
 /// The fleet store in a table. To the <see cref="StoreRouterActor"/> it is the primary of the only partition, so limits, deadlines,

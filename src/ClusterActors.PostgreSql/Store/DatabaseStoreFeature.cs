@@ -1,14 +1,16 @@
 using Akka.Event;
-using ClusterActors.Actors.FleetStore;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Logs;
+using ClusterActors.FleetStore.Routing;
+using ClusterActors.Gateway;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication.Hosting;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.PostgreSql;
+namespace ClusterActors.PostgreSql.Store;
 
 /// <summary>Keeps the fleet store and the rooms in the <see cref="FleetDatabase"/>, if the node has one.</summary>
 internal sealed class DatabaseStoreFeature : INodeFeature

@@ -5,9 +5,9 @@ using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Store.Log;
-using static ClusterActors.PostgreSql.StoreRows;
+using static ClusterActors.PostgreSql.Store.StoreRows;
 
-namespace ClusterActors.PostgreSql;
+namespace ClusterActors.PostgreSql.Store;
 
 /// <summary>
 /// Serves <c>backup export</c> (PROTOCOL.md section 4.10). One statement reads the entries, rooms and alarms, so they are one snapshot.

@@ -2,14 +2,14 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Threading.Channels;
 using Akka.Event;
-using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication.Sessions;
 using ClusterActors.Rooms.PostgreSql;
+using ClusterActors.Rooms.Storage;
 using Npgsql;
-using static ClusterActors.PostgreSql.StoreRows;
+using static ClusterActors.PostgreSql.Store.StoreRows;
 
-namespace ClusterActors.PostgreSql;
+namespace ClusterActors.PostgreSql.Store;
 
 /// <summary>
 /// Runs the only statement that an idle instance repeats for its data. It shows that the database works, and finds the changes for the

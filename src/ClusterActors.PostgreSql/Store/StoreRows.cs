@@ -1,7 +1,7 @@
 using ClusterActors.Protocol.Data;
 using Npgsql;
 
-namespace ClusterActors.PostgreSql;
+namespace ClusterActors.PostgreSql.Store;
 
 /// <summary>Converts between the columns of the fleet store and the values of its API.</summary>
 internal static class StoreRows

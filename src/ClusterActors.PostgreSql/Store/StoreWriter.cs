@@ -1,13 +1,13 @@
 using System.Diagnostics;
 using System.Threading.Channels;
 using Akka.Event;
-using ClusterActors.Actors.FleetStore;
+using ClusterActors.FleetStore.Routing;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Rooms.PostgreSql;
 using Npgsql;
-using static ClusterActors.PostgreSql.StoreRows;
+using static ClusterActors.PostgreSql.Store.StoreRows;
 
-namespace ClusterActors.PostgreSql;
+namespace ClusterActors.PostgreSql.Store;
 
 /// <summary>
 /// Applies the writes that are waiting with one call of <c>clusteractors_store_write</c>, so that they share a round trip and a sync.

@@ -1,5 +1,4 @@
 using System.Globalization;
-using ClusterActors.Protocol.Backup;
 
 namespace ClusterActors.Protocol.Partitions;
 

@@ -1,7 +1,8 @@
 using System.Runtime.ExceptionServices;
+using ClusterActors.Core;
 using ClusterActors.Store.Shared;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Disk;
 
 /// <summary>
 /// Runs one piece of work at a time on a <see cref="WorkThread"/>, which others may share. It has one caller. After a failure,

@@ -1,9 +1,10 @@
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Core;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Files;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Disk;
 
 /// <summary>An open store with a log, a RocksDB and an applying thread of its own.</summary>
 internal sealed class DirectoryDisk : StoreDisk

@@ -1,10 +1,11 @@
 using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Files;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Disk;
 
 /// <summary>A directory that holds one store: <c>origin.json</c>, a log and a RocksDB. Local stores are kept like this, and so were partitions in 0.7.</summary>
 internal sealed record DirectoryPlace(string Directory, long SegmentBytes, long MemoryBytes) : StorePlace(Directory, SegmentBytes, MemoryBytes)

@@ -1,12 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Backup;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Worker;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Disk;
 
 /// <summary>
 /// Detects a stalled data disk and its recovery. It never touches the disk itself. It watches a probe, which finds a

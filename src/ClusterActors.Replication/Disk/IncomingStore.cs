@@ -1,8 +1,8 @@
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Disk;
 
 /// <summary>
 /// Builds a store from another store's entries and the log records after them. It moves into place only when it is complete

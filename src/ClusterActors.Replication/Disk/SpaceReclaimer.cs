@@ -1,7 +1,7 @@
 using Akka.Event;
 using ClusterActors.Store.Entries;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Disk;
 
 /// <summary>
 /// Turns removals into free space on a full disk. A removal only writes a tombstone, and RocksDB compacts by itself only

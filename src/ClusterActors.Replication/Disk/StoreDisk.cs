@@ -1,9 +1,10 @@
 using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Disk;
 
 /// <summary>
 /// The open store of a primary or a replica: the log, which is the source of truth, and the entries built from its committed

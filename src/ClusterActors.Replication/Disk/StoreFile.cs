@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using System.Text.Json;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Files;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Disk;
 
 /// <summary>
 /// Reads and writes a store's metadata in <c>origin.json</c>: its random id, which tells a wiped disk from the old one; the

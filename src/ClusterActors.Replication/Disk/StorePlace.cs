@@ -1,9 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors;
+using ClusterActors.Replication.Engine;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Disk;
 
 /// <summary>Where the store of a primary or a replica is kept: in a directory of its own, or in the worker's <see cref="StoreEngine"/>.</summary>
 /// <param name="Directory">The path that names the store. Records that are set aside go beside it.</param>

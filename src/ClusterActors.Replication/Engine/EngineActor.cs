@@ -1,10 +1,11 @@
 using System.Diagnostics;
 using Akka.Actor;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Hosting;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Engine;
 
 /// <summary>
 /// Drives a <see cref="StoreEngine"/> with one timer for all its primaries and replicas, so that an idle worker wakes once for all

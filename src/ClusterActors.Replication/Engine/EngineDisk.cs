@@ -1,6 +1,7 @@
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Engine;
 
 /// <summary>An open store of the worker's engine. Opening and closing it costs no disk access. Used on the store loop.</summary>
 internal sealed class EngineDisk : StoreDisk

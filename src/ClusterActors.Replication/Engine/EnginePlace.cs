@@ -1,11 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 using ClusterActors.Store.Shared;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Engine;
 
 /// <summary>A store in the worker's engine. Its name stands for the role, such as <c>primary-3</c> or <c>replica-3</c>.</summary>
 internal sealed record EnginePlace(StoreEngine Engine, string Name)

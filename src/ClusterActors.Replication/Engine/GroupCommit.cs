@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using Akka.Dispatch;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Hosting;
 using ClusterActors.Store.Log;
 using ClusterActors.Store.Shared;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Engine;
 
 /// <summary>
 /// Syncs the shared log once per round for all stores, after their records have been sent. A fast disk is synced on the loop,

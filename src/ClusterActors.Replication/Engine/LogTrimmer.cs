@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
+using ClusterActors.Replication.Disk;
 using ClusterActors.Store.Log;
 using ClusterActors.Store.Shared;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Engine;
 
 /// <summary>
 /// Frees the engine's disk space. A segment of the shared log is deleted when the entries have been flushed past it and no store

@@ -3,14 +3,17 @@ using System.Globalization;
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors;
+using ClusterActors.Core;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Hosting;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Files;
 using ClusterActors.Store.Log;
 using ClusterActors.Store.Shared;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Engine;
 
 /// <summary>
 /// The one log and the one RocksDB that hold all partitions of a worker, as primaries and as replicas. It is opened on any

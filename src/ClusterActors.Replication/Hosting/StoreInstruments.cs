@@ -1,9 +1,9 @@
 using System.Diagnostics.Metrics;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Protocol.Messages;
-using static ClusterActors.Actors.Telemetry.Measurements;
+using static ClusterActors.Core.Telemetry.Measurements;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Replication.Hosting;
 
 /// <summary>The observable instruments of a worker's local stores and replicas.</summary>
 internal static class StoreInstruments

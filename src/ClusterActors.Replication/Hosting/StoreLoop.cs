@@ -1,8 +1,7 @@
 using Akka.Actor;
-using ClusterActors.Actors.Backup;
 using ClusterActors.Transport.Loops;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Replication.Hosting;
 
 /// <summary>Gives the store access to the reserved event loop of an <see cref="IoActor"/>.</summary>
 internal sealed class StoreLoop(IActorRef io) : IStoreLoop

@@ -4,7 +4,7 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using ClusterActors.Transport.Loops;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Replication.Hosting;
 
 /// <summary>
 /// Runs the actors of the fleet store, one at a time, at the end of each round of the reserved event loop. What the round has

@@ -1,15 +1,18 @@
 using Akka.Actor;
+using ClusterActors.Actors;
 using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Hosting;
+using ClusterActors.Core;
+using ClusterActors.Gateway;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication.Rules;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Replication.Hosting;
 
 /// <summary>Connects the stores of a worker to its node.</summary>
 internal static class StoreWiring

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ClusterActors.Protocol.Data;
 
-namespace ClusterActors.Actors.Backup.Rules;
+namespace ClusterActors.Replication.Rules;
 
 /// <summary>
 /// The replication settings and the timeouts derived from the lease L. Each server measures them on its own clock.

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup.Rules;
+namespace ClusterActors.Replication.Rules;
 
 /// <summary>A reading of both clocks, in milliseconds.</summary>
 /// <param name="Time">The wall clock, as Unix time. It can jump.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup.Rules;
+namespace ClusterActors.Replication.Rules;
 
 /// <summary>
 /// Gives an origin a new primary, or its primary a new ownership number (rules B7 and B8). A number is issued, enough stores

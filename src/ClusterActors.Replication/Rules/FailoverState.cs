@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup.Rules;
+namespace ClusterActors.Replication.Rules;
 
 /// <summary>The state of a worker that is taking over an origin. <see cref="FailoverRules"/> changes it.</summary>
 internal sealed record FailoverState

@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Backup.Rules;
+namespace ClusterActors.Replication.Rules;
 
 /// <summary>
 /// The value that the voters store for an origin (rule B2). It changes only by compare-and-set. Each takeover attempt gets

@@ -1,6 +1,6 @@
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup.Rules;
+namespace ClusterActors.Replication.Rules;
 
 /// <summary>How a primary manages its replicas and commits records (rules B2 to B6 and B10). Pure: time is passed in.</summary>
 internal static class PrimaryRules

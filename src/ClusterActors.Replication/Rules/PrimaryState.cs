@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup.Rules;
+namespace ClusterActors.Replication.Rules;
 
 /// <summary>
 /// The state of a primary and its replicas, including the commit point and the read lease. <see cref="PrimaryRules"/>

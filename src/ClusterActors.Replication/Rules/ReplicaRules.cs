@@ -1,6 +1,6 @@
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup.Rules;
+namespace ClusterActors.Replication.Rules;
 
 /// <summary>How a replica responds to its primary and to takeovers (rules B3 and B5). Pure: time is passed in.</summary>
 internal static class ReplicaRules

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Backup.Rules;
+namespace ClusterActors.Replication.Rules;
 
 /// <summary>The in-sync replicas, and how many must have a record before it is acknowledged (rule B2).</summary>
 /// <param name="Version">Incremented with every change.</param>

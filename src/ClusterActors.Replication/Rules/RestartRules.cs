@@ -1,6 +1,6 @@
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup.Rules;
+namespace ClusterActors.Replication.Rules;
 
 /// <summary>
 /// What a worker checks before it trusts its disk (rules B6 and B13). A restarted primary compares its store with the register

@@ -1,7 +1,6 @@
 using System.Globalization;
-using ClusterActors.Actors.Backup.Rules;
 
-namespace ClusterActors.Actors.Backup.Rules;
+namespace ClusterActors.Replication.Rules;
 
 /// <summary>
 /// The register of a retired store names no primary and has the member <c>retired</c>. Workers of every version ignore that

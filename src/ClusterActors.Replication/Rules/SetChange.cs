@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ClusterActors.Actors.Backup.Rules;
+namespace ClusterActors.Replication.Rules;
 
 /// <summary>
 /// Changes the in-sync set: choose it, persist it, write it to the register, and activate it. Until then both the old and

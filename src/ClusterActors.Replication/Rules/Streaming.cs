@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup.Rules;
+namespace ClusterActors.Replication.Rules;
 
 /// <summary>How a replica catches up with the primary's log and stays current (rule B3).</summary>
 internal static class Streaming

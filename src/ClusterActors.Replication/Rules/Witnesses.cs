@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ClusterActors.Store.Log;
 
-namespace ClusterActors.Actors.Backup.Rules;
+namespace ClusterActors.Replication.Rules;
 
 /// <summary>What a store says about itself when it is probed or fenced.</summary>
 /// <param name="Id">The worker and the store.</param>

@@ -1,8 +1,9 @@
 using System.Buffers;
+using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Data;
 
-namespace ClusterActors.Actors.Data;
+namespace ClusterActors.Replication.Sessions;
 
 /// <summary>A client's pending write and its outcome. The client is read again when all its writes have completed.</summary>
 /// <param name="deferral">The deferred reply.</param>

@@ -1,9 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
+using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Data;
 using Watchers = System.Collections.Immutable.ImmutableDictionary<ClusterActors.Actors.Worker.IClient, ClusterActors.Actors.Worker.MessageKind>;
 
-namespace ClusterActors.Actors.Data;
+namespace ClusterActors.Replication.Sessions;
 
 /// <summary>
 /// Maps keys and prefixes to the clients that watch them. Worker threads add and remove watches, and the store's thread

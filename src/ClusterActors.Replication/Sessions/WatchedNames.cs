@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using ClusterActors.Protocol.Data;
 
-namespace ClusterActors.Actors.Data;
+namespace ClusterActors.Replication.Sessions;
 
 /// <summary>
 /// Finds the watched keys and prefixes that match a key, with one lookup per prefix length in use. Names come from

@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text;
 using System.Text.Json;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Worker;
 
 namespace ClusterActors.Rooms;

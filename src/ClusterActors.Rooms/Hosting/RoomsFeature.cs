@@ -1,19 +1,22 @@
 using Akka.Actor;
 using Akka.DependencyInjection;
 using Akka.Event;
+using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Rooms;
-using ClusterActors.Actors.Rooms.Sharding;
-using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
+using ClusterActors.Gateway.Links;
+using ClusterActors.Membership.Hosting;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms;
+using ClusterActors.Rooms.Sharding;
+using ClusterActors.Rooms.Storage;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Rooms.Hosting;
 
 /// <summary>Connects the rooms that the handler's container has registered to their node, and answers requests about rooms.</summary>
 internal sealed class RoomsFeature : INodeFeature

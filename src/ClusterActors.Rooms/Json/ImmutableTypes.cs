@@ -7,7 +7,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace ClusterActors.Actors.Rooms.Json;
+namespace ClusterActors.Rooms.Json;
 
 /// <summary>Finds the values that cannot change, and that JSON would certainly carry unchanged and without an error.</summary>
 /// <remarks>

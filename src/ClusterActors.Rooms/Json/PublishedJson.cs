@@ -1,9 +1,8 @@
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using ClusterActors.Rooms;
 
-namespace ClusterActors.Actors.Rooms.Json;
+namespace ClusterActors.Rooms.Json;
 
 /// <summary>Writes the values that rooms publish. See <see cref="RoomOptions.PublishJson"/>. Thread-safe.</summary>
 internal sealed class PublishedJson

@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace ClusterActors.Actors.Rooms.Json;
+namespace ClusterActors.Rooms.Json;
 
 /// <summary>
 /// Extends the JSON contracts of System.Text.Json to what ordinary C# types need: fields, private setters, get-only properties,

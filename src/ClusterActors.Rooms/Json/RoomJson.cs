@@ -3,8 +3,9 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using ClusterActors.Actors.Rooms;
 
-namespace ClusterActors.Actors.Rooms.Json;
+namespace ClusterActors.Rooms.Json;
 
 /// <summary>Fails a call or a save for a reason other than an exception in the room's code.</summary>
 /// <param name="status">The status of the reply.</param>

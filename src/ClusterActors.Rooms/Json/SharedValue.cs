@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Rooms.Json;
+namespace ClusterActors.Rooms.Json;
 
 /// <summary>A call or a reply that passes by reference within its process. Thread-safe.</summary>
 /// <param name="value">A value that <see cref="ImmutableTypes"/> has accepted.</param>

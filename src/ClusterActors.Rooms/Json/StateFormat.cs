@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Storage;
 
-namespace ClusterActors.Actors.Rooms.Json;
+namespace ClusterActors.Rooms.Json;
 
 /// <summary>What a save must keep of a stored state, so that the release that wrote it still finds all its values.</summary>
 /// <param name="Dialect">The serializer with the state's names.</param>

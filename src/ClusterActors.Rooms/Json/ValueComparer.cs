@@ -7,7 +7,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace ClusterActors.Actors.Rooms.Json;
+namespace ClusterActors.Rooms.Json;
 
 /// <summary>Where and how a value differs from its copy.</summary>
 /// <param name="Path">The member, such as <c>.Players[2].Name</c>; empty for the value itself.</param>

@@ -4,9 +4,8 @@ using System.Runtime.Serialization;
 using System.Text;
 using Akka.Actor;
 using Akka.Serialization;
-using ClusterActors.Rooms;
 
-namespace ClusterActors.Actors.Rooms.Sharding;
+namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>The wire format of requests and replies between workers. It contains no .NET type names that are ever loaded.</summary>
 /// <remarks>

@@ -5,10 +5,10 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Sharding;
 using Akka.Event;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
 using Cluster = Akka.Cluster.Cluster;
 
-namespace ClusterActors.Actors.Rooms.Sharding;
+namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>
 /// Has the shards of a stopping worker moved gradually, before it leaves the cluster and hands off the rest all at once. It

@@ -4,10 +4,10 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
 using Cluster = Akka.Cluster.Cluster;
 
-namespace ClusterActors.Actors.Rooms.Sharding;
+namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>Carries this worker's requests to their rooms, and the replies of its rooms back to other workers.</summary>
 /// <remarks>

@@ -1,12 +1,11 @@
 using System.Buffers;
 using System.Text;
 using Akka.Actor;
-using ClusterActors.Actors.Membership.Leases;
+using ClusterActors.Membership.Leases;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms;
 
-namespace ClusterActors.Actors.Rooms.Sharding;
+namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>Reports this worker's rooms to a <see cref="RoomSurveyActor"/> on any member. It has no children and no state.</summary>
 /// <remarks>

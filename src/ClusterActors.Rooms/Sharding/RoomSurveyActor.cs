@@ -2,12 +2,12 @@ using System.Buffers;
 using System.Text;
 using Akka.Actor;
 using Akka.Cluster;
-using ClusterActors.Actors.Membership;
+using ClusterActors.Membership;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
 using Cluster = Akka.Cluster.Cluster;
 
-namespace ClusterActors.Actors.Rooms.Sharding;
+namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>
 /// Answers one <see cref="RoomsRequest"/> by querying every worker that has rooms. It runs in the membership system, and stops

@@ -1,9 +1,8 @@
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Event;
-using ClusterActors.Rooms;
 
-namespace ClusterActors.Actors.Rooms.Sharding;
+namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>A message that <see cref="RoomSerializer"/> sends between workers.</summary>
 internal interface IRoomMessage;

@@ -2,10 +2,10 @@ using Akka;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
-using ClusterActors.Actors.Membership;
-using ClusterActors.Actors.Membership.Leases;
+using ClusterActors.Membership;
+using ClusterActors.Membership.Leases;
 
-namespace ClusterActors.Actors.Rooms.Sharding;
+namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>
 /// Runs a worker's rooms in one Akka.Cluster.Sharding region. It outlives the membership systems: it starts the region in each

@@ -2,10 +2,10 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
-using ClusterActors.Actors.Membership;
+using ClusterActors.Membership;
 using Cluster = Akka.Cluster.Cluster;
 
-namespace ClusterActors.Actors.Rooms.Sharding;
+namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>
 /// Compares this worker's store with those of the other workers. While the store cannot be used or is not the fleet's, it has the

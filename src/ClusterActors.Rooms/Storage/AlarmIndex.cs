@@ -1,7 +1,6 @@
 using System.Globalization;
-using ClusterActors.Rooms;
 
-namespace ClusterActors.Actors.Rooms.Storage;
+namespace ClusterActors.Rooms.Storage;
 
 /// <summary>The layout of the alarm index. Each shard has one scanner in the fleet, which is placed like a room.</summary>
 internal static class AlarmIndex

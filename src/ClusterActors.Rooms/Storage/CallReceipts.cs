@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Rooms.Storage;
+namespace ClusterActors.Rooms.Storage;
 
 /// <summary>The stored outcome of a call.</summary>
 /// <param name="Reply">The reply, with the call's id.</param>

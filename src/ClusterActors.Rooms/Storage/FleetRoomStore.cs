@@ -1,9 +1,8 @@
 using System.Globalization;
 using System.Text;
 using ClusterActors.Protocol.Data;
-using ClusterActors.Rooms;
 
-namespace ClusterActors.Actors.Rooms.Storage;
+namespace ClusterActors.Rooms.Storage;
 
 /// <summary>A store that every worker of a fleet has, so that it needs no identity.</summary>
 internal interface IBuiltInRoomStore : IRoomStore

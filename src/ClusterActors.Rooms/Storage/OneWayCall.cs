@@ -1,9 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ClusterActors.Rooms;
 
-namespace ClusterActors.Actors.Rooms.Storage;
+namespace ClusterActors.Rooms.Storage;
 
 /// <summary>A one-way call that its target has not confirmed yet. The names of all members are part of the stored format.</summary>
 /// <remarks>Version 0.8 drops the members that describe failures. It then retries the call, also one that was set aside.</remarks>

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using ClusterActors.Rooms.Json;
 
-namespace ClusterActors.Actors.Rooms.Storage;
+namespace ClusterActors.Rooms.Storage;
 
 /// <summary>An alarm.</summary>
 /// <param name="Due">When it fires, in Unix milliseconds.</param>
@@ -27,7 +28,7 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>The version of <see cref="State"/>; <see langword="null"/> if there is none, or version 0.7 has written the record.</summary>
     public int? StateVersion { get; init; }
 
-    /// <summary>The <see cref="Json.JsonDialects.SampleOf"/> the naming policy of <see cref="State"/>. Version 0.8 drops it.</summary>
+    /// <summary>The <see cref="JsonDialects.SampleOf"/> the naming policy of <see cref="State"/>. Version 0.8 drops it.</summary>
     public string? Naming { get; init; }
 
     /// <summary>When messages were last committed that may not have been sent, in Unix milliseconds; 0 if all were. See <see cref="LostMessages"/>.</summary>

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using ClusterActors.Actors.Rooms.Json;
+using ClusterActors.Rooms.Json;
 
-namespace ClusterActors.Actors.Rooms.Storage;
+namespace ClusterActors.Rooms.Storage;
 
 /// <summary>Reads and writes the stored form of a room.</summary>
 /// <remarks>

@@ -1,7 +1,6 @@
-using ClusterActors.Actors.Rooms.Json;
-using ClusterActors.Rooms;
+using ClusterActors.Rooms.Json;
 
-namespace ClusterActors.Actors.Rooms.Storage;
+namespace ClusterActors.Rooms.Storage;
 
 /// <summary>A room's record as an instance found it, after that instance has fenced off all earlier ones.</summary>
 /// <param name="Storage">Writes the later records of the instance.</param>

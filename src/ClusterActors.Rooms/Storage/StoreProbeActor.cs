@@ -2,9 +2,8 @@ using System.Diagnostics;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Rooms;
 
-namespace ClusterActors.Actors.Rooms.Storage;
+namespace ClusterActors.Rooms.Storage;
 
 /// <summary>Finds out which store this worker has, and keeps checking that it can be reached. It has no children and one behavior.</summary>
 /// <remarks>The identity of a store is a random id in a record that the first worker creates. The fleet store needs none.</remarks>

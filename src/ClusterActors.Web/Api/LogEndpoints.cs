@@ -1,6 +1,6 @@
 using Akka.Event;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Builder;

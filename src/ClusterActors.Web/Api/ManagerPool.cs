@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
-using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Metrics;
 using ClusterActors.Client;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;

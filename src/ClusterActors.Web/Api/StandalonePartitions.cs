@@ -1,6 +1,6 @@
-using ClusterActors.Actors.FleetStore;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.FleetStore.Routing;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;

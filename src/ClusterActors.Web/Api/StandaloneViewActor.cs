@@ -4,6 +4,7 @@ using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Metrics;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Metrics;
 
 namespace ClusterActors.Web.Api;
 

@@ -1,5 +1,5 @@
 using ClusterActors.Actors;
-using ClusterActors.Actors.FleetStore;
+using ClusterActors.FleetStore.Routing;
 using ClusterActors.Web.Applications;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;

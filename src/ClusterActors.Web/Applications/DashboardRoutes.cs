@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using ClusterActors.Actors;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Web.Api;
 using ClusterActors.Web.Http;

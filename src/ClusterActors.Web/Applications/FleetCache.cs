@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using ClusterActors.Actors.FleetStore;
+using ClusterActors.FleetStore.Routing;
 using ClusterActors.Protocol.Data;
 using Microsoft.Extensions.Caching.Distributed;
 

@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Gateway;
 using ClusterActors.Web.Health;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 

@@ -1,6 +1,6 @@
 using ClusterActors.Actors;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Gateway;
 using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

@@ -1,5 +1,4 @@
 using System.Net;
-using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Messages;
 using Microsoft.AspNetCore.Http;
 

@@ -4,8 +4,10 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway.Certificates;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Core;
+using ClusterActors.Core.Certificates;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Web.Api;
 
 namespace ClusterActors.Web.Http;

@@ -1,5 +1,6 @@
 using Akka.Hosting;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 
 namespace ClusterActors.Web.Http;
 

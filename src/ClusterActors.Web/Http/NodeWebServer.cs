@@ -1,9 +1,9 @@
 using System.Net;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Certificates;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Certificates;
+using ClusterActors.Core.Logs;
+using ClusterActors.Gateway;
 using ClusterActors.Web.Api;
 
 namespace ClusterActors.Web.Http;

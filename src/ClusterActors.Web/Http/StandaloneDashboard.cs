@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Client;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Web.Api;
 

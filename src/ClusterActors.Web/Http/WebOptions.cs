@@ -1,7 +1,7 @@
 using System.Net;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Gateway;
 using ClusterActors.Web.Api;
 
 namespace ClusterActors.Web.Http;

@@ -1,5 +1,5 @@
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Core.Telemetry;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 

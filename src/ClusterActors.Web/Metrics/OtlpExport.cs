@@ -1,7 +1,7 @@
 using Akka.Event;
 using Akka.Hosting;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
 using OpenTelemetry;
 
 namespace ClusterActors.Web.Metrics;

@@ -6,7 +6,7 @@ using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>The open clients of all lanes. Broadcasts a message with one visit per lane.</summary>
 internal sealed class Broadcaster(LoopGroup loops)

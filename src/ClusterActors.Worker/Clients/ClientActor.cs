@@ -1,16 +1,17 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway.Clients.Dispatch;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Logs;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
+using ClusterActors.Worker.Clients.Dispatch;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>
 /// The connection of a client on a worker's client port, raw or WebSocket (PROTOCOL.md sections 1, 2 and 7). It admits the

@@ -2,7 +2,7 @@ using ClusterActors.Actors.Telemetry;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>Why the connection of a client ended.</summary>
 internal static class ClientCloseReasons

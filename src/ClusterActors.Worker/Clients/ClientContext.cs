@@ -1,13 +1,15 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway.Certificates;
-using ClusterActors.Actors.Gateway.Clients.Dispatch;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Threads;
+using ClusterActors.Core.Certificates;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.Gateway;
 using ClusterActors.Transport.Connections;
+using ClusterActors.Worker.Clients.Dispatch;
+using ClusterActors.Worker.Threads;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>What every client connection of a worker's port shares.</summary>
 /// <param name="Settings">Limits and timeouts.</param>

@@ -1,8 +1,9 @@
-using ClusterActors.Actors.Gateway.Clients.Dispatch;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Transport.Connections;
+using ClusterActors.Worker.Clients.Dispatch;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 // The connection id, the encoder, and the wait for room in the output.
 internal sealed partial class ClientHandle

@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 internal sealed partial class ClientHandle
 {

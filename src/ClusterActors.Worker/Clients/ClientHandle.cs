@@ -3,14 +3,16 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway.Clients.Dispatch;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
+using ClusterActors.Worker.Clients.Dispatch;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>A client as the handler sees it.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>Decides which clients a move closes, and when. Not thread-safe.</summary>
 /// <typeparam name="TClient">A client.</typeparam>

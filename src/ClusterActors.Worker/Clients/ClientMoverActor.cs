@@ -1,15 +1,18 @@
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Loops;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>
 /// Closes a worker's clients at a steady rate, so that they reconnect to other workers (PROTOCOL.md section 4.4, action 91). An

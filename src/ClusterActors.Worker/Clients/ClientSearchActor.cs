@@ -3,13 +3,15 @@ using System.Globalization;
 using System.Net;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Loops;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>
 /// Lists and disconnects clients for operators (PROTOCOL.md section 4.12). Each lane scans its own clients, a few hundred

@@ -3,7 +3,7 @@ using ClusterActors.Actors.Telemetry;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>The open clients of one lane. Used on the thread of that lane's loop only.</summary>
 internal sealed class ClientSet(LoopGroup loops)

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
+using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Worker;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>
 /// Finds this worker's clients by <see cref="IClient.ConnectionId"/>. A client is entered when its id is first read, so

@@ -1,9 +1,9 @@
 using System.Numerics;
-using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
+using ClusterActors.Worker.Clients.Dispatch;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>
 /// Keeps a direct send or a close from overtaking an earlier message to a group, a user or all clients. Thread-safe.

@@ -4,10 +4,11 @@ using System.Net;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>Admits clients by running the gates in sequence, off the event loops. Thread-safe.</summary>
 /// <param name="tokens">The gate that validates tokens, if any.</param>

@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway.Tokens;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Gateway.Tokens;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>Provides a worker's <see cref="Gatekeeper"/>, and replaces it when a reload changes tokens or origins.</summary>
 internal sealed class GatekeeperSource

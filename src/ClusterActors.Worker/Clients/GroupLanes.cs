@@ -2,13 +2,15 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>Adds, removes and sends to group members on their own lanes. Only the groups actor calls it.</summary>
 internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster, HostedClients hosted)

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>
 /// Sends a client the message history of a group as fast as the client reads it. The history may be larger than

@@ -4,6 +4,7 @@ using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Clients;
 
 namespace ClusterActors.Actors.Gateway.Clients;
 

@@ -1,9 +1,12 @@
 using System.Collections.Immutable;
 using Akka.Event;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Transport.Loops;
+using ClusterActors.Worker;
+using ClusterActors.Worker.Clients;
 
 namespace ClusterActors.Actors.Gateway.Clients;
 

@@ -1,5 +1,6 @@
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Clients;
 
 namespace ClusterActors.Actors.Gateway.Clients;
 

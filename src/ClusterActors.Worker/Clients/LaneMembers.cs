@@ -1,7 +1,8 @@
 using Akka.Actor;
+using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Worker;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>The clients of one lane that are in one group. Changed and read on the thread of that lane's loop only.</summary>
 /// <param name="lane">Number of the lane.</param>

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>
 /// Enforces the limits on memberships when the handler asks, before the groups actor has seen the request. Adding a

@@ -1,7 +1,7 @@
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>
 /// Frames that the handler sent to a client outside that client's call, on their way to its event loop. The thread that

@@ -1,10 +1,11 @@
 using Akka.Actor;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Loops;
+using ClusterActors.Worker.Commands;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>Resizes the event loops for commands 4 and 5. Converts a relative change into an absolute count.</summary>
 internal sealed class ReaderWriterActor : UntypedActor

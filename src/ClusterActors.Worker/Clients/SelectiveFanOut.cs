@@ -1,9 +1,10 @@
+using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>
 /// Sends one group message when some members are excluded or have an <see cref="IMessageEncoder"/>. The lanes call it

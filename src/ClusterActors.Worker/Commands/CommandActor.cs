@@ -2,13 +2,16 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Rules;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Worker;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 
-namespace ClusterActors.Actors.Worker.Commands;
+namespace ClusterActors.Worker.Commands;
 
 /// <summary>
 /// Executes managers' commands one at a time, as the <see cref="WorkerCommandQueue"/> decides. It forwards each to the

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 
 namespace ClusterActors.Actors.Worker.Commands;
 

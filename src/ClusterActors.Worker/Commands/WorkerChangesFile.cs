@@ -1,6 +1,10 @@
+using ClusterActors.Actors;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Core;
+using ClusterActors.Core.Worker;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Worker.Commands;
+namespace ClusterActors.Worker.Commands;
 
 /// <summary>
 /// Persists the changes made by commands in <c>&lt;dataDirectory&gt;/&lt;node&gt;/worker-changes.json</c>. Writes are

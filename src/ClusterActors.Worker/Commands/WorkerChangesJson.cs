@@ -2,9 +2,11 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol;
 
-namespace ClusterActors.Actors.Worker.Commands;
+namespace ClusterActors.Worker.Commands;
 
 /// <summary>
 /// The format of <c>worker-changes.json</c>, an object with only the changed values:

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Worker.Commands;
+namespace ClusterActors.Worker.Commands;
 
 /// <summary>
 /// Orders a worker's commands. They run one at a time in arrival order. A duplicate gets the earlier reply. A command is

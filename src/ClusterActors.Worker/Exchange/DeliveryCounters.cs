@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Exchange;
+namespace ClusterActors.Worker.Exchange;
 
 /// <summary>What <see cref="DeliveryCounters"/> counts.</summary>
 internal enum DeliveryCount

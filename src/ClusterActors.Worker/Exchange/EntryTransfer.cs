@@ -3,11 +3,11 @@ using System.Text;
 using Akka.Actor;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Exchange;
+namespace ClusterActors.Worker.Exchange;
 
 /// <summary>
 /// Copies entries to another worker page by page, and verifies each page. It has no state between commands: the caller

@@ -2,12 +2,13 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Threads;
+using ClusterActors.Core.Logs;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Threads;
 
-namespace ClusterActors.Actors.Exchange;
+namespace ClusterActors.Worker.Exchange;
 
 /// <summary>
 /// Sends the handler's content to other workers and receives theirs (PROTOCOL.md section 4.11). Every incoming request,

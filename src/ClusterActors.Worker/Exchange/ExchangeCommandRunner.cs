@@ -1,10 +1,11 @@
 using Akka.Actor;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
-using ClusterActors.Actors.Worker.Threads;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Commands;
+using ClusterActors.Worker.Threads;
 
-namespace ClusterActors.Actors.Exchange;
+namespace ClusterActors.Worker.Exchange;
 
 /// <summary>
 /// Executes managers' commands to send to another worker: action 32 (PROTOCOL.md section 4.11). Used by one actor.

@@ -2,10 +2,11 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Threads;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Threads;
 
-namespace ClusterActors.Actors.Exchange;
+namespace ClusterActors.Worker.Exchange;
 
 /// <summary>
 /// Holds requests and gap notices until a thread passes them to the handler. Each sender has at most one piece of work in

@@ -1,7 +1,7 @@
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Exchange;
+namespace ClusterActors.Worker.Exchange;
 
 /// <summary>
 /// The requests for one worker that it has not answered yet (PROTOCOL.md section 4.11). Questions are sent at most once.

@@ -2,7 +2,7 @@ using Akka.Actor;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Exchange;
+namespace ClusterActors.Worker.Exchange;
 
 /// <summary>The handler's access to the <see cref="ExchangeActor"/>. Limits the memory of what is in flight. Thread-safe.</summary>
 /// <param name="exchange">The actor.</param>

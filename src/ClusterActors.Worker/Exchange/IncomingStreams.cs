@@ -1,7 +1,7 @@
 using System.Globalization;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Exchange;
+namespace ClusterActors.Worker.Exchange;
 
 /// <summary>What to do with a request from another worker.</summary>
 internal enum Arrival

@@ -1,7 +1,7 @@
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Exchange;
+namespace ClusterActors.Worker.Exchange;
 
 /// <summary>A request in an <see cref="ExchangeQueue"/>.</summary>
 internal abstract class QueuedExchange

@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Exchange;
+namespace ClusterActors.Worker.Exchange;
 
 /// <summary>
 /// Limits the memory of messages that were accepted and have not reached every responsive worker yet. Thread-safe.

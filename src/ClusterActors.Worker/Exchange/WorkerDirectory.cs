@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 
-namespace ClusterActors.Actors.Exchange;
+namespace ClusterActors.Worker.Exchange;
 
 /// <summary>The workers and their addresses, as the leader last listed them.</summary>
 internal sealed record WorkerDirectory

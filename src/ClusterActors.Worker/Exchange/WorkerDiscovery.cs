@@ -1,7 +1,7 @@
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
 
-namespace ClusterActors.Actors.Exchange;
+namespace ClusterActors.Worker.Exchange;
 
 /// <summary>
 /// Asks the leader which workers there are. It also asks in the background, so that the list is available when the

@@ -2,7 +2,7 @@ using Akka.Actor;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 
-namespace ClusterActors.Actors.Exchange;
+namespace ClusterActors.Worker.Exchange;
 
 /// <summary>The queue for one worker, and the state of the connection that carries it. Used by one actor.</summary>
 /// <param name="to">The worker's node id, or the address of its cluster port.</param>

@@ -2,11 +2,12 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Logs;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Exchange;
+namespace ClusterActors.Worker.Exchange;
 
 /// <summary>
 /// One actor's links to the other workers: it dials, sends the queues, redials and resends. The exchange and the groups

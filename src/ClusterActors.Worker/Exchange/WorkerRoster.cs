@@ -1,7 +1,7 @@
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
 
-namespace ClusterActors.Actors.Exchange;
+namespace ClusterActors.Worker.Exchange;
 
 /// <summary>
 /// Decides which workers belong to the fleet. A worker joins when the leader lists it or when it connects to this one. It

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>Collects a group's members from all workers. Replies can arrive on any thread.</summary>
 internal sealed class Census

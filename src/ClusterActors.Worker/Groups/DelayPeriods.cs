@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>
 /// The periods in which messages reached some worker late. Clients of different workers have seen the messages of such a

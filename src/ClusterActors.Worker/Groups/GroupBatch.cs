@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Exchange;
+using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Exchange;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>Group messages that go to one worker in one request.</summary>
 internal sealed class GroupBatch : NumberedExchange

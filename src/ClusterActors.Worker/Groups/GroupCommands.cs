@@ -1,12 +1,14 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Clients;
+using ClusterActors.Worker.Exchange;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>Commands for the <see cref="GroupsActor"/>.</summary>
 internal static class GroupCommands

@@ -1,8 +1,8 @@
-using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Exchange;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>
 /// Routes group messages and questions to the other workers (PROTOCOL.md section 4.13). A worker gets the messages of the

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using ClusterActors.Actors.Groups;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>
 /// The kept messages of one group in order of arrival, and what is known to be missing among them. Adding and dropping a

@@ -1,7 +1,7 @@
-using ClusterActors.Actors.Exchange;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Exchange;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>Another worker of the fleet: which groups it wants, and what it knows of the groups here. Used by one actor.</summary>
 /// <param name="link">The link to it.</param>

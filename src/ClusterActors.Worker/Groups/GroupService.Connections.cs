@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.Text;
 using Akka.Actor;
-using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Exchange;
+using ClusterActors.Worker.Groups;
 
 namespace ClusterActors.Actors.Groups;
 

@@ -2,14 +2,17 @@ using System.Collections.Immutable;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Clients;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Logs;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Clients;
+using ClusterActors.Worker.Exchange;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>
 /// Knows which groups have members on which lanes of this worker, keeps their history, and owns the links that carry

@@ -1,8 +1,9 @@
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>
 /// Exchanges message histories with the other workers, and tells them when messages are delayed (PROTOCOL.md section

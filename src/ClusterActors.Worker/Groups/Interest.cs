@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>The groups whose messages this worker wants, and the recent changes to that set. Used by one actor.</summary>
 internal sealed class Interest

@@ -1,10 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Exchange;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>
 /// Tells the other workers which groups are wanted here, and lets a join wait until they know. Each worker has one such

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Actors.Groups;
+using ClusterActors.Worker.Clients;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>A group with current or pending members on this worker. Used by one actor.</summary>
 /// <param name="name">Its <see cref="GroupName"/>.</param>

@@ -1,10 +1,11 @@
 using System.Text;
 using System.Threading.Channels;
 using Akka.Actor;
+using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>Reports who joins and leaves the groups that this worker watches (PROTOCOL.md section 4.13). Used by one actor.</summary>
 /// <remarks>

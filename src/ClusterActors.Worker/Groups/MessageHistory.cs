@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>
 /// The message histories of all groups, in memory. When the memory is full, the groups that have been quiet longest lose

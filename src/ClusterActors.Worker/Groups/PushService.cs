@@ -1,11 +1,12 @@
 using System.Text.Json;
 using Akka.Event;
+using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Push;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>
 /// Executes the requests of backends on a worker (PROTOCOL.md section 4.17). It replies when the other workers have

@@ -1,9 +1,9 @@
 using System.Text;
-using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Exchange;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>
 /// Adds connections of other workers to groups and removes them, and waits for the replies. Requests and replies travel

@@ -1,15 +1,18 @@
 using Akka.Event;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Clients;
-using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
+using ClusterActors.Worker;
+using ClusterActors.Worker.Clients;
+using ClusterActors.Worker.Clients.Dispatch;
+using ClusterActors.Worker.Exchange;
+using ClusterActors.Worker.Groups;
 
 namespace ClusterActors.Actors.Hosting;
 

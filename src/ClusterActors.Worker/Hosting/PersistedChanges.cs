@@ -1,8 +1,10 @@
 using Akka.Event;
+using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Worker;
+using ClusterActors.Worker.Commands;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Worker.Hosting;
 
 /// <summary>Applies the changes that commands made before a restart, if <c>worker.keepChanges</c> is on.</summary>
 internal static class PersistedChanges

@@ -1,10 +1,13 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Actors;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Clients;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Worker.Hosting;
 
 /// <summary>
 /// Makes a stopping worker close its clients gradually. This runs while the data is handed over, when the node still serves

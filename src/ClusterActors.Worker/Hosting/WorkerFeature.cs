@@ -2,17 +2,24 @@ using Akka.Actor;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Clients;
-using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Metrics;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
+using ClusterActors.Gateway.Links;
+using ClusterActors.Manager;
+using ClusterActors.Manager.Leadership;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Loops;
+using ClusterActors.Worker.Clients;
+using ClusterActors.Worker.Commands;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Worker.Hosting;
 
 /// <summary>Starts a worker: its handler and client ports, the actor that executes commands, and its reports.</summary>
 internal sealed class WorkerFeature : INodeFeature

@@ -1,12 +1,12 @@
 using System.Diagnostics.Metrics;
-using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Telemetry;
-using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Threads;
-using static ClusterActors.Actors.Telemetry.Measurements;
+using ClusterActors.Gateway;
+using ClusterActors.Worker.Exchange;
+using ClusterActors.Worker.Threads;
+using static ClusterActors.Core.Telemetry.Measurements;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Worker.Hosting;
 
 /// <summary>The observable instruments of a worker.</summary>
 internal static class WorkerInstruments

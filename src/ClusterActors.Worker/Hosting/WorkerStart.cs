@@ -2,22 +2,26 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Clients;
-using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Actors.Groups;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Chat;
-using ClusterActors.Actors.Worker.Processors;
-using ClusterActors.Actors.Worker.Threads;
+using ClusterActors.Core;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Push;
 using ClusterActors.Transport.Loops;
+using ClusterActors.Worker.Clients;
+using ClusterActors.Worker.Clients.Dispatch;
+using ClusterActors.Worker.Exchange;
+using ClusterActors.Worker.Groups;
+using ClusterActors.Worker.Metrics;
+using ClusterActors.Worker.Threads;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Worker.Hosting;
 
 /// <summary>Starts the parts of a worker: its exchange, groups, handler and client ports.</summary>
 internal sealed class WorkerStart

@@ -1,4 +1,6 @@
-namespace ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Metrics;
+
+namespace ClusterActors.Worker.Metrics;
 
 /// <summary>Locates this process in the cgroup tree (cgroups(7), /proc/pid/cgroup).</summary>
 internal static class CgroupPath

@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Metrics;
+namespace ClusterActors.Worker.Metrics;
 
 /// <summary>Computes the average CPU usage since the previous reading of the counters.</summary>
 internal sealed class CpuMeter

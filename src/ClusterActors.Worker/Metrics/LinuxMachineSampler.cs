@@ -1,6 +1,7 @@
 using System.Globalization;
+using ClusterActors.Actors.Metrics;
 
-namespace ClusterActors.Actors.Metrics;
+namespace ClusterActors.Worker.Metrics;
 
 /// <summary>Samples a Linux machine from /proc and this process's cgroups.</summary>
 internal sealed class LinuxMachineSampler : IMachineSampler

@@ -1,3 +1,5 @@
+using ClusterActors.Worker.Metrics;
+
 namespace ClusterActors.Actors.Metrics;
 
 /// <summary>Creates the <see cref="IMachineSampler"/> for the current platform.</summary>

@@ -1,11 +1,14 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Logs;
+using ClusterActors.Gateway;
+using ClusterActors.Manager;
+using ClusterActors.Manager.Leadership;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Metrics;
 
 namespace ClusterActors.Actors.Metrics;
 

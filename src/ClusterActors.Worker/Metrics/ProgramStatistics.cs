@@ -1,11 +1,12 @@
 using System.Reflection;
 using Akka.Actor;
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Metrics;
+namespace ClusterActors.Worker.Metrics;
 
 /// <summary>The part of a worker's report that is about its program and its handler. Thread-safe.</summary>
 internal sealed class ProgramStatistics

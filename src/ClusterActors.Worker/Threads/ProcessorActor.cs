@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
 
-namespace ClusterActors.Actors.Worker.Processors;
+namespace ClusterActors.Worker.Threads;
 
 /// <summary>
 /// Keeps the CPUs out of idle states while messages are frequent (<c>worker.processors = awake</c>). On a virtual machine,

@@ -3,11 +3,13 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Core;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Worker.Threads;
+namespace ClusterActors.Worker.Threads;
 
 /// <summary>
 /// A dedicated thread for handlers that may block. It is not its actor's dispatcher, because a handler that never returns

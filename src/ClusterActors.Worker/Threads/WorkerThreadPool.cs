@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 
-namespace ClusterActors.Actors.Worker.Threads;
+namespace ClusterActors.Worker.Threads;
 
 /// <summary>A worker's active and retiring threads.</summary>
 /// <param name="published">Where clients find the active threads.</param>

@@ -1,9 +1,10 @@
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership.Files;
-using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Manager.Leadership.Files;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Store.Files;
-using ClusterActors.TestSupport;
+using ClusterActors.TestHarness;
+using ClusterActors.Worker.Commands;
 
 namespace ClusterActors.Actors.Tests.Commands;
 
@@ -46,7 +47,7 @@ public sealed class DrainCommandSpecs
     {
         await using var node = await TestNode.StartAsync("worker.handler = echo");
         await Fleet.ShowsAsync(node.ClusterPort, "node-1", "up");
-        var commands = Akka.Hosting.ActorRegistry.For(node.System).Get<Actors.Worker.Commands.CommandActor>();
+        var commands = Akka.Hosting.ActorRegistry.For(node.System).Get<CommandActor>();
         var link = new ScriptedActor(node.System, "link");
         var fence = await FenceAsync(node);
 

@@ -1,5 +1,4 @@
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Commands;
 

@@ -3,7 +3,8 @@ using System.Text;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Protocol.Data;
-using ClusterActors.TestSupport;
+using ClusterActors.Replication.Sessions;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Data;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.TestSupport;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Data;
 

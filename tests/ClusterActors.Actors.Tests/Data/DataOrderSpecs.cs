@@ -1,5 +1,5 @@
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.TestSupport;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Data;
 

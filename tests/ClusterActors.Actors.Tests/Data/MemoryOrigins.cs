@@ -1,4 +1,5 @@
 using ClusterActors.Actors.Data;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Data;
 

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Exchange;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
-using ClusterActors.TestSupport;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Actors.Tests.Exchange;

@@ -1,7 +1,7 @@
 using Akka.Actor;
-using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.FleetStore;
 using ClusterActors.Actors.Worker;
+using ClusterActors.FleetStore.Routing;
+using ClusterActors.Replication;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

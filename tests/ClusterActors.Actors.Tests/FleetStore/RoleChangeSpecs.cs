@@ -1,12 +1,11 @@
 using Akka.Event;
 using Akka.TestKit.Xunit2;
-using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Backup.Rules;
-using ClusterActors.Actors.Tests.Backup.Engine;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Engine;
+using ClusterActors.Replication.Rules;
+using ClusterActors.Replication.Tests.Engine;
 using ClusterActors.Store.Log;
 using ClusterActors.Testing;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.FleetStore;
 

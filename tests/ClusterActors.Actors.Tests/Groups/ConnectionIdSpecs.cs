@@ -1,7 +1,7 @@
 using System.Text;
-using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Worker.Clients;
 
 namespace ClusterActors.Actors.Tests.Groups;
 

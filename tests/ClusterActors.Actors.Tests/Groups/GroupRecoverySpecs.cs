@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Worker.Clients;
 
 namespace ClusterActors.Actors.Tests.Groups;
 

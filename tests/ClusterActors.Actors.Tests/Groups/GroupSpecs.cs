@@ -1,8 +1,7 @@
 using System.Text.Json;
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.Actors.Tests.Worker.Chat;
 using ClusterActors.Actors.Worker;
-using ClusterActors.TestSupport;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Groups;
 

@@ -1,7 +1,7 @@
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Leadership.Files;
-using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Manager.Leadership.Files;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Store.Files;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Harness;
 

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Text;
 using System.Text.RegularExpressions;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Harness;
 

@@ -1,6 +1,5 @@
 using System.Text;
 using ClusterActors.Protocol.Access;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Harness;
 

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Harness;
 

@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 using ClusterActors.Protocol.Access;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Harness;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Akka.Actor;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Core.Telemetry;
 
 namespace ClusterActors.Actors.Tests.Harness;
 

@@ -1,6 +1,5 @@
 using System.Net.WebSockets;
 using System.Text;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Harness;
 

@@ -1,8 +1,8 @@
 using Akka.Event;
-using ClusterActors.Actors.FleetStore;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.TestSupport;
+using ClusterActors.Core.Hosting;
+using ClusterActors.FleetStore.Routing;
+using ClusterActors.Gateway;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

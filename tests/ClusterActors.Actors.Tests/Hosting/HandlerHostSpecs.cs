@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Testing;
-using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -1,8 +1,7 @@
 using System.Runtime;
 using Akka.Actor;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.TestSupport;
+using ClusterActors.Core.Hosting;
 
 namespace ClusterActors.Actors.Tests.Hosting;
 

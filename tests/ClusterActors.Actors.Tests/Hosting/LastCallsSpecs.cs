@@ -3,7 +3,6 @@ using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Tests.Groups;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Hosting;
 

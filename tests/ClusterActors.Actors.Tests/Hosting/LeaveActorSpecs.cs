@@ -4,7 +4,7 @@ using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Leadership;
+using ClusterActors.Manager.Leadership;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 

@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Hosting;
 

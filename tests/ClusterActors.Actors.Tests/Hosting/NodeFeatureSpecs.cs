@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
-using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Hosting;
 

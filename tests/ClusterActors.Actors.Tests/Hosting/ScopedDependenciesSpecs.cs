@@ -4,7 +4,6 @@ using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Testing;
-using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Actors.Tests.Hosting;

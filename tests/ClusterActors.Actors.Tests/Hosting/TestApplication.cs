@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.TestSupport;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -1,11 +1,10 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Configuration;
-using ClusterActors.Actors.Membership;
-using ClusterActors.Actors.Membership.Leases;
-using ClusterActors.Actors.Tests.Configuration;
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.TestSupport;
+using ClusterActors.Membership;
+using ClusterActors.Membership.Leases;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Membership;
 

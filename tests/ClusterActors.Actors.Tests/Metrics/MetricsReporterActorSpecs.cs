@@ -3,11 +3,11 @@ using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Metrics;
-using ClusterActors.Actors.Telemetry;
-using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Manager;
+using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestSupport;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Metrics;
 

@@ -1,8 +1,8 @@
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Connections;
+using ClusterActors.Worker.Clients;
 
 namespace ClusterActors.Actors.Tests.Metrics;
 

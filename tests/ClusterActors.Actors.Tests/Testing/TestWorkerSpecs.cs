@@ -2,7 +2,6 @@ using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Tests.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Testing;
-using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;

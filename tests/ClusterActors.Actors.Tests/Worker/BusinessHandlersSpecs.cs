@@ -1,6 +1,6 @@
-using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Replication;
 
 namespace ClusterActors.Actors.Tests.Worker;
 

@@ -1,4 +1,5 @@
 using ClusterActors.Client;
+using ClusterActors.Client.Tests;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;

@@ -1,6 +1,6 @@
 using ClusterActors.Client;
+using ClusterActors.Client.Tests;
 using ClusterActors.Node.Operator.Kubernetes;
-using ClusterActors.Node.Tests.Client;
 using ClusterActors.Node.Tests.Operator;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;

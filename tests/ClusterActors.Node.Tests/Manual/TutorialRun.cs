@@ -1,7 +1,6 @@
 using System.Text.Json;
 using ClusterActors.Node.Tests.Dev;
 using ClusterActors.Node.Tests.Processes;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Manual;
 

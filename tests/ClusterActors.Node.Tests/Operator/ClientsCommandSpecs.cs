@@ -1,4 +1,4 @@
-using ClusterActors.Node.Tests.Client;
+using ClusterActors.Client.Tests;
 
 namespace ClusterActors.Node.Tests.Operator;
 

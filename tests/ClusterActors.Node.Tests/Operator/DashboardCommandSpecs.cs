@@ -1,5 +1,5 @@
 using System.Net;
-using ClusterActors.Node.Tests.Client;
+using ClusterActors.Client.Tests;
 using ClusterActors.Node.Tests.Processes;
 using ClusterActors.TestSupport;
 

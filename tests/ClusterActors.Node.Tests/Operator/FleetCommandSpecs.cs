@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using ClusterActors.Client;
-using ClusterActors.Node.Tests.Client;
+using ClusterActors.Client.Tests;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Tests.Operator;

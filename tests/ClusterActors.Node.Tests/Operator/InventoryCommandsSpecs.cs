@@ -1,6 +1,6 @@
 using System.Text;
+using ClusterActors.Client.Tests;
 using ClusterActors.Node.Operator.Inventory;
-using ClusterActors.Node.Tests.Client;
 using ClusterActors.Node.Tests.Operator.Backups;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;

@@ -1,5 +1,5 @@
+using ClusterActors.Client.Tests;
 using ClusterActors.Node.Operator.Rollouts;
-using ClusterActors.Node.Tests.Client;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ClusterActors.Node.Tests.Client;
+using ClusterActors.Client.Tests;
 
 namespace ClusterActors.Node.Tests.Operator;
 

@@ -1,5 +1,5 @@
+using ClusterActors.Client.Tests;
 using ClusterActors.Node.Operator;
-using ClusterActors.Node.Tests.Client;
 using ClusterActors.Protocol.Messages;
 using Spectre.Console;
 

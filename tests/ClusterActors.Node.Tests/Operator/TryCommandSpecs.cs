@@ -1,5 +1,5 @@
 using ClusterActors.Client;
-using ClusterActors.Node.Tests.Client;
+using ClusterActors.Client.Tests;
 
 namespace ClusterActors.Node.Tests.Operator;
 

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Configuration;
-using ClusterActors.Actors;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestSupport;
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ClusterActors.Actors;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestSupport;

@@ -1,7 +1,6 @@
 using System.IO.Compression;
 using System.Reflection.PortableExecutable;
 using ClusterActors.Node.Tests.Manual;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Processes;
 

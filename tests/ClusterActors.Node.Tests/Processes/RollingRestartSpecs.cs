@@ -1,4 +1,3 @@
-using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestSupport;
 

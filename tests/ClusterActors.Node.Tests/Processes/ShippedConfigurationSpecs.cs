@@ -1,5 +1,3 @@
-using ClusterActors.TestSupport;
-
 namespace ClusterActors.Node.Tests.Processes;
 
 /// <summary>Every file in hocon/ starts a node that gets ready, on ports that are free here and with a manager that runs.</summary>

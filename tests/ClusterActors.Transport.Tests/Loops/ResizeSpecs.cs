@@ -1,6 +1,5 @@
 using Akka.Actor;
 using ClusterActors.TestSupport;
-using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Transport.Polling;
 using ClusterActors.Transport.Tests.Harness;

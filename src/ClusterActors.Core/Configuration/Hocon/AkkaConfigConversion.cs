@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 
-namespace ClusterActors.Actors.Configuration.Hocon;
+namespace ClusterActors.Core.Configuration.Hocon;
 
 /// <summary>Converts between Akka's configuration, which has no source locations, and <see cref="HoconSection"/>.</summary>
 internal static class AkkaConfigConversion

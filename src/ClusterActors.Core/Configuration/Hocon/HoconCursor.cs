@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using ClusterActors.Protocol;
 
-namespace ClusterActors.Actors.Configuration.Hocon;
+namespace ClusterActors.Core.Configuration.Hocon;
 
 /// <summary>A position in HOCON text. Scans whitespace, comments and strings, and tracks the line for error messages.</summary>
 internal sealed class HoconCursor(string text, HoconOrigin begin)

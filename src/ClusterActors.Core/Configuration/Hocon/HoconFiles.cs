@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ClusterActors.Protocol;
 
-namespace ClusterActors.Actors.Configuration.Hocon;
+namespace ClusterActors.Core.Configuration.Hocon;
 
 /// <summary>Reads a file and its includes. An include path is relative to the including file.</summary>
 internal sealed class HoconFiles

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ClusterActors.Actors.Configuration.Hocon;
+namespace ClusterActors.Core.Configuration.Hocon;
 
 /// <summary>A configuration value with its source location.</summary>
 /// <remarks>

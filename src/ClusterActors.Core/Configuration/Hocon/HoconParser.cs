@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 
-namespace ClusterActors.Actors.Configuration.Hocon;
+namespace ClusterActors.Core.Configuration.Hocon;
 
 /// <summary>The context in which a text is parsed.</summary>
 /// <param name="Within">The path of the section that includes the text; empty for the main file.</param>

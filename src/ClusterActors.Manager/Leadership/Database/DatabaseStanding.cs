@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ClusterActors.Actors.Leadership.Database;
+namespace ClusterActors.Manager.Leadership.Database;
 
 /// <summary>
 /// Compares what the database shows with what the links show: which nodes use the same live database (D7), whether this node has been

@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Net;
 using ClusterActors.Actors.Configuration;
 
-namespace ClusterActors.Actors.Leadership.Database;
+namespace ClusterActors.Manager.Leadership.Database;
 
 /// <summary>What a node knows of the database that holds the lease. Times are on the node's own clock.</summary>
 /// <param name="Self">This node's row.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Manager.Leadership.Rules;
 
-namespace ClusterActors.Actors.Leadership.Database;
+namespace ClusterActors.Manager.Leadership.Database;
 
 /// <summary>A database that lists the nodes of a fleet and holds the leader's lease. It decides nothing.</summary>
 internal interface ILeaseDatabase

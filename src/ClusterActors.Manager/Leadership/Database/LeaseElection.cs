@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ClusterActors.Actors.Leadership.Rules;
-using static ClusterActors.Actors.Leadership.Rules.LeadershipInput;
+using ClusterActors.Manager.Leadership.Rules;
+using static ClusterActors.Manager.Leadership.Rules.LeadershipInput;
 
-namespace ClusterActors.Actors.Leadership.Database;
+namespace ClusterActors.Manager.Leadership.Database;
 
 /// <summary>
 /// The election by a lease in a database (rules D1 to D9 in docs/contribute/leadership-rules.md). Every write is a compare-and-set,

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Core;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Leadership.Files;
+namespace ClusterActors.Manager.Leadership.Files;
 
 /// <summary>
 /// Stores a voter's ballot in <c>&lt;dataDirectory&gt;/&lt;node&gt;/ballot.json</c>. A crash leaves the old file or the new

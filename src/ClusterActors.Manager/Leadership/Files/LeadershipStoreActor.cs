@@ -1,10 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Leadership.Rules;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Leadership.Files;
+namespace ClusterActors.Manager.Leadership.Files;
 
 /// <summary>
 /// Writes a node's ballot and fence, one write at a time, and replies when the write is durable. It has its own thread so

@@ -1,9 +1,10 @@
 using System.Text.Json;
-using ClusterActors.Actors.Leadership.Registers;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Core;
+using ClusterActors.Manager.Leadership.Registers;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Leadership.Files;
+namespace ClusterActors.Manager.Leadership.Files;
 
 /// <summary>
 /// Stores a voter's registers in <c>&lt;dataDirectory&gt;/&lt;node&gt;/registers.json</c>. One file is enough because they

@@ -2,12 +2,12 @@ using System.Collections.Immutable;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Leadership.Files;
-using ClusterActors.Actors.Leadership.Rules;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
+using ClusterActors.Manager.Leadership.Files;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Leadership.Registers;
+namespace ClusterActors.Manager.Leadership.Registers;
 
 /// <summary>
 /// Stores a voter's registers, on its own thread, and replies once the change is durable. After a failed write it sends no

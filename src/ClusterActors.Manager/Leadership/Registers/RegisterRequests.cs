@@ -1,6 +1,6 @@
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Leadership.Registers;
+namespace ClusterActors.Manager.Leadership.Registers;
 
 /// <summary>Serves register requests on the leader. Each register has its own queue and at most one change in flight.</summary>
 internal static class RegisterRequests

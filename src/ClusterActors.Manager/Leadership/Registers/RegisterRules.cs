@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Leadership.Registers;
+namespace ClusterActors.Manager.Leadership.Registers;
 
 /// <summary>
 /// The leader's rules for replicating registers to the voters (A13). It reads them from a majority, updates each voter,

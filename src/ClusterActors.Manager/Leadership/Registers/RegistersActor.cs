@@ -1,10 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Leadership.Rules;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
+using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Leadership.Registers;
+namespace ClusterActors.Manager.Leadership.Registers;
 
 /// <summary>
 /// Serves registers by <see cref="RegisterRules"/> while this node is the leader, and forwards a leader's requests to the

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 
-namespace ClusterActors.Actors.Leadership.Rules;
+namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>First contact: a voter may vote once every other voter has persisted its incarnation (A6).</summary>
 internal static class Admission

@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 
-namespace ClusterActors.Actors.Leadership.Rules;
+namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>A voter's persistent state. It is durable before any reply that depends on it is sent.</summary>
 internal sealed record Ballot

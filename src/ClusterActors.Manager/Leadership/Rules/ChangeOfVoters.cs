@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Leadership.Rules;
+namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>Replaces the voter set with a newer one. A node that has a ballot persists the set first (A12, A14).</summary>
 internal static class ChangeOfVoters

@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Leadership.Rules;
+namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>The candidate's rules: starting, winning and abandoning an election.</summary>
 internal static class Election

@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Leadership.Rules;
+namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>The worker's rules (A5). It accepts the leader of its fence's epoch, and a newer one once that is durable.</summary>
 internal static class Fencing

@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Leadership.Rules;
+namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>
 /// The way in which a node wins and keeps an epoch: from voters, or from a lease in a database. What the leader does with its

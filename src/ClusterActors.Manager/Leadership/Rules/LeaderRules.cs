@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Leadership.Rules;
+namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>The leader's rules: renewal, claiming workers, sending commands, handover and expiry.</summary>
 internal static class LeaderRules

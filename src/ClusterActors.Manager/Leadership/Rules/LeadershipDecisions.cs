@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Leadership.Database;
-using static ClusterActors.Actors.Leadership.Rules.LeadershipInput;
+using ClusterActors.Manager.Leadership.Database;
+using static ClusterActors.Manager.Leadership.Rules.LeadershipInput;
 
-namespace ClusterActors.Actors.Leadership.Rules;
+namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>
 /// The leadership state machine of one node, in its roles as voter, candidate, leader and worker. It is pure: time and

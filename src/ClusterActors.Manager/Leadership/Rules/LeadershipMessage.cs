@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Leadership.Rules;
+namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>A message of the leader election protocol (rules A1 to A14 in docs/contribute/leadership-rules.md).</summary>
 /// <param name="From">The sender's run.</param>

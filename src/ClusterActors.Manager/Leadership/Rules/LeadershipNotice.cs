@@ -1,6 +1,6 @@
-using ClusterActors.Actors.Leadership.Database;
+using ClusterActors.Manager.Leadership.Database;
 
-namespace ClusterActors.Actors.Leadership.Rules;
+namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>A leadership event of this node that should be logged.</summary>
 internal abstract record LeadershipNotice

@@ -1,7 +1,7 @@
 using System.Globalization;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 
-namespace ClusterActors.Actors.Leadership.Rules;
+namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>The election timings, derived from the lease L. Each node measures them on its own clock.</summary>
 internal sealed record LeadershipSettings

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Leadership.Database;
+using ClusterActors.Manager.Leadership.Database;
 
-namespace ClusterActors.Actors.Leadership.Rules;
+namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>
 /// A node's immutable leadership state. <see cref="LeadershipDecisions"/> computes the next state from an input.

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ClusterActors.Actors.Leadership.Rules;
+namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>Readmits a voter that lost its ballot. A majority that excludes it reports what it may have promised (A6).</summary>
 internal static class Readmitting

@@ -1,6 +1,6 @@
-using static ClusterActors.Actors.Leadership.Rules.LeadershipInput;
+using static ClusterActors.Manager.Leadership.Rules.LeadershipInput;
 
-namespace ClusterActors.Actors.Leadership.Rules;
+namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>The election by a majority of voters with ballot files (rules A1 to A14).</summary>
 internal sealed class VoterElection : ILeaderElection

@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Leadership.Rules;
+namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>How a voter replies to candidates, leaders and workers that lost their fence.</summary>
 internal static class VoterRules

@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Manager;
 using ClusterActors.Client;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Node.Operator.Inventory;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using ClusterActors.Actors.Worker;
 
-namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
+namespace ClusterActors.Worker.Clients.Dispatch;
 
 /// <summary>
 /// Calls an asynchronous handler, one call at a time. Messages that arrive while a call awaits wait in a bounded queue.

@@ -1,6 +1,6 @@
 using ClusterActors.Actors.Worker;
 
-namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
+namespace ClusterActors.Worker.Clients.Dispatch;
 
 /// <summary>
 /// Starts a call of an asynchronous handler on the event loop. After its first incomplete <c>await</c> the call continues on

@@ -1,8 +1,8 @@
-using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Threads;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.Worker.Threads;
 
-namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
+namespace ClusterActors.Worker.Clients.Dispatch;
 
 /// <summary>Starts each call of an asynchronous handler on the client's worker thread (<c>worker.execution = threads</c>).</summary>
 internal sealed class AsyncThreadDispatcher(ClientHandle client, IAsyncBusinessHandler handler) : AsyncDispatcher(client, handler), IThreadWork

@@ -1,8 +1,8 @@
 using System.Buffers;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Threads;
+using ClusterActors.Worker.Threads;
 
-namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
+namespace ClusterActors.Worker.Clients.Dispatch;
 
 /// <summary>
 /// Calls a synchronous handler on the client's worker thread, in batches. While one batch is with the handler, the messages

@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
-using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
+namespace ClusterActors.Worker.Clients.Dispatch;
 
 /// <summary>
 /// Messages of one client on their way to a synchronous handler, and the replies on their way back. A batch is done when the

@@ -4,7 +4,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
+namespace ClusterActors.Worker.Clients.Dispatch;
 
 /// <summary>
 /// Calls the handler for one client: OnConnected, each message in order, then OnDisconnected. There is one subclass per

@@ -1,6 +1,6 @@
 using ClusterActors.Actors.Worker;
 
-namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
+namespace ClusterActors.Worker.Clients.Dispatch;
 
 /// <summary>
 /// Makes one call into the handler for a client. Every call starts with a clean execution context and without a service

@@ -1,9 +1,10 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
+using ClusterActors.Core;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
+namespace ClusterActors.Worker.Clients.Dispatch;
 
 /// <summary>
 /// The client whose calls this thread is running. It lets <see cref="ClientHandle.Send"/> write replies without a lock or a

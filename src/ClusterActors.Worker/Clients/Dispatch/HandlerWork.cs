@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
 using Akka.Event;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
 
-namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
+namespace ClusterActors.Worker.Clients.Dispatch;
 
 /// <summary>
 /// Counts the clients whose last call has not completed, so that a stopping worker can wait for them, and the messages that

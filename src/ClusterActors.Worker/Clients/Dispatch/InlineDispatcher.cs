@@ -1,6 +1,6 @@
 using ClusterActors.Actors.Worker;
 
-namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
+namespace ClusterActors.Worker.Clients.Dispatch;
 
 /// <summary>Calls a synchronous handler that never blocks on the event loop, while the message is in the read buffer.</summary>
 internal sealed class InlineDispatcher(ClientHandle client) : ClientDispatcher(client)

@@ -1,8 +1,9 @@
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 
-namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
+namespace ClusterActors.Worker.Clients.Dispatch;
 
 /// <summary>
 /// Calls a handler that <see cref="IBusinessHandler.PostponesWhatBlocks"/> on the event loop. A message that it postpones goes to

@@ -1,9 +1,9 @@
 using System.Diagnostics;
-using ClusterActors.Actors.Worker.Threads;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
+using ClusterActors.Worker.Threads;
 
-namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
+namespace ClusterActors.Worker.Clients.Dispatch;
 
 /// <summary>Calls for one client that run on a worker thread.</summary>
 internal interface IThreadWork

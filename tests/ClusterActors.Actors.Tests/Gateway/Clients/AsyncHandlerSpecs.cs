@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients;
 

@@ -1,6 +1,5 @@
 using System.Net.WebSockets;
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.TestSupport;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients;

@@ -1,7 +1,8 @@
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients;
 

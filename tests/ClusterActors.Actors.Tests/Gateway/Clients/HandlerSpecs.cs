@@ -1,6 +1,5 @@
 using System.Net.WebSockets;
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients;
 

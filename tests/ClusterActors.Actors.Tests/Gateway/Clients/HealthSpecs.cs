@@ -1,6 +1,6 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Gateway;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients;
 

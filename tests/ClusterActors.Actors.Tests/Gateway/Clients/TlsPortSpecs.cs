@@ -5,8 +5,8 @@ using System.Net.WebSockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using ClusterActors.Actors.Gateway.Certificates;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Core.Certificates;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients;

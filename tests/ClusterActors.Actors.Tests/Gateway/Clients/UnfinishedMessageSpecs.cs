@@ -1,5 +1,4 @@
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.TestSupport;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients;

@@ -1,10 +1,9 @@
 using System.Buffers;
 using System.Net.Sockets;
 using System.Text;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestSupport;
 using FsCheck;
 using FsCheck.Xunit;
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Manager.Tests.Harness;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;

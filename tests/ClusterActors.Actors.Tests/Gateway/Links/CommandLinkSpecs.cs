@@ -2,6 +2,7 @@ using Akka.Actor;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;

@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Manager.Links;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Protocol.Backup;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 

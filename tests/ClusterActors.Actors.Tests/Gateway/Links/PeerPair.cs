@@ -3,6 +3,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Protocol.Backup;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 

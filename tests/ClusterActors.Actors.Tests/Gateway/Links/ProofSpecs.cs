@@ -1,10 +1,8 @@
 using System.Net.Security;
 using System.Net.Sockets;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Certificates;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Core.Certificates;
 using ClusterActors.Protocol.Access;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 

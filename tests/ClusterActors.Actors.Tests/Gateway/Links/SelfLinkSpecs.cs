@@ -1,10 +1,11 @@
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Leadership.Rules;
+using ClusterActors.Manager.Links;
+using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;

@@ -1,7 +1,6 @@
 using System.Diagnostics;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.TestSupport;
+using ClusterActors.Core;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 

@@ -1,8 +1,8 @@
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Tests.Gateway.Remote;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Access;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 

@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Gateway.Tokens;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Gateway.Tokens;
 using Microsoft.Extensions.Time.Testing;
 using static ClusterActors.Actors.Tests.Gateway.Tokens.TokenIssuer;
 

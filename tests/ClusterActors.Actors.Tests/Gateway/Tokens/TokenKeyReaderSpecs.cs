@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using ClusterActors.Actors.Gateway.Tokens;
+using ClusterActors.Core.Configuration;
 using static ClusterActors.Actors.Tests.Gateway.Tokens.TokenIssuer;
 
 namespace ClusterActors.Actors.Tests.Gateway.Tokens;

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Hosting;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.TestSupport;
+using ClusterActors.Gateway;
 
 namespace ClusterActors.Actors.Tests.Leadership.Registers;
 

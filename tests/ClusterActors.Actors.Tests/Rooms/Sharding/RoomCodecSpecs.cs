@@ -1,9 +1,8 @@
 using System.Buffers;
 using System.Runtime.Serialization;
 using Akka.Actor;
-using ClusterActors.Actors.Rooms;
-using ClusterActors.Actors.Rooms.Sharding;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Sharding;
 
 namespace ClusterActors.Actors.Tests.Rooms.Sharding;
 

@@ -4,10 +4,8 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
-using ClusterActors.Actors.Rooms;
-using ClusterActors.Actors.Rooms.Sharding;
 using ClusterActors.Rooms;
-using ClusterActors.TestSupport;
+using ClusterActors.Rooms.Sharding;
 using Cluster = Akka.Cluster.Cluster;
 
 namespace ClusterActors.Actors.Tests.Rooms.Sharding;

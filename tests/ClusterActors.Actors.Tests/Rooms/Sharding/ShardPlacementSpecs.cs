@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
-using ClusterActors.Actors.Rooms.Sharding;
+using ClusterActors.Rooms.Sharding;
 using Regions = System.Collections.Immutable.IImmutableDictionary<Akka.Actor.IActorRef, System.Collections.Immutable.IImmutableList<string>>;
 
 namespace ClusterActors.Actors.Tests.Rooms.Sharding;

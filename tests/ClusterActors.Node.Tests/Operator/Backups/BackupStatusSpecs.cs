@@ -1,7 +1,6 @@
 using ClusterActors.Client;
+using ClusterActors.Client.Tests;
 using ClusterActors.Node.Operator;
-using ClusterActors.Node.Operator.Backups;
-using ClusterActors.Node.Tests.Client;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Tests.Operator.Backups;

@@ -1,5 +1,4 @@
 using ClusterActors.Client;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Processes.Authority;
 

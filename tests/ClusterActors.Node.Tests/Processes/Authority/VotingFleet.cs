@@ -1,6 +1,5 @@
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Processes.Authority;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using ClusterActors.Client;
 
 namespace ClusterActors.Node.Tests.Processes.Data;
 

@@ -1,5 +1,3 @@
-using ClusterActors.Protocol.Data;
-
 namespace ClusterActors.Node.Tests.Processes.Data;
 
 /// <summary>Finds what a store has lost, doubled, invented or shown too early, by what its clients were answered.</summary>

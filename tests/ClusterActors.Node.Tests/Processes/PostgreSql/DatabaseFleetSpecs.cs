@@ -1,5 +1,4 @@
 using System.Net;
-using ClusterActors.Client;
 using ClusterActors.Node.Tests.Operator;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Rooms.Tests;

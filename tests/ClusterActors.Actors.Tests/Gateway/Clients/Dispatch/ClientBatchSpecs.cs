@@ -4,18 +4,20 @@ using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Clients;
-using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Threads;
-using ClusterActors.TestSupport;
+using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.Gateway;
+using ClusterActors.TestHarness;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Transport.Polling;
+using ClusterActors.Worker;
+using ClusterActors.Worker.Clients;
+using ClusterActors.Worker.Clients.Dispatch;
+using ClusterActors.Worker.Threads;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients.Dispatch;
 

@@ -4,7 +4,6 @@ using System.Globalization;
 using System.Threading.Tasks.Sources;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
-using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients.Dispatch;

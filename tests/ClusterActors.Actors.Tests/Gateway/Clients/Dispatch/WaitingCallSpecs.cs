@@ -1,6 +1,5 @@
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
-using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients.Dispatch;
 

@@ -5,7 +5,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using ClusterActors.Client;
-using ClusterActors.Node.Tests.Client;
+using ClusterActors.Client.Tests;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Data;

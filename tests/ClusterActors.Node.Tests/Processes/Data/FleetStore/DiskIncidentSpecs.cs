@@ -1,8 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
-using ClusterActors.Node.Tests.Processes.Authority;
 using ClusterActors.Protocol.Data;
-using ClusterActors.TestSupport;
 using Xunit.Abstractions;
 using static ClusterActors.Node.Tests.Processes.Data.FleetStore.IncidentFleet;
 

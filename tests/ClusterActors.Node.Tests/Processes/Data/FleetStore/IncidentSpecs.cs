@@ -1,6 +1,5 @@
 using ClusterActors.Node.Tests.Processes.Authority;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestSupport;
 using Xunit.Abstractions;
 using static ClusterActors.Node.Tests.Processes.Data.FleetStore.IncidentFleet;
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ClusterActors.Node.Tests.Processes.Authority;
 using Xunit.Abstractions;
 
 namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;

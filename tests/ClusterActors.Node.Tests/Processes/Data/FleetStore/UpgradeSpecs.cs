@@ -1,6 +1,5 @@
 using ClusterActors.Node.Tests.Processes.Authority;
 using ClusterActors.Protocol.Data;
-using ClusterActors.Protocol.Messages;
 using Xunit.Abstractions;
 
 namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;

@@ -1,2 +1,0 @@
-global using ClusterActors.TestSupport;
-global using Xunit;

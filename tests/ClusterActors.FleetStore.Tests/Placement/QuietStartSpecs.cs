@@ -1,0 +1,68 @@
+using System.Collections.Immutable;
+using ClusterActors.FleetStore.Placement;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Replication.Rules;
+
+namespace ClusterActors.FleetStore.Tests.Placement;
+
+/// <summary>Late reports, as on a busy machine, cause neither competing primaries nor warnings.</summary>
+public sealed class QuietStartSpecs
+{
+    private static readonly PlannerRules Rules = new(PlannedFleet.Lease, 1);
+    private static readonly PlannerFacts Empty = new() { Rules = Rules, StartedAt = default, Registers = [OriginRegister.Empty] };
+
+    [Theory]
+    [InlineData(1.0, "w1")]
+    [InlineData(1.3, "w2")]
+    public void A_new_partition_gets_another_creator_only_if_the_first_stays_silent(double leases, string creator)
+    {
+        var facts = Empty.With(ReportOf("w1"));
+        var ordered = PartitionPlanner.Plan(facts, []).Rows;
+
+        var plan = PartitionPlanner.Plan(facts.At(Rules.Lease * leases).With(ReportOf("w2")), ordered);
+
+        Assert.Equal(creator, plan.Rows.Single().Successor);
+    }
+
+    [Fact]
+    public void A_new_leader_lets_a_worker_finish_the_partition_that_it_is_creating()
+    {
+        var facts = (Empty with { Registers = [new OriginRegister(1, null)] })
+            .With(ReportOf("w1"))
+            .With(ReportOf("w2") with { Primaries = [new PrimaryReport(0, OriginState.Waiting)] });
+
+        Assert.Equal("w2", PartitionPlanner.Plan(facts, []).Rows.Single().Successor);
+    }
+
+    [Theory]
+    [InlineData(1.0, false)]
+    [InlineData(1.3, true)]
+    public void The_loss_of_a_partition_is_suggested_only_after_its_primary_has_had_time_to_report(double leases, bool isSuggested)
+    {
+        var active = new Ownership(1, new ReplicaId("w1", "store"), new ReplicaSet(1, 0, []));
+        var facts = (Empty with { Registers = [new OriginRegister(1, active)] }).At(Rules.Lease * leases).With(ReportOf("w2"));
+
+        Assert.Equal(isSuggested, PartitionPlanner.Plan(facts, []).Statuses.Single().Why!.Contains("accept the loss", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(OriginState.Broken, 0)]
+    [InlineData(OriginState.Waiting, 2)]
+    [InlineData(OriginState.Degraded, 12)]
+    public void A_problem_is_due_for_one_warning_when_it_has_lasted(OriginState state, int leases)
+    {
+        var (facts, problems) = (Empty.With(ReportOf("w1")).With(ReportOf("w2")), PartitionProblems.None);
+        ImmutableArray<PartitionStatus> statuses = [new PartitionStatus(0, state) { Why = "the reason" }];
+        List<int> due = [];
+
+        for (var passed = 0; passed < 20; passed++)
+        {
+            problems = problems.Next(facts.At(Rules.Lease * passed), statuses);
+            due.AddRange(problems.Due.Select(_ => passed));
+        }
+
+        Assert.Equal([leases], due);
+    }
+
+    private static PartitionsReport ReportOf(string node) => new(node, $"{node}:7000");
+}

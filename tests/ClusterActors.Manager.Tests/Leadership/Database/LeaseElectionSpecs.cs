@@ -1,0 +1,160 @@
+using ClusterActors.Manager.Leadership.Database;
+using ClusterActors.Manager.Leadership.Rules;
+using static ClusterActors.Manager.Tests.Leadership.Database.LeaseSimulation;
+
+namespace ClusterActors.Manager.Tests.Leadership.Database;
+
+public static class LeaseElectionSpecs
+{
+    private static readonly TimeSpan Chaos = TimeSpan.FromMinutes(3);
+
+    [Fact]
+    public static void Faults_never_lead_to_two_leaders_and_afterwards_one_leader_claims_every_worker() => RunWithFaults(Enumerable.Range(0, 25));
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public static void Faults_never_lead_to_two_leaders_with_many_more_seeds() => RunWithFaults(Enumerable.Range(25, 300));
+
+    [Theory]
+    [InlineData(typeof(TrustsAnyServer))]
+    [InlineData(typeof(CountsAcrossFailover))]
+    [InlineData(typeof(CountsFromReply))]
+    public static void A_weakened_rule_leads_to_two_leaders(Type weakened) => Assert.Contains(Enumerable.Range(0, 1000), seed =>
+    {
+        var fleet = new LeaseSimulation(seed, nodes: 3, (LeaseElection)Activator.CreateInstance(weakened)!);
+        fleet.Run(Chaos, hasFaults: true, until: () => fleet.Violation is not null);
+        return fleet.Violation is not null;
+    });
+
+    [Fact]
+    public static void A_killed_leader_is_replaced_after_a_little_more_than_one_lease()
+    {
+        var fleet = Started(nodes: 3);
+        var leader = fleet.Leader!;
+
+        leader.IsRunning = false;
+
+        Assert.InRange(fleet.Run(Lease * 10, until: () => fleet.Leader is not null), Lease * 0.7, Lease * 1.5);
+        Assert.Equal(2, fleet.Leader!.State.LeaderState!.Epoch);
+    }
+
+    [Fact]
+    public static void A_handover_moves_leadership_to_its_target_without_waiting_for_the_lease()
+    {
+        var fleet = Started(nodes: 5);
+        var target = fleet.Running.Last(node => node != fleet.Leader);
+
+        fleet.Submit(fleet.Leader!, new LeadershipInput.HandOver(target.Name));
+
+        Assert.InRange(fleet.Run(Lease * 10, until: () => fleet.Leader is not null), TimeSpan.Zero, Lease / 10);
+        Assert.Same(target, fleet.Leader);
+    }
+
+    [Fact]
+    public static void After_all_nodes_have_left_a_new_one_leads_at_once_at_a_higher_epoch()
+    {
+        var fleet = Started(nodes: 3);
+        var nodes = fleet.Running.ToList();
+        fleet.Submit(fleet.Leader!, new LeadershipInput.HandOver(nodes.First(node => node != fleet.Leader).Name));
+        nodes.ForEach(node => fleet.Submit(node, LeadershipInput.Leave.Instance));
+        Assert.InRange(fleet.Run(Lease * 10, until: () => !fleet.Running.Any()), TimeSpan.Zero, Lease / 2);
+
+        fleet.Start();
+
+        Assert.InRange(fleet.Run(Lease * 10, until: () => fleet.Leader is not null), TimeSpan.Zero, Lease / 10);
+        Assert.Equal(2, fleet.Leader!.State.LeaderState!.Epoch);
+    }
+
+    [Fact]
+    public static void A_leader_keeps_its_epoch_through_a_short_restart_of_the_database()
+    {
+        var fleet = Started(nodes: 3);
+
+        fleet.FailOver(lostWrites: 2, outage: Lease / 10);
+        var withoutLeader = fleet.Run(Lease * 3, until: () => fleet.Leader is null);
+
+        Assert.Equal((Lease * 3, 1), (withoutLeader, fleet.Leader!.State.LeaderState!.Epoch));
+    }
+
+    [Fact]
+    public static void Without_the_database_there_is_no_leader_and_every_node_names_the_cause()
+    {
+        var fleet = Started(nodes: 2);
+
+        fleet.FailOver(lostWrites: 0, outage: Lease * 10);
+        fleet.Run(Lease);
+
+        Assert.Null(fleet.Leader);
+        Assert.All(fleet.Running, node => Assert.Equal("the fleet's database cannot be used: refused", node.State.Database!.WhyNoLeader(TimeSpan.Zero)));
+    }
+
+    [Theory]
+    [InlineData(new[] { 0, 1, 1 }, 1)]
+    [InlineData(new[] { 0, 0, 1, 1, 1 }, 1)]
+    [InlineData(new[] { 0, 1, 1, 2, 2, 2 }, 2)]
+    [InlineData(new[] { 0, 1 }, 0)]
+    [InlineData(new[] { 0, 0, 1, 1 }, 0)]
+    [InlineData(new[] { 0, 1, 2 }, 0)]
+    public static void In_a_partition_the_leader_gives_way_once_and_only_to_a_larger_side(int[] sides, int winner)
+    {
+        var fleet = new LeaseSimulation(seed: 1, sides.Length);
+        fleet.Run(Lease * 2);
+        foreach (var (node, side) in fleet.Running.OrderBy(node => node != fleet.Leader).ToList().Zip(sides))
+            node.Side = side;
+
+        fleet.Run(Lease * 2);
+        var settled = fleet.Leader!.State.LeaderState!.Epoch;
+        fleet.Run(Lease * 20);
+
+        Assert.Equal((winner, settled, null), (fleet.Leader!.Side, fleet.Leader.State.LeaderState!.Epoch, fleet.Violation));
+        Assert.All(fleet.Running, node => Assert.Equal(node.Side != winner, node.State.Database!.Standing.CutOff is not null));
+    }
+
+    [Fact]
+    public static void Twenty_idle_nodes_send_about_one_request_a_second_each()
+    {
+        var fleet = Started(nodes: 20);
+        var before = fleet.Requests;
+
+        fleet.Run(TimeSpan.FromSeconds(100));
+
+        Assert.InRange((fleet.Requests - before) / 100, 18, 23);
+    }
+
+    private static LeaseSimulation Started(int nodes)
+    {
+        var fleet = new LeaseSimulation(seed: 1, nodes);
+        fleet.Run(Lease);
+        return fleet;
+    }
+
+    private static void RunWithFaults(IEnumerable<int> seeds)
+    {
+        foreach (var seed in seeds)
+        {
+            var fleet = new LeaseSimulation(seed, nodes: 2 + (seed % 4));
+            fleet.Run(Chaos, hasFaults: true);
+            fleet.Run(Lease * 6);
+
+            Assert.True(fleet.Violation is null, $"seed {seed}: {fleet.Violation}");
+            var leader = fleet.Leader?.State;
+            Assert.True(leader is not null, $"seed {seed}: no leader");
+            Assert.All(fleet.Running, node => Assert.Equal((seed, new Fence(leader.LeaderState!.Epoch, leader.Self)), (seed, node.State.Fencing!.Fence)));
+        }
+    }
+
+    private sealed class TrustsAnyServer : LeaseElection
+    {
+        protected override bool IsCurrent(DatabaseView view) => true;
+    }
+
+    private sealed class CountsAcrossFailover : LeaseElection
+    {
+        protected override bool IsUnchanged(DatabaseView before, DatabaseView after) => before.Lease?.Token == after.Lease?.Token;
+    }
+
+    private sealed class CountsFromReply : LeaseElection
+    {
+        protected override TimeSpan ValidUntil(LeadershipSettings settings, TimeSpan sentAt, TimeSpan now) => now + settings.Validity;
+    }
+}

@@ -1,0 +1,76 @@
+using System.Globalization;
+using ClusterActors.Manager.Leadership.Rules;
+using Xunit.Abstractions;
+
+namespace ClusterActors.Manager.Tests.Leadership.Simulation;
+
+public class SimulationSpecs(ITestOutputHelper output)
+{
+    private const int Seeds = 1_000;
+    private const int SlowSeeds = 5_000;
+
+    /// <summary>Environment variable with another number of seeds.</summary>
+    private const string SeedsVariable = "CLUSTERACTORS_AUTHORITY_SEEDS";
+
+    private static readonly string[] NotSimulated =
+    [
+        nameof(LeadershipNotice.OtherVoters), nameof(LeadershipNotice.ConfigurationOverruled), nameof(LeadershipNotice.VotersChanged), nameof(LeadershipNotice.Dropped),
+        nameof(LeadershipNotice.DatabaseLost), nameof(LeadershipNotice.DatabaseRegained),
+    ];
+
+    [Fact]
+    public void At_most_one_leader_acts_and_service_recovers_under_random_faults() =>
+        Run(0, int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds);
+
+    /// <summary>The seeds that the other spec leaves out.</summary>
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void At_most_one_leader_acts_and_service_recovers_under_random_faults_with_many_seeds() => Run(Seeds, SlowSeeds);
+
+    [Fact]
+    public void At_most_one_leader_acts_and_service_recovers_while_voters_change() =>
+        RunWithChanges(0, int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds / 4);
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void At_most_one_leader_acts_and_service_recovers_while_voters_change_with_many_seeds() => RunWithChanges(Seeds / 4, SlowSeeds / 4);
+
+    private void RunWithChanges(int first, int end)
+    {
+        var (bend, changes) = (Bend.None with { ChangesVoters = true }, 0);
+        for (var seed = first; seed < end; seed++)
+        {
+            var simulation = new Simulation(seed, bend);
+            if (Record.Exception(simulation.Run) is { } failure)
+                Assert.Fail(failure is Violation ? SimulationRun.Retell(seed, bend, failure.Message) : $"seed {seed}: {failure}");
+            changes += simulation.Changes!.Count;
+        }
+
+        output.WriteLine($"{changes} changes in {end - first} seeds");
+        Assert.True(changes > end - first, $"only {changes} changes");
+    }
+
+    private void Run(int first, int end)
+    {
+        var watch = System.Diagnostics.Stopwatch.StartNew();
+        List<long> returned = [];
+        HashSet<Type> noted = [];
+        for (var seed = first; seed < end; seed++)
+        {
+            if (SimulationRun.Try(seed, Bend.None, returned, noted) is { } violation)
+                Assert.Fail(SimulationRun.Retell(seed, Bend.None, violation));
+        }
+
+        // All of it was tried: whatever can be noted was, but for what has to do with changes of the voters.
+        Assert.Equal(
+            typeof(LeadershipNotice).GetNestedTypes().Select(type => type.Name).Except(NotSimulated).Order(),
+            noted.Select(type => type.Name).Except(NotSimulated).Order());
+
+        returned.Sort();
+        output.WriteLine(string.Create(
+            CultureInfo.InvariantCulture,
+            $"{end - first} seeds, {(end - first) / watch.Elapsed.TotalSeconds:0} a second; service back after {Leases(returned[^1])} L at worst, {Leases(returned[returned.Count * 99 / 100])} L p99, {Leases(returned[returned.Count / 2])} L median"));
+    }
+
+    private static string Leases(long time) => (time / (double)Simulation.Lease).ToString("0.00", CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,78 @@
+using System.Collections.Immutable;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Leadership.Rules;
+
+namespace ClusterActors.Manager.Tests.Leadership.Simulation;
+
+/// <summary>
+/// Adds and removes voters whenever <see cref="VoterChanges"/> allows it. A list stands in for the register in which leaders
+/// agree on the next set; registers have their own simulation.
+/// </summary>
+internal sealed class VoterOperator(Simulation simulation, Random random, Bend bend)
+{
+    private readonly List<VoterSet> _agreed = [simulation.Nodes[0].Voters];
+
+    // The newest set whose command has succeeded. Operators then write it into the settings.
+    private VoterSet _finished = simulation.Nodes[0].Voters;
+
+    /// <summary>The number of agreed changes.</summary>
+    public int Count => _agreed.Count - 1;
+
+    private SimulatedNode[] Nodes => simulation.Nodes;
+
+    public void Act()
+    {
+        var leader = Array.Find(Nodes, node => node.State is { } state && state.MayAct(node.Local(simulation.Time)));
+        if (leader?.State is not { LeaderState.VotersChangedAt: null } state)
+            return;
+        if (state.Voters.IsFromChange)
+            _finished = state.Voters;
+        var next = bend.SkipsAgreement ? null : _agreed.Find(set => set.Id.Version == state.Voters.Id.NextVersion);
+        if (next is null && simulation.QuietSince is null && (next = Choose(state)) is not null)
+            _agreed.Add(next);
+        if (next is null)
+            return;
+
+        // The leader may fail between the write of the register and the switch.
+        simulation.Tell(leader.Name, $"AGREES on {string.Join(", ", next.Voters)}");
+        var announcement = new LeadershipInput.Received(new VoterSetMessage.Announcement(state.Self, next));
+        var delay = simulation.QuietSince is null && random.Next(4) == 0 ? random.NextInt64(2 * Simulation.Lease) : 1000;
+        simulation.After(delay, new Happening(HappeningKind.Input, leader.Index, leader.Life, announcement));
+    }
+
+    /// <summary>Gives a starting node the newer voters, sooner or later. A node without a ballot always gets them.</summary>
+    public void UpdateSettings(SimulatedNode node)
+    {
+        if (node.Ballot is null || random.Next(2) == 0)
+            node.Voters = VoterSet.Create(_finished.Voters, _finished.Lease);
+    }
+
+    /// <summary>A removed voter may lose its ballot, and a voter if the others can readmit it.</summary>
+    public bool MayLoseBallot(SimulatedNode node) =>
+        _agreed[^1].Id == _finished.Id
+        && Nodes.Where(other => _finished.Voters.Contains(other.Name)).All(voter => voter.Ballot is { Admitted: true } ballot && ballot.Voters.Id == _finished.Id)
+        && (_finished.Voters.Length > 2 || !_finished.Voters.Contains(node.Name));
+
+    /// <summary>Returns what the last change still lacks, or null.</summary>
+    public string? WhyUnfinished(LeadershipState leader)
+    {
+        if (leader.LeaderState!.VotersChangedAt is not null || (leader.Voters.Id != _agreed[^1].Id && !bend.SkipsAgreement))
+            return "the last change of the voters has not finished";
+        return Array.Find(Nodes, node => leader.Voters.Voters.Contains(node.Name) && node.State?.Voter is not { Ballot.Admitted: true }) is { } waiting
+            ? $"{waiting.Name} cannot vote"
+            : null;
+    }
+
+    private VoterSet? Choose(LeadershipState leader)
+    {
+        var servers = Nodes.Where(node => node.Up && node.Name != leader.Self.Node).ToImmutableDictionary(
+            node => node.Name,
+            node => new KnownServer(OwnStatus.Of(node.State!, node.Name, simulation.Shape.IsManager(node.Index) ? 2 : 1, node.Local(simulation.Time)), default, IsLinked: true));
+        var (voters, name) = (leader.Voters.Voters, Nodes[random.Next(Nodes.Length)].Name);
+        if (VoterChanges.Plan(name, adds: !voters.Contains(name), new LeadershipSnapshot(leader, leader.Self.Node, servers)) is not VoterChangeStep.Propose proposal)
+            return null;
+        return bend.SwapsVoters && !voters.Contains(name) && voters.Length > 2
+            ? leader.Voters.Next(proposal.Next.Voters.Remove(voters.First(voter => voter != leader.Self.Node)))
+            : proposal.Next;
+    }
+}

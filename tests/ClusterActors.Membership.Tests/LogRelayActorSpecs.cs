@@ -1,0 +1,98 @@
+using Akka.Actor;
+using Akka.Event;
+using Akka.TestKit.Xunit2;
+
+namespace ClusterActors.Membership.Tests;
+
+public sealed class LogRelayActorSpecs : IDisposable
+{
+    private sealed class Node(string level)
+        : TestKit($"akka {{ loglevel = {level}, stdout-loglevel = OFF, loggers = [], coordinated-shutdown.default-phase-timeout = 2m }}");
+
+    private readonly List<Node> _nodes = [];
+
+    public void Dispose() => _nodes.ForEach(node => node.Dispose());
+
+    /// <summary>What the loggers of a node hear when its membership logs this.</summary>
+    private async Task<IReadOnlyList<string>> HearsAsync(string level, params LogEvent[] lines)
+    {
+        var node = new Node(level);
+        _nodes.Add(node);
+        node.Sys.EventStream.Subscribe(node.TestActor, typeof(LogEvent));
+        var relay = node.Sys.ActorOf(LogRelayActor.Props(node.Sys));
+        foreach (var line in lines)
+            relay.Tell(line);
+        relay.Tell(new Info("test", typeof(string), "the end"));
+
+        var heard = new List<string>();
+        while (heard is not [.., "the end"])
+        {
+            if (await node.ExpectMsgAsync<LogEvent>(Eventually.Limit) is { LogSource: var source } line && !source.Contains("log-relay", StringComparison.Ordinal) && line is not Debug)
+                heard.Add(line.Message.ToString()!);
+        }
+
+        return heard;
+    }
+
+    private static Warning Unreachable(string address) => new("remoting (akka://cluster-actors)", typeof(string), $"Tried to associate with {address}");
+
+    private static readonly Error Trace = new(new InvalidOperationException("x"), "akka://cluster-actors/system/endpointManager/writer-1", typeof(string), "Disassociated");
+
+    [Fact]
+    public async Task Repeated_Akka_Remote_warnings_are_logged_once_per_dead_server() =>
+        Assert.Equal(
+            ["Tried to associate with a", "Tried to associate with b", "the end"],
+            await HearsAsync("INFO", Unreachable("a"), Trace, Unreachable("a"), Unreachable("b"), Trace, Unreachable("a")));
+
+    [Theory]
+    [InlineData("heartbeat interval is growing too large for address a: 1360 millis", LogLevel.InfoLevel)]
+    [InlineData("rooms: Dropping [1] buffered messages to shard [46] during hand off to avoid re-ordering", LogLevel.InfoLevel)]
+    [InlineData("Marking node as UNREACHABLE", LogLevel.WarningLevel)]
+    public async Task What_Akka_warns_of_in_a_healthy_fleet_is_information(string text, LogLevel level)
+    {
+        var node = new Node("INFO");
+        _nodes.Add(node);
+        node.Sys.EventStream.Subscribe(node.TestActor, typeof(LogEvent));
+
+        node.Sys.ActorOf(LogRelayActor.Props(node.Sys)).Tell(new Warning("cluster", typeof(string), text));
+
+        Assert.Equal(level, (await node.FishForMessageAsync<LogEvent>(line => line.Message.ToString() == text, Eventually.Limit)).LogLevel());
+    }
+
+    [Fact]
+    public async Task A_member_that_cannot_be_reached_is_no_warning_while_this_node_stops()
+    {
+        var node = new Node("INFO");
+        _nodes.Add(node);
+        var (shutdown, end) = (CoordinatedShutdown.Get(node.Sys), new TaskCompletionSource<Akka.Done>());
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "wait", () => end.Task);
+        var lines = node.CreateTestProbe();
+        node.Sys.EventStream.Subscribe(lines, typeof(LogEvent));
+        _ = shutdown.Run(CoordinatedShutdown.UnknownReason.Instance);
+
+        node.Sys.ActorOf(LogRelayActor.Props(node.Sys)).Tell(Unreachable("a"));
+
+        Assert.IsType<Info>(await lines.FishForMessageAsync<LogEvent>(line => line.Message.ToString() == "Tried to associate with a", Eventually.Limit));
+        end.SetResult(Akka.Done.Instance);
+    }
+
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(4, false)]
+    public void Such_a_line_is_a_warning_if_it_keeps_recurring(int pauseSeconds, bool lasts)
+    {
+        var passing = Enumerable.Range(0, 11).Aggregate(new PassingWarnings(), (seen, i) => seen.With("kind", TimeSpan.FromSeconds(i * pauseSeconds)));
+
+        Assert.Equal(lasts, passing.Lasts("kind"));
+    }
+
+    [Fact]
+    public async Task At_level_DEBUG_nothing_is_left_out() =>
+        Assert.Equal(
+            ["Tried to associate with a", "Disassociated", "Tried to associate with a", "the end"],
+            await HearsAsync("DEBUG", Unreachable("a"), Trace, Unreachable("a")));
+
+    [Fact]
+    public async Task The_shutdown_of_the_membership_system_is_not_relayed_to_the_node_log() =>
+        Assert.Equal(["the end"], await HearsAsync("INFO", new Info("CoordinatedShutdown", typeof(CoordinatedShutdown), "invoked")));
+}

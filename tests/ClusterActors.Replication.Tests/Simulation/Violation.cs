@@ -1,0 +1,4 @@
+namespace ClusterActors.Replication.Tests.Simulation;
+
+/// <summary>What must never happen has happened.</summary>
+internal sealed class Violation(string message) : Exception(message);

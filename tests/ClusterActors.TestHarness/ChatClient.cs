@@ -1,0 +1,42 @@
+using System.Net;
+using System.Text;
+using ClusterActors.Actors.Worker;
+
+namespace ClusterActors.TestHarness;
+
+/// <summary>A client without a connection: keeps what it is sent.</summary>
+internal sealed class ChatClient(long id) : IClient
+{
+    private readonly List<string> _heard = [];
+
+    public long Id { get; } = id;
+
+    public IPEndPoint Remote { get; } = new(IPAddress.Loopback, 1);
+
+    public ClientAdmission Admission { get; init; } = ClientAdmission.Anonymous;
+
+    public object? State { get; set; }
+
+    public bool MayBlock => false;
+
+    /// <summary>What it was sent since this was last asked.</summary>
+    public string[] Heard()
+    {
+        string[] heard = [.. _heard];
+        _heard.Clear();
+        return heard;
+    }
+
+    public bool Send(MessageKind kind, ReadOnlySpan<byte> payload)
+    {
+        Assert.Equal(MessageKind.Text, kind);
+        _heard.Add(Encoding.UTF8.GetString(payload));
+        return true;
+    }
+
+    public void Close(string reason) => throw new NotSupportedException();
+
+    public IDeferral Defer() => throw new NotSupportedException();
+
+    public void Postpone() => throw new NotSupportedException();
+}

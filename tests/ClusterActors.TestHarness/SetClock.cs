@@ -1,0 +1,11 @@
+namespace ClusterActors.TestHarness;
+
+/// <summary>Says what it is set to.</summary>
+internal sealed class SetClock : TimeProvider
+{
+    public TimeSpan Now { get; set; }
+
+    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+    public override long GetTimestamp() => Now.Ticks;
+}
