@@ -29,7 +29,8 @@ public static class NodeRegistration
 
     private static readonly Config HostLog = ConfigurationFactory.ParseString($"akka.loggers = [\"{typeof(HostLogger).FullName}, ClusterActors.Actors\"]");
 
-    private static readonly Config JsonLog = ConfigurationFactory.ParseString("akka.stdout-logger-class = \"ClusterActors.Actors.Logs.JsonLogger, ClusterActors.Actors\"");
+    private static readonly Config JsonLog = ConfigurationFactory.ParseString(
+        "akka.stdout-logger-class = \"ClusterActors.Actors.Logs.JsonLogger, ClusterActors.Actors\"");
 
     /// <summary>
     /// Adds a node to an actor system. The host's start completes when the node's ports are open, and fails with a

@@ -72,7 +72,14 @@ internal sealed class RoomCallAnalyzer : DiagnosticAnalyzer
 
     private static bool IsHandler(IMethodSymbol method)
     {
-        if (method is not { Name: "Handle" or "HandleAsync", DeclaredAccessibility: Accessibility.Public, IsStatic: false, IsGenericMethod: false, Parameters.Length: 1 or 2 }
+        if (method is not
+        {
+            Name: "Handle" or "HandleAsync",
+            DeclaredAccessibility: Accessibility.Public,
+            IsStatic: false,
+            IsGenericMethod: false,
+            Parameters.Length: 1 or 2,
+        }
             || method.Parameters.Any(parameter => parameter.RefKind != RefKind.None)
             || !method.Parameters.Skip(1).All(parameter => Is(parameter.Type, "System.Threading.CancellationToken")))
         {
@@ -82,7 +89,9 @@ internal sealed class RoomCallAnalyzer : DiagnosticAnalyzer
         var (call, result) = (method.Parameters[0].Type, method.ReturnType);
         var isTask = Is(result, "System.Threading.Tasks.Task") || Is(result, "System.Threading.Tasks.ValueTask");
         var reply = isTask ? ((INamedTypeSymbol)result).TypeArguments.FirstOrDefault() : method.ReturnsVoid ? null : result;
-        return !call.IsAbstract && call.AllInterfaces.Any(type => Is(type, "ClusterActors.Rooms.IRoomCall") && RuntimeNameOf(type.TypeArguments.FirstOrDefault()) == RuntimeNameOf(reply));
+        return !call.IsAbstract
+            && call.AllInterfaces.Any(type =>
+                Is(type, "ClusterActors.Rooms.IRoomCall") && RuntimeNameOf(type.TypeArguments.FirstOrDefault()) == RuntimeNameOf(reply));
     }
 
     // Without the names of tuple elements and the annotations of nullable references, which the runtime does not see.

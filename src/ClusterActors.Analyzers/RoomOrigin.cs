@@ -70,12 +70,16 @@ internal static class RoomOrigin
             IMethodSymbol => [],
             _ => symbol.ContainingType.DeclaringSyntaxReferences.Select(part => part.GetSyntax()),
         };
-        foreach (var name in scopes.SelectMany(scope => scope.DescendantNodes()).OfType<IdentifierNameSyntax>().Where(name => name.Identifier.ValueText == symbol.Name))
+        foreach (var name in scopes.SelectMany(scope => scope.DescendantNodes())
+            .OfType<IdentifierNameSyntax>()
+            .Where(name => name.Identifier.ValueText == symbol.Name))
         {
             SyntaxNode target = name.Parent is MemberAccessExpressionSyntax access && access.Name == name ? access : name;
             var assignment = target.Parent is AssignmentExpressionSyntax parent && parent.Left == target ? parent : null;
-            var mayChange = target.Parent is RefExpressionSyntax or ArgumentSyntax { Parent: TupleExpressionSyntax } or ArgumentSyntax { RefKindKeyword.RawKind: not (int)SyntaxKind.None };
-            if ((assignment is not null || mayChange) && SymbolEqualityComparer.Default.Equals(modelOf(name).GetSymbolInfo(name).Symbol?.OriginalDefinition, symbol.OriginalDefinition))
+            var mayChange = target.Parent is RefExpressionSyntax or ArgumentSyntax { Parent: TupleExpressionSyntax }
+                or ArgumentSyntax { RefKindKeyword.RawKind: not (int)SyntaxKind.None };
+            if ((assignment is not null || mayChange)
+                && SymbolEqualityComparer.Default.Equals(modelOf(name).GetSymbolInfo(name).Symbol?.OriginalDefinition, symbol.OriginalDefinition))
                 yield return assignment?.Right;
         }
     }

@@ -129,7 +129,8 @@ public sealed class DataClient : IAsyncDisposable
         if (lifetime is not { } life)
             return 0;
         if (life.Ticks % TimeSpan.TicksPerSecond != 0 || life.TotalSeconds is < 1 or > DataLimits.MaxExpirySeconds)
-            throw new ArgumentOutOfRangeException(nameof(lifetime), life, $"The lifetime must be a whole number of seconds from 1 to {DataLimits.MaxExpirySeconds}.");
+            throw new ArgumentOutOfRangeException(
+                nameof(lifetime), life, $"The lifetime must be a whole number of seconds from 1 to {DataLimits.MaxExpirySeconds}.");
         return (int)life.TotalSeconds;
     }
 

@@ -65,7 +65,8 @@ public sealed class FleetPublisher : IFleetPublisher, IDisposable
         SendAsync(target, JsonSerializer.Serialize(value, _options.Json), cancellation);
 
     /// <inheritdoc/>
-    public Task<PushResult> SendToHubAsync(string hub, PushTarget target, string method, IReadOnlyList<object?> arguments, CancellationToken cancellation = default)
+    public Task<PushResult> SendToHubAsync(
+        string hub, PushTarget target, string method, IReadOnlyList<object?> arguments, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(hub);
         ArgumentNullException.ThrowIfNull(method);
@@ -105,7 +106,8 @@ public sealed class FleetPublisher : IFleetPublisher, IDisposable
         if (options.Urls.FirstOrDefault(url => url is not { IsAbsoluteUri: true, Scheme: "http" or "https", UserInfo: "" }) is { } invalid)
             throw InvalidUrl(invalid.OriginalString);
         if (options.Secret is { } secret && !PublisherSecret.IsUsable(secret))
-            throw new ArgumentException("The push secret must be one line of ASCII, such as the output of 'head -c 32 /dev/urandom | base64'.", nameof(options));
+            throw new ArgumentException(
+                "The push secret must be one line of ASCII, such as the output of 'head -c 32 /dev/urandom | base64'.", nameof(options));
     }
 
     private static PushException Failure(Uri url, HttpStatusCode status, byte[] body)
@@ -169,7 +171,8 @@ public sealed class FleetPublisher : IFleetPublisher, IDisposable
                     _current = index;
                     return result;
                 }
-                catch (PushException failure) when (failure.Code is FailureCode.Unreachable or FailureCode.NoCapacity || (body is null && failure.Code == FailureCode.Timeout))
+                catch (PushException failure)
+                    when (failure.Code is FailureCode.Unreachable or FailureCode.NoCapacity || (body is null && failure.Code == FailureCode.Timeout))
                 {
                     temporary = failure;
                 }
@@ -185,7 +188,9 @@ public sealed class FleetPublisher : IFleetPublisher, IDisposable
             }
 
             if (temporary is null || TimeProvider.System.GetElapsedTime(start) >= _options.RetryTimeout)
-                throw temporary is null || refusal is null ? temporary ?? refusal! : new PushException(temporary.Code, $"{temporary.Message} {refusal.Message}");
+                throw temporary is null || refusal is null
+                    ? temporary ?? refusal!
+                    : new PushException(temporary.Code, $"{temporary.Message} {refusal.Message}");
             await Task.Delay(Backoff.WithJitter(FirstPause, MaxPause, round, Random.Shared.NextDouble()), cancellation).ConfigureAwait(false);
         }
     }
@@ -221,7 +226,8 @@ public sealed class FleetPublisher : IFleetPublisher, IDisposable
             return (response.IsSuccessStatusCode ? PushJson.Read<T>(reply) : null) ?? throw Failure(url, response.StatusCode, reply);
         }
         catch (HttpRequestException failure)
-            when (failure.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError)
+            when (failure.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
+                or HttpRequestError.SecureConnectionError)
         {
             throw new PushException(FailureCode.Unreachable, $"Cannot connect to {url}: {failure.GetBaseException().Message.TrimEnd('.')}. Nothing was done.");
         }
@@ -231,7 +237,8 @@ public sealed class FleetPublisher : IFleetPublisher, IDisposable
         }
         catch (Exception failure) when (failure is HttpRequestException || (failure is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
-            throw new PushException(FailureCode.Timeout, $"{url} did not reply: {failure.GetBaseException().Message.TrimEnd('.')}. The request may have been executed.");
+            throw new PushException(
+                FailureCode.Timeout, $"{url} did not reply: {failure.GetBaseException().Message.TrimEnd('.')}. The request may have been executed.");
         }
     }
 }

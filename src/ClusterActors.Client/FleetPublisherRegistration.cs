@@ -17,7 +17,11 @@ public static class FleetPublisherRegistration
         ArgumentNullException.ThrowIfNull(urls);
         return services.AddFleetPublisher(new FleetPublisherOptions
         {
-            Urls = [.. urls.Split(',', StringSplitOptions.TrimEntries).Select(url => Uri.TryCreate(url, UriKind.Absolute, out var parsed) ? parsed : throw FleetPublisher.InvalidUrl(url))],
+            Urls =
+            [
+                .. urls.Split(',', StringSplitOptions.TrimEntries)
+                    .Select(url => Uri.TryCreate(url, UriKind.Absolute, out var parsed) ? parsed : throw FleetPublisher.InvalidUrl(url)),
+            ],
             Secret = string.IsNullOrEmpty(secretFile) ? null : EncodedText.Read(File.ReadAllBytes(secretFile)),
             SecretFile = string.IsNullOrEmpty(secretFile) ? null : secretFile,
         });

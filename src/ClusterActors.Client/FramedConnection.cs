@@ -102,7 +102,8 @@ internal sealed class FramedConnection : IAsyncDisposable
     {
         var options = Options("");
         options.RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null;
-        var certificate = await EncryptAsync(options, _ => new LinkException("does not use TLS: it has no secret, or is a CshBBrain (Java) server"), cancellation);
+        var certificate = await EncryptAsync(
+            options, _ => new LinkException("does not use TLS: it has no secret, or is a CshBBrain (Java) server"), cancellation);
         Binding = Convert.ToBase64String(SHA256.HashData(certificate.GetRawCertData()));
     }
 
@@ -256,7 +257,8 @@ internal sealed class FramedConnection : IAsyncDisposable
         CertificateChainPolicy = new X509ChainPolicy { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck },
     };
 
-    private async Task<X509Certificate> EncryptAsync(SslClientAuthenticationOptions options, Func<Exception, LinkException> explain, CancellationToken cancellation)
+    private async Task<X509Certificate> EncryptAsync(
+        SslClientAuthenticationOptions options, Func<Exception, LinkException> explain, CancellationToken cancellation)
     {
         var encrypted = new SslStream(_stream);
         _stream = encrypted;

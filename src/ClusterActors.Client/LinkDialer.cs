@@ -157,7 +157,8 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         return await await Task.WhenAny(first, second) ?? await first ?? await second;
     }
 
-    private static async Task<FramedConnection?> DialSecondAsync(Func<Form, Progress, Task<FramedConnection?>> dial, Form[] forms, Task<FramedConnection?> first)
+    private static async Task<FramedConnection?> DialSecondAsync(
+        Func<Form, Progress, Task<FramedConnection?>> dial, Form[] forms, Task<FramedConnection?> first)
     {
         var connection = await dial(forms[1], new Progress());
         if (connection is null || connection.IsCshBBrain || forms[1] != Form.CshBBrain)
@@ -214,7 +215,8 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
 
     // TLS hides the text of a refusal that arrives in place of the server's hello.
     private static bool MayBeLate(LinkException failure) =>
-        !failure.IsAnswer || failure.Status == (int)HttpStatusCode.RequestTimeout || failure.Message.Contains("handshake was not complete", StringComparison.Ordinal);
+        !failure.IsAnswer || failure.Status == (int)HttpStatusCode.RequestTimeout
+            || failure.Message.Contains("handshake was not complete", StringComparison.Ordinal);
 
     private async Task<bool> OpenAsync(
         FramedConnection connection, ServerAddress address, Uri? url, Form form, Claim claim, Progress progress, CancellationToken cancellation)
@@ -319,7 +321,11 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
     }
 
     private static WebSocketRequest WebSocketTo(ServerAddress address, Uri? url, Claim claim) =>
-        new(url?.Authority ?? address.ToString(), HandshakeKey.Create(), Heartbeat.DefaultSeconds, claim.Lease) { Target = url?.PathAndQuery ?? "/", Token = claim.Token };
+        new(
+            url?.Authority ?? address.ToString(),
+            HandshakeKey.Create(),
+            Heartbeat.DefaultSeconds,
+            claim.Lease) { Target = url?.PathAndQuery ?? "/", Token = claim.Token };
 
     private static HandshakeRequest Request(FramedConnection connection, Form form, Claim claim)
     {

@@ -160,7 +160,12 @@ public sealed class ManagerClient : IAsyncDisposable
     /// <see cref="FailureCode.UnknownAction"/> if either is too old.</exception>
     /// <exception cref="InvalidOperationException">Another request is in flight.</exception>
     public Task<ClientPage> ClientsAsync(
-        string node, ClientFilter? which = null, long? before = null, int most = ClientPage.UsualClients, string? by = null, CancellationToken cancellation = default)
+        string node,
+        ClientFilter? which = null,
+        long? before = null,
+        int most = ClientPage.UsualClients,
+        string? by = null,
+        CancellationToken cancellation = default)
     {
         which ??= ClientFilter.All;
         CheckFilter(which);
@@ -168,7 +173,8 @@ public sealed class ManagerClient : IAsyncDisposable
             ArgumentOutOfRangeException.ThrowIfNegative(id, nameof(before));
         ArgumentOutOfRangeException.ThrowIfLessThan(most, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(most, ClientPage.MaxClients);
-        return CommandAsync(node, new ServerCommand.ListClients(which, before, most), null, by, static (answer, _) => Replies.ReadClients(answer), cancellation);
+        return CommandAsync(
+            node, new ServerCommand.ListClients(which, before, most), null, by, static (answer, _) => Replies.ReadClients(answer), cancellation);
     }
 
     /// <summary>Disconnects clients of a worker (action 13). WebSocket clients receive close code 1008 and the reason.</summary>

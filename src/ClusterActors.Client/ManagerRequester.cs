@@ -147,7 +147,8 @@ internal sealed class ManagerLink(ServerAddress manager, FramedConnection connec
 
     private static Reply Unsupported() => Reply.Failed(
         FailureCode.UnknownAction,
-        "it is a CshBBrain (Java) server, which supports allocation (action 0) but not views (action 9), allocation by store, or commands. Use a ClusterActors manager");
+        "it is a CshBBrain (Java) server, which supports allocation (action 0) but not views (action 9), allocation by store, or commands. "
+            + "Use a ClusterActors manager");
 
     private static Reply? ReadCshBBrain(ReadOnlySpan<byte> payload)
     {

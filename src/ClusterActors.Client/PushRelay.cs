@@ -27,7 +27,9 @@ internal sealed class PushRelay(Func<CancellationToken, Task<ViewReply>> view, C
         // A worker would close the link, and fail the other requests on it.
         var content = request.ToContent();
         if (content.Length + MaxParameterBytes > settings.MaxMessageBytes)
-            throw new PushException(FailureCode.BadRequest, $"The request has {content.Length} bytes; the limit is {settings.MaxMessageBytes - MaxParameterBytes} (connection.maxMessageBytes).");
+            throw new PushException(
+                FailureCode.BadRequest,
+                $"The request has {content.Length} bytes; the limit is {settings.MaxMessageBytes - MaxParameterBytes} (connection.maxMessageBytes).");
         var failures = new Dictionary<string, string>(StringComparer.Ordinal);
         while (true)
         {
@@ -54,7 +56,8 @@ internal sealed class PushRelay(Func<CancellationToken, Task<ViewReply>> view, C
 
     // Java servers report no version. The newest version goes first, because old workers refuse.
     private static IEnumerable<ServerView> Candidates(ViewReply fleet) => fleet.Nodes
-        .Where(server => ServerRole.IsWorker(server.Role) && server is { State: ServerState.Up or ServerState.Draining, ClustersPort: > 0, Report.Version: not null })
+        .Where(server => ServerRole.IsWorker(server.Role)
+            && server is { State: ServerState.Up or ServerState.Draining, ClustersPort: > 0, Report.Version: not null })
         .OrderByDescending(server => Version.TryParse(server.Report.Version!.Split('-', '+')[0], out var version) ? version : null)
         .ThenBy(server => server.State == ServerState.Draining)
         .ThenBy(_ => Random.Shared.Next());
@@ -77,7 +80,8 @@ internal sealed class PushRelay(Func<CancellationToken, Task<ViewReply>> view, C
                 try
                 {
                     var dialer = new LinkDialer(settings, settings.MaxReplyBytes, time, settings.Key);
-                    var connection = await dialer.DialAsync(new ServerAddress(worker.Ip, worker.ClustersPort), settings.Timeout, cancellation).ConfigureAwait(false);
+                    var connection = await dialer.DialAsync(
+                        new ServerAddress(worker.Ip, worker.ClustersPort), settings.Timeout, cancellation).ConfigureAwait(false);
                     return _link = new PushLink(worker.Node, connection) { Secrets = secrets };
                 }
                 catch (LinkException failure)

@@ -118,7 +118,8 @@ internal static class Replies
 
     // An unknown action number means nothing to a user, so add the likely cause.
     private static string Explain(Reply reply) =>
-        reply is { Code: FailureCode.UnknownAction, Msg: { } msg } && msg.StartsWith("action ", StringComparison.Ordinal) && msg.EndsWith(" is not known here", StringComparison.Ordinal)
+        reply is { Code: FailureCode.UnknownAction, Msg: { } msg } && msg.StartsWith("action ", StringComparison.Ordinal)
+            && msg.EndsWith(" is not known here", StringComparison.Ordinal)
             ? $"{msg}: the manager or the worker runs an older version that does not support this"
             : reply.Msg ?? "";
 

@@ -48,7 +48,8 @@ internal sealed class StoreLink
         {
             Volatile.Write(ref _watches, _watches.Remove(watch));
             if (_watches.All(other => other.Target != watch.Target))
-                await Pipeline.AskAsync((writer, seq) => DataRequestWriter.WriteUnwatch(writer, seq, watch.Target.Name, watch.Target.IsPrefix), CancellationToken.None);
+                await Pipeline.AskAsync(
+                    (writer, seq) => DataRequestWriter.WriteUnwatch(writer, seq, watch.Target.Name, watch.Target.IsPrefix), CancellationToken.None);
         }
         catch (ConnectionLostException)
         {

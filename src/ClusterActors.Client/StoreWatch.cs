@@ -24,7 +24,9 @@ public sealed record WatchEvent(WatchEventKind Kind, string Key, ReadOnlyMemory<
 /// <summary>The kinds of <see cref="WatchEvent"/>.</summary>
 public enum WatchEventKind
 {
-    /// <summary>Changes may be missing. Unless <see cref="WatchEvent.Interruption"/> is set, all later ones are reported: read the watched entries again.</summary>
+    /// <summary>
+    /// Changes may be missing. Unless <see cref="WatchEvent.Interruption"/> is set, all later ones are reported: read the watched entries again.
+    /// </summary>
     Reset,
 
     /// <summary>The entry was created or replaced.</summary>

@@ -19,7 +19,8 @@ internal sealed class WorkThread(string name)
     public void Run(Action work)
     {
         _queue.Enqueue(work);
-        if (Volatile.Read(ref _thread) is null && new Thread(Loop) { Name = name, IsBackground = true } is var thread && Interlocked.CompareExchange(ref _thread, thread, null) is null)
+        if (Volatile.Read(ref _thread) is null && new Thread(Loop) { Name = name, IsBackground = true } is var thread
+            && Interlocked.CompareExchange(ref _thread, thread, null) is null)
             thread.Start();
         _wakeUp.Signal();
         if (_ended)

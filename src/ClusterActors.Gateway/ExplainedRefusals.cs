@@ -44,7 +44,8 @@ internal static class ExplainedRefusals
         // JSON, and a record separator after it.
         if (message is not [(byte)'{', .., 0x1e])
             return false;
-        FrameWriter.Write(output, kind == FrameEventKind.Text ? Opcode.Text : Opcode.Binary, Encoding.UTF8.GetBytes($"{{\"error\":\"{NegotiationSkipped}\"}}\u001e"));
+        FrameWriter.Write(
+            output, kind == FrameEventKind.Text ? Opcode.Text : Opcode.Binary, Encoding.UTF8.GetBytes($"{{\"error\":\"{NegotiationSkipped}\"}}\u001e"));
         return true;
     }
 

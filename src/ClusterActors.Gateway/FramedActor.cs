@@ -88,7 +88,8 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     private bool MayPing => ProbesIdle && _idleTimeout is not null;
 
     // The pong needs time to arrive before the idle timeout.
-    private TimeSpan? PingAfter => PingsEarly && _idleTimeout is { } limit && Settings.PingAfter is { } wanted && wanted < limit / 2 ? wanted : _idleTimeout / 2;
+    private TimeSpan? PingAfter =>
+        PingsEarly && _idleTimeout is { } limit && Settings.PingAfter is { } wanted && wanted < limit / 2 ? wanted : _idleTimeout / 2;
 
     protected override void PreStart()
     {
@@ -342,7 +343,9 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     protected override void OnMessageGivenUp(ConnectionEvents.MessageGivenUp givenUp)
     {
         if (givenUp.IsLate)
-            CloseWith(CloseCode.PolicyViolation, $"a message was not complete within {Connection.Settings.MessageTimeout!.Value.TotalSeconds:0.#} s for each MiB of it");
+            CloseWith(
+                CloseCode.PolicyViolation,
+                $"a message was not complete within {Connection.Settings.MessageTimeout!.Value.TotalSeconds:0.#} s for each MiB of it");
         else
             CloseWith(CloseCode.TryAgainLater, "this server is buffering too many incomplete messages; try again later");
     }
@@ -382,7 +385,8 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         _stream?.End(EndReason ?? DisconnectDescription.Of(disconnected.End, "the peer") ?? "the connection was lost");
 
     /// <summary>Whether to read the next frame. A subclass that waits for a reply returns false and pauses reading.</summary>
-    protected virtual bool MayRead() => !Connection.IsClosing && _closeRequest is null && _peerCode is null && _stream is not { IsFull: true } && Throttle is not { IsExhausted: true };
+    protected virtual bool MayRead() =>
+        !Connection.IsClosing && _closeRequest is null && _peerCode is null && _stream is not { IsFull: true } && Throttle is not { IsExhausted: true };
 
     private void StopProbing()
     {

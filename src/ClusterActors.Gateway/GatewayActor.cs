@@ -93,7 +93,10 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
         if (_settings.ClusterEndpoint is { } own)
             Listen(own, links, ClusterPort);
         foreach (var (index, endpoint) in _settings.PortalEndpoints.Index())
-            _clientAcceptors.Add(Listen(endpoint, links with { Slots = _options.PortalClients, IsClusterPort = false, Tls = _settings.ClientPortTls?.Of(endpoint.Port) }, $"port-{index}"));
+            _clientAcceptors.Add(Listen(
+                endpoint,
+                links with { Slots = _options.PortalClients, IsClusterPort = false, Tls = _settings.ClientPortTls?.Of(endpoint.Port) },
+                $"port-{index}"));
         Become(Serving);
         Stash.UnstashAll();
     }
@@ -199,7 +202,8 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
             case GatewayCommands.ILeaderQuestion question:
                 _questions.Forward(new QuestionsActor.AskLeader(question, null));
                 break;
-            case GatewayCommands.DialManager or GatewayCommands.HangUp or GatewayCommands.AskCluster or GatewayCommands.RedialManagers or GatewayEvents.ClusterTold:
+            case GatewayCommands.DialManager or GatewayCommands.HangUp or GatewayCommands.AskCluster
+                or GatewayCommands.RedialManagers or GatewayEvents.ClusterTold:
                 // A node that is shutting down joins nothing.
                 break;
             default:

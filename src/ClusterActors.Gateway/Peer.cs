@@ -238,7 +238,10 @@ internal sealed class OriginPolicy(ImmutableArray<string> allowed, bool isPublic
     /// <returns>The refusal, or <see langword="null"/> if the request is allowed.</returns>
     public HttpRefusal? GetRefusal(PageOrigin? page, int port) =>
         page is null || allowed.Contains(Any) || allowed.Contains(page.Origin, StringComparer.OrdinalIgnoreCase) ? null
-            : isPublic ? page.IsOfHost ? null : HttpRefusal.Forbidden($"Pages of {Wording.Quote(page.Origin)} may not connect here. Add the origin to security.allowedOrigins.")
+            : isPublic ?
+                page.IsOfHost
+                    ? null
+                    : HttpRefusal.Forbidden($"Pages of {Wording.Quote(page.Origin)} may not connect here. Add the origin to security.allowedOrigins.")
             : !page.IsForeignOn(port) ? null
             : HttpRefusal.Forbidden(
                 $"This port is local, and pages of {Wording.Quote(page.Origin)} may not connect. Add the origin to security.allowedOrigins, " +

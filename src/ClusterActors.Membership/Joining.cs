@@ -84,7 +84,10 @@ internal static class Joining
 
     private static (MembershipState State, MembershipEffect? Effect) Move(MembershipState state, TimeSpan now)
     {
-        var largest = OfLeader(state) ?? state.Reports.OrderBy(report => report.Key, StringComparer.Ordinal).Select(report => report.Value).MaxBy(report => report.Members.Length)?.Members ?? [];
+        var largest = OfLeader(state)
+            ?? state.Reports.OrderBy(report => report.Key, StringComparer.Ordinal)
+                .Select(report => report.Value)
+                .MaxBy(report => report.Members.Length)?.Members ?? [];
         if (Others(largest, state.Self).Any())
             return TryJoin(state, largest, now);
         return MayForm(state, now) && !IsTrying(state, now)

@@ -157,7 +157,12 @@ internal sealed record MemberTable
     /// The addresses that can serve as seed nodes. Members that are up come first, then the order of discovery.
     /// </summary>
     public IReadOnlyList<string> SeedAddresses =>
-        [.. Members.Values.Where(member => member.CanBeSeed).OrderBy(member => member.Phase != MemberPhase.Up).ThenBy(member => member.Order).Select(member => member.Address)];
+        [
+            .. Members.Values.Where(member => member.CanBeSeed)
+                .OrderBy(member => member.Phase != MemberPhase.Up)
+                .ThenBy(member => member.Order)
+                .Select(member => member.Address),
+        ];
 
     /// <summary>The node ids of the members.</summary>
     public IEnumerable<string> Nodes => Members.Values.Select(member => member.Node).OfType<string>().Distinct();

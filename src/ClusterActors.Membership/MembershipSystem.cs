@@ -166,7 +166,8 @@ internal sealed class LogRelayActor : UntypedActor
             case Warning line when IsAboutDeparture(line) && CoordinatedShutdown.Get(_node).ShutdownReason is not null:
                 _membership.Info("{Text}", line.Message.ToString());
                 break;
-            case LogEvent line and (Warning or Error { Cause: null }) when line.Message?.ToString() is { } warning && PassingWarnings.KindOf(warning) is { } kind:
+            case LogEvent line and (Warning or Error { Cause: null })
+                when line.Message?.ToString() is { } warning && PassingWarnings.KindOf(warning) is { } kind:
                 _passing = _passing.With(kind, Context.System.Scheduler.MonotonicClock);
                 var level = _passing.Lasts(kind) ? LogLevel.WarningLevel : LogLevel.InfoLevel;
                 LogThrottle.Of(_node).Log(_membership, level, $"{level} {kind}", "{Text}", warning);

@@ -31,7 +31,8 @@ internal sealed class RefusingSerializer(ExtendedActorSystem system, Config conf
     public override string Manifest(object o) => "";
 
     /// <inheritdoc/>
-    public override byte[] ToBinary(object obj) => throw Refuse($"Cannot send a {obj.GetType().Name} to another member, because it has no serializer of its own.");
+    public override byte[] ToBinary(object obj) =>
+        throw Refuse($"Cannot send a {obj.GetType().Name} to another member, because it has no serializer of its own.");
 
     /// <inheritdoc/>
     public override object FromBinary(byte[] bytes, string manifest) => throw Refuse(

@@ -3,4 +3,5 @@ using ClusterActors.Node.Run;
 
 Cultures.EnableFor(args);
 using var stop = new StopSignals();
-return await CommandLine.RunAsync(args, OperatorConsole.OfThisProcess(), WindowsService.IsThisProcess ? WindowsService.RunAsync : NodeRunner.RunAsync, stop.Token);
+return await CommandLine.RunAsync(
+    args, OperatorConsole.OfThisProcess(), WindowsService.IsThisProcess ? WindowsService.RunAsync : NodeRunner.RunAsync, stop.Token);

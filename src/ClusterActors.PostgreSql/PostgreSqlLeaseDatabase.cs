@@ -94,7 +94,8 @@ internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database, string sch
         [
             Value(self.Run.Node), Value(self.Run.Run), Value(node), Value(self.IsManager), Value(request.Epoch), Value(request.Lifetime),
             Value(request.IsLeaving || request.Objection is not null), Value(change?.Server), Value(change?.Token),
-            Value(next?.Token), Value(next?.Epoch ?? 0), Value(next?.Holder?.Node), Value(next?.Holder?.Run), Value(next?.Successor), Value(next?.Duration ?? TimeSpan.Zero),
+            Value(next?.Token), Value(next?.Epoch ?? 0), Value(next?.Holder?.Node), Value(next?.Holder?.Run),
+            Value(next?.Successor), Value(next?.Duration ?? TimeSpan.Zero),
             Value($"{database.Schema}.clusteractors_lease"),
         ];
     }
@@ -110,5 +111,6 @@ internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database, string sch
         ? null
         : new LeaseRow(row.GetString(2), row.GetString(3), row.GetInt64(4), ReadRun(row, 5), row.GetValue(7) as string, row.GetTimeSpan(8));
 
-    private static ManagerRun? ReadRun(NpgsqlDataReader row, int column) => row.IsDBNull(column) ? null : new ManagerRun(row.GetString(column), row.GetString(column + 1));
+    private static ManagerRun? ReadRun(NpgsqlDataReader row, int column) =>
+        row.IsDBNull(column) ? null : new ManagerRun(row.GetString(column), row.GetString(column + 1));
 }

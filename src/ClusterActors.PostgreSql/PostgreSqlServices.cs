@@ -24,7 +24,8 @@ public static class PostgreSqlServices
     /// <param name="services">The services of the host.</param>
     /// <param name="connectionString">An Npgsql connection string. It may lead to PgBouncer in transaction mode.</param>
     /// <exception cref="ArgumentException">The connection string is invalid or has no host.</exception>
-    public static IServiceCollection AddClusterActorsPostgreSql(this IServiceCollection services, string connectionString) => Add(services, connectionString, []);
+    public static IServiceCollection AddClusterActorsPostgreSql(this IServiceCollection services, string connectionString) =>
+        Add(services, connectionString, []);
 
     /// <summary>Keeps the fleet's membership, leadership, store and rooms in one schema of a database. Each fleet needs its own schema.</summary>
     /// <param name="services">The services of the host.</param>

@@ -17,7 +17,9 @@ internal sealed record BackupPeer(string Node, HostAndPort Address)
     public static ImmutableArray<BackupPeer> Of(GatewayEvents.WorkersAnswered listed) =>
     [
         .. listed.Workers
-            .Select(worker => HostAndPort.TryParse(worker.Address, out var address) ? new BackupPeer(worker.Node, address) { IsLeaving = worker.IsLeaving } : null)
+            .Select(worker => HostAndPort.TryParse(worker.Address, out var address)
+                ? new BackupPeer(worker.Node, address) { IsLeaving = worker.IsLeaving }
+                : null)
             .OfType<BackupPeer>(),
     ];
 }

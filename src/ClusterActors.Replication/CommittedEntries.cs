@@ -135,7 +135,11 @@ internal sealed class CommittedEntries(StoreDisk disk, ExpiryTracker expiryTrack
 
         // Read extra keys, because each of the newest writes may have removed one.
         var page = disk.Entries.List(
-            range.Prefix, range.After, range.Limit + newest.Count, range.MaxBytes + (newest.Count * DataLimits.MaxKeyBytes), (point, expiry) => now.IsExpired(point.ToPeer(), expiry));
+            range.Prefix,
+            range.After,
+            range.Limit + newest.Count,
+            range.MaxBytes + (newest.Count * DataLimits.MaxKeyBytes),
+            (point, expiry) => now.IsExpired(point.ToPeer(), expiry));
         var stored = page.Names.Select(name => name.Key);
         if (newest.Count == 0)
             return new DataListing(null, [.. stored], page.HasMore);

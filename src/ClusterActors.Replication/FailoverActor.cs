@@ -108,7 +108,9 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
                 if (_state.Phase == FailoverPhase.Preparing && opened.Node == _from.Node)
                     Prefetch();
                 break;
-            case PeerLinkEvents.Failed failed when _connections.FirstOrDefault(connection => connection.Value.IsDialing && _peers[connection.Key].Address == failed.Address) is { Key: { } node }:
+            case PeerLinkEvents.Failed failed
+                when _connections.FirstOrDefault(connection =>
+                    connection.Value.IsDialing && _peers[connection.Key].Address == failed.Address) is { Key: { } node }:
                 HandleLinkLost(node, failed.Reason);
                 if (failed.RefusalCode == FailureCode.UnknownNode || (_state.Phase == FailoverPhase.Surveying && failed.RefusalCode != FailureCode.Unreachable))
                     Step(new FailoverInput.Replied(node, null));
@@ -163,7 +165,9 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
                 break;
             case FailoverEffect.Read:
                 _register.Read();
-                ReportProgress(_state.ForgottenAfter is null ? "asking the managers for the primary" : "waiting for a newer primary, which the managers have forgotten", null);
+                ReportProgress(
+                    _state.ForgottenAfter is null ? "asking the managers for the primary" : "waiting for a newer primary, which the managers have forgotten",
+                    null);
                 break;
             case FailoverEffect.Change change:
                 _register.Change(change.Revision, change.Value);
@@ -201,7 +205,8 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
                 _incoming = fetched is null ? _incoming : null;
                 End(new FailoverEvents.Succeeded(own.Ownership, own.Source, fetched, own.MayLackWrites, FailoverRules.PreferredReplicas(_state))
                 {
-                    FollowsLoss = _state is { Succession.IsPlanned: false, Register.Active: { } active } && !_state.Accepted.Any(store => store.Id == active.Primary),
+                    FollowsLoss = _state is { Succession.IsPlanned: false, Register.Active: { } active }
+                        && !_state.Accepted.Any(store => store.Id == active.Primary),
                     KeepsId = own.KeepsId,
                 });
                 break;
@@ -232,7 +237,9 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         if (_state.Phase is not (FailoverPhase.Checking or FailoverPhase.Fencing))
             return;
         var awaited = string.Join(", ", _state.Witnesses.Awaited);
-        var force = _options.Origin == _options.Node ? $"backup restore {_options.Origin} --force" : $"backup adopt {_options.Origin} --by {_options.Node} --force";
+        var force = _options.Origin == _options.Node
+            ? $"backup restore {_options.Origin} --force"
+            : $"backup adopt {_options.Origin} --by {_options.Node} --force";
         ReportProgress(
             _state.IsForced || Now < _state.FirstRequestAt + _options.Rules.ForcedAfter ? $"waiting for {(awaited.Length > 0 ? awaited : "the newest store")}"
             : awaited.Length > 0 ? $"waiting for {awaited}, which may have newer writes; start it, or accept the loss with '{force}'"
@@ -297,10 +304,12 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         switch (received.Message)
         {
             case BackupMessage.Fenced { WaitMs: { } wait }:
-                Timers.StartSingleTimer(received.Link, new RetryFence(received.Link), TimeSpan.FromMilliseconds(Math.Min(wait, _options.Rules.Lease.TotalMilliseconds)));
+                Timers.StartSingleTimer(
+                    received.Link, new RetryFence(received.Link), TimeSpan.FromMilliseconds(Math.Min(wait, _options.Rules.Lease.TotalMilliseconds)));
                 break;
             case BackupMessage.Fenced fenced:
-                Step(new FailoverInput.Replied(node, new Witness(new ReplicaId(node, fenced.Store), fenced.Promised.ToLog(), fenced.Last.ToLog(), fenced.Commit)));
+                Step(new FailoverInput.Replied(
+                    node, new Witness(new ReplicaId(node, fenced.Store), fenced.Promised.ToLog(), fenced.Last.ToLog(), fenced.Commit)));
                 break;
             case BackupMessage.Fetched fetched when node == _from.Node && _state.Phase == FailoverPhase.Extending:
                 HandleTail(fetched);
@@ -369,9 +378,12 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private void CheckFetchTimeout()
     {
         var timeout = _state.Phase == FailoverPhase.Preparing ? _options.Rules.PrepareTimeout : _options.Rules.FetchTimeout;
-        if (_state.Phase is not (FailoverPhase.Preparing or FailoverPhase.Fetching or FailoverPhase.Extending or FailoverPhase.Promoting) || Now < _requestedAt + timeout)
+        if (_state.Phase is not (FailoverPhase.Preparing or FailoverPhase.Fetching or FailoverPhase.Extending or FailoverPhase.Promoting)
+            || Now < _requestedAt + timeout)
             return;
-        _log.Warning("{Node} has not sent data of {Origin} for {Seconds} s. The takeover continues without that reply", _from.Node, _options.Origin, timeout.TotalSeconds);
+        _log.Warning(
+            "{Node} has not sent data of {Origin} for {Seconds} s. The takeover continues without that reply",
+            _from.Node, _options.Origin, timeout.TotalSeconds);
         Reject($"{_from.Node} does not reply");
     }
 
@@ -404,7 +416,8 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private void HandleTail(BackupMessage.Fetched fetched)
     {
         var own = _state.Own!.Last;
-        if (fetched.Records.IsEmpty || !RecordGroup.TryRead(fetched.Records, out var records, out _) || records!.Last.Term != own.Term || _tail.Sum(group => group.Bytes.Length) > MaxTailBytes)
+        if (fetched.Records.IsEmpty || !RecordGroup.TryRead(fetched.Records, out var records, out _)
+            || records!.Last.Term != own.Term || _tail.Sum(group => group.Bytes.Length) > MaxTailBytes)
         {
             Reject($"the log of {_from.Node} does not continue closely after {own}");
             return;
@@ -419,7 +432,8 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
 
     private void HandleMissingRecords(BackupMessage.Fetched fetched, Witness source)
     {
-        if (fetched.Point.ToLog() != source.Last || !RecordGroup.TryRead(fetched.Records, out var records, out _) || _tail.Sum(group => group.Bytes.Length) > MaxTailBytes)
+        if (fetched.Point.ToLog() != source.Last || !RecordGroup.TryRead(fetched.Records, out var records, out _)
+            || _tail.Sum(group => group.Bytes.Length) > MaxTailBytes)
         {
             Reject($"the log of {_from.Node} does not closely continue that of the replica on this worker");
             return;

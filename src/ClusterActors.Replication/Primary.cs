@@ -207,7 +207,8 @@ internal sealed class Primary
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _log.Warning("Cannot create the replica of {Origin} from the local store, so the new primary sends all entries: {Reason}", _options.Origin, failure.Message);
+            _log.Warning(
+                "Cannot create the replica of {Origin} from the local store, so the new primary sends all entries: {Reason}", _options.Origin, failure.Message);
         }
     }
 
@@ -260,7 +261,8 @@ internal sealed class Primary
         scrub.Dispose();
         _scrub = null;
         if (Scrubbed.Repaired.IsEmpty)
-            _log.Info("Scrubbed all {Entries} entries of {Origin}. Matching replicas: {Copies}", Scrubbed.Entries, _options.Origin, string.Join(", ", Scrubbed.Same));
+            _log.Info(
+                "Scrubbed all {Entries} entries of {Origin}. Matching replicas: {Copies}", Scrubbed.Entries, _options.Origin, string.Join(", ", Scrubbed.Same));
         else
             _log.Error("The replicas of {Origin} at {Copies} were damaged and are being rebuilt", _options.Origin, string.Join(", ", Scrubbed.Repaired));
     }
@@ -338,7 +340,8 @@ internal sealed class PrimaryViews(PrimaryOptions options)
     public OriginView Of(Primary primary)
     {
         var (state, now) = (primary.State, Now);
-        var isDegraded = !state.Rules.IsStandalone && (state.Set is null || state.Set.Replicas.Length < state.Rules.Replicas || state.Set.Needed < state.Rules.Needed(state.Rules.Replicas));
+        var isDegraded = !state.Rules.IsStandalone
+            && (state.Set is null || state.Set.Replicas.Length < state.Rules.Replicas || state.Set.Needed < state.Rules.Needed(state.Rules.Replicas));
         var (kind, why) = (primary.Refusal, primary.Serves, state.Set) switch
         {
             ({ } refusal, _, _) => (OriginState.Waiting, refusal),

@@ -96,7 +96,12 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             case FailoverEvents.Progress progress:
                 Refuse(
                     DataRefusal.NotReady($"this server is loading the data of {_options.Origin}: {progress.Description}"),
-                    new OriginView(_options.Origin, OriginState.Restoring) { Why = progress.Description, Wanted = _options.Rules.Replicas, ProgressDone = progress.Entries });
+                    new OriginView(_options.Origin, OriginState.Restoring)
+                    {
+                        Why = progress.Description,
+                        Wanted = _options.Rules.Replicas,
+                        ProgressDone = progress.Entries,
+                    });
                 break;
             case LogSlowStart when _options.Rules.IsPlaced:
                 _log.Info("The takeover is still running: {Reason}", _status.Refusal);
@@ -209,7 +214,8 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             case PeerLinkEvents.Came late:
                 late.Taken();
                 break;
-            case LogSlowStart or PrimaryCommands.Scrub or PrimaryCommands.Break or PrimaryCommands.TakeOver or FailoverEvents.Progress or PeerLinkEvents.Ended or PeerLinkEvents.Failed or GatewayEvents.RegisterAnswered:
+            case LogSlowStart or PrimaryCommands.Scrub or PrimaryCommands.Break or PrimaryCommands.TakeOver
+                or FailoverEvents.Progress or PeerLinkEvents.Ended or PeerLinkEvents.Failed or GatewayEvents.RegisterAnswered:
                 break;
             case PeerLinkEvents.Opened opened:
                 opened.Link.Tell(new PeerLinkCommands.Close("this server does not have the data open now"));
@@ -253,13 +259,18 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     {
         if (_options.Rules.IsStandalone || _primary is { Serves: true })
             return;
-        if (_directory.Disk?.File is { } file && (file.Promised > file.Term.Ownership || file.Set is { Replicas.IsEmpty: false } || file.Next is { Replicas.IsEmpty: false }))
+        if (_directory.Disk?.File is { } file
+            && (file.Promised > file.Term.Ownership || file.Set is { Replicas.IsEmpty: false } || file.Next is { Replicas.IsEmpty: false }))
         {
-            _log.Warning("The managers of this server are CshBBrain (Java) servers, which cannot confirm a primary. The local store has replicas on other workers, so it is not served until a ClusterActors manager is available (clustersServer)");
+            _log.Warning(
+                "The managers of this server are CshBBrain (Java) servers, which cannot confirm a primary. "
+                    + "The local store has replicas on other workers, so it is not served until a ClusterActors manager is available (clustersServer)");
             return;
         }
 
-        _log.Info("The managers of this server are CshBBrain (Java) servers, so it serves its local store without replicas. Restart it once ClusterActors managers are available");
+        _log.Info(
+            "The managers of this server are CshBBrain (Java) servers, so it serves its local store without replicas. "
+                + "Restart it once ClusterActors managers are available");
         Context.Stop(_failover);
         _failover = ActorRefs.Nobody;
         _primary?.End(PrimaryWriter.NotWritten);
@@ -274,7 +285,8 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     private void StayClosed(string reason)
     {
         _log.Error("The store in {Directory} cannot be opened: {Reason}", _options.Disk.Directory, reason);
-        Refuse(DataRefusal.NotReady($"the store of this server cannot be opened: {reason}"), new OriginView(_options.Origin, OriginState.Broken) { Why = reason });
+        Refuse(
+            DataRefusal.NotReady($"the store of this server cannot be opened: {reason}"), new OriginView(_options.Origin, OriginState.Broken) { Why = reason });
         Become(HandleCommon);
     }
 
@@ -379,7 +391,9 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         if (_options.Origin != _options.Node)
             _log.Info("The primary of {Origin} is now {Node}", _options.Origin, ownership.Primary.Node);
         else
-            _log.Warning("The primary of {Origin} is now {Node}. Run 'backup restore {Origin}' to move the data back", _options.Origin, ownership.Primary.Node, _options.Origin);
+            _log.Warning(
+                "The primary of {Origin} is now {Node}. Run 'backup restore {Origin}' to move the data back",
+                _options.Origin, ownership.Primary.Node, _options.Origin);
         Refuse(
             DataRefusal.NotOwner($"the primary of {_options.Origin} is now {ownership.Primary.Node}"),
             new OriginView(_options.Origin, OriginState.Elsewhere) { Owner = ownership.Primary.Node, Wanted = _options.Rules.Replicas },

@@ -41,7 +41,13 @@ internal sealed class PrimaryReplicas : IDisposable
     private RecordGroup? _newest;
 
     /// <summary>Starts replication in the store's current term. The term's first record must already be synced.</summary>
-    public PrimaryReplicas(PrimaryOptions options, StoreDisk disk, ImmutableDictionary<string, BackupPeer> peers, IActorRef self, ILoggingAdapter log, FailoverEvents.Succeeded? failover)
+    public PrimaryReplicas(
+        PrimaryOptions options,
+        StoreDisk disk,
+        ImmutableDictionary<string, BackupPeer> peers,
+        IActorRef self,
+        ILoggingAdapter log,
+        FailoverEvents.Succeeded? failover)
     {
         _peers = peers;
         _register = new RegisterClient(options.Gateway, options.Origin, self, options.Fleet);
@@ -87,7 +93,8 @@ internal sealed class PrimaryReplicas : IDisposable
         Step(PrimaryInput.Tick.Instance);
         foreach (var (node, connection) in _connections.ToArray())
         {
-            if (Now >= connection.OwnLinkUntil && State.Streams.GetValueOrDefault(node) is { IsLinked: true, Phase: StreamPhase.Sending, BytesInFlight: < MaxSharedCatchUpBytes })
+            if (Now >= connection.OwnLinkUntil
+                && State.Streams.GetValueOrDefault(node) is { IsLinked: true, Phase: StreamPhase.Sending, BytesInFlight: < MaxSharedCatchUpBytes })
                 SwitchLink(node, ownLinkUntil: null);
             else
                 Dial(node, connection);
@@ -111,7 +118,8 @@ internal sealed class PrimaryReplicas : IDisposable
     public Dictionary<IActorRef, string> At(LogPoint point)
     {
         var links = new Dictionary<IActorRef, string>();
-        foreach (var stream in State.Streams.Values.Where(stream => stream is { Phase: StreamPhase.Sending, IsLinked: true } && stream.Through >= point.Sequence))
+        foreach (var stream in State.Streams.Values.Where(stream =>
+            stream is { Phase: StreamPhase.Sending, IsLinked: true } && stream.Through >= point.Sequence))
         {
             var at = Streaming.TimeOfNext(stream, Now);
             State = State.With(Streaming.Sent(stream, stream.Sent, 0, at));
@@ -151,7 +159,8 @@ internal sealed class PrimaryReplicas : IDisposable
                 (connection.Link, connection.IsDialing, connection.IsShared) = (opened.Link, false, opened.IsShared);
                 Step(new PrimaryInput.Linked(opened.Node));
                 return true;
-            case PeerLinkEvents.Failed failed when _connections.FirstOrDefault(connection => connection.Value.IsDialing && AddressOf(connection.Key) == failed.Address) is { Key: { } node }:
+            case PeerLinkEvents.Failed failed
+                when _connections.FirstOrDefault(connection => connection.Value.IsDialing && AddressOf(connection.Key) == failed.Address) is { Key: { } node }:
                 HandleLinkLost(node);
                 return true;
             case PeerLinkEvents.Ended ended when NodeOf(ended.Link) is { } node:
@@ -202,7 +211,8 @@ internal sealed class PrimaryReplicas : IDisposable
         if (known.Redundancy is { } redundancy)
             State = State with { Rules = State.Rules with { Replicas = redundancy.Replicas, KeepsReplica = redundancy.KeepsReplica } };
         var others = known.Peers.Where(peer => peer.Node != _options.Node);
-        Step(new PrimaryInput.WorkersKnown(known.Holders?.Remove(_options.Node) ?? BackupPeerOrder.Of(_options.Origin, _options.Host, others, _preferred), known.IsSettled));
+        Step(new PrimaryInput.WorkersKnown(
+            known.Holders?.Remove(_options.Node) ?? BackupPeerOrder.Of(_options.Origin, _options.Host, others, _preferred), known.IsSettled));
     }
 
     private void HandleAck(string node, BackupMessage.Ack ack)
@@ -218,7 +228,8 @@ internal sealed class PrimaryReplicas : IDisposable
         var sentAt = TimeSpan.FromTicks(ack.Sent);
         var connection = _connections[node];
         if (verdict == ReplicaVerdict.Broken && !connection.Rejects)
-            _log.Warning("The replica of {Origin} at {Node} rejects writes: {Reason}", _options.Origin, node, Wording.Quote(ack.Why ?? "", Wording.SentenceCharacters));
+            _log.Warning(
+                "The replica of {Origin} at {Node} rejects writes: {Reason}", _options.Origin, node, Wording.Quote(ack.Why ?? "", Wording.SentenceCharacters));
         connection.Rejects = verdict == ReplicaVerdict.Broken;
 
         // The replica has missed a part, so the snapshot must start again.
@@ -298,7 +309,11 @@ internal sealed class PrimaryReplicas : IDisposable
         if (changed.Now.Replicas.Length >= changed.Wanted)
             _log.Info("The data of {Origin} has replicas at {Copies}; {Needed} of them must confirm each write", _options.Origin, replicas, changed.Now.Needed);
         else if (changed.Now.Replicas.Length > 0)
-            _log.Log(level, null, "The data of {Origin} has replicas only at {Copies}; {Wanted} are configured (backup.copies)", [_options.Origin, replicas, changed.Wanted]);
+            _log.Log(
+                level,
+                null,
+                "The data of {Origin} has replicas only at {Copies}; {Wanted} are configured (backup.copies)",
+                [_options.Origin, replicas, changed.Wanted]);
         else if (changed.Before is null)
             _log.Info("The data of {Origin} is only on this disk until another worker can hold a replica", _options.Origin);
         else
@@ -311,7 +326,9 @@ internal sealed class PrimaryReplicas : IDisposable
             return;
         connection.IsDialing = true;
         var dialer = connection.OwnLinkUntil is null ? _options.SharedLinks ?? _options.Gateway : _options.Gateway;
-        dialer.Tell(new PeerLinkCommands.Dial(address, _options.Origin, StreamUse.Copy, _options.Node) { IsForReserved = _options.Loop is not null, Peer = node }, _self);
+        dialer.Tell(
+            new PeerLinkCommands.Dial(address, _options.Origin, StreamUse.Copy, _options.Node) { IsForReserved = _options.Loop is not null, Peer = node },
+            _self);
     }
 
     /// <summary>Moves a replica between the shared link and a link of its own.</summary>
@@ -351,7 +368,8 @@ internal sealed class PrimaryReplicas : IDisposable
             if (_options.SharedLinks is not null && !connection.IsShared && stream.BytesInFlight > MaxPartitionBytesInFlight)
                 return;
             var batch = next == StreamStep.Records ? ReadAfter(stream.Sent, connection.IsShared ? MaxSharedCatchUpBytes : MaxAppendBytes) : null;
-            if (connection.IsShared && (next == StreamStep.Entries || batch?.Last.Sequence < State.Log.Last.Sequence || stream.BytesInFlight > MaxPartitionBytesInFlight))
+            if (connection.IsShared
+                && (next == StreamStep.Entries || batch?.Last.Sequence < State.Log.Last.Sequence || stream.BytesInFlight > MaxPartitionBytesInFlight))
                 SwitchLink(node, Now + OwnLinkFor);
             else if (next != StreamStep.Entries)
                 SendAppend(stream, batch);

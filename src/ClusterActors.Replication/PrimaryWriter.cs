@@ -172,7 +172,9 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
         if (refusal is ReplicasFull)
             log.Error("{Origin} accepts only removals, because {Reason}", options.Origin, refusal);
         else if (refusal is not null)
-            log.Error("The disk of {Directory} is full: {Free} bytes are free and {Needed} are needed ({Key}); only removals are accepted until there is space", options.Disk.Directory, free, _neededBytes, key);
+            log.Error(
+                "The disk of {Directory} is full: {Free} bytes are free and {Needed} are needed ({Key}); only removals are accepted until there is space",
+                options.Disk.Directory, free, _neededBytes, key);
         else
             log.Info("The disk of {Directory} has space again: {Free} bytes are free; writes are accepted", options.Disk.Directory, free);
         if (refusal is null)
@@ -191,7 +193,8 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
 
     private bool WaitsForMore()
     {
-        if (options.Loop is { } loop && _pace.DelayAt(options.Store.Waiting, LeaseNow) is var delay && delay > TimeSpan.Zero && loop.CallAfterNextRound(options.Store.WakePrimary, delay))
+        if (options.Loop is { } loop && _pace.DelayAt(options.Store.Waiting, LeaseNow) is var delay
+            && delay > TimeSpan.Zero && loop.CallAfterNextRound(options.Store.WakePrimary, delay))
             return _hasWaited = true;
         if (_hasWaited)
             _pace = _pace.Waited(options.Store.Waiting);
@@ -401,7 +404,9 @@ internal sealed class BatchBuilder(InFlightBatches inFlight, Func<WriteBatch> be
         if (entry is { } found && now.IsExpired(found.Version, found.Expiry))
             entry = null;
         if (write.Increment is { } increment)
-            return TryCount(increment, entry) is { } wrong ? new WriteVerdict(DataOutcome.Refused(new DataRefusal(DataCode.BadRequest, wrong)), sequence) : WriteVerdict.Do;
+            return TryCount(increment, entry) is { } wrong
+                ? new WriteVerdict(DataOutcome.Refused(new DataRefusal(DataCode.BadRequest, wrong)), sequence)
+                : WriteVerdict.Do;
         var present = entry?.Version;
         if (write.Kind == DataWriteKind.Remove && present is null && write.Condition.IsAny)
             return new WriteVerdict(DataOutcome.NotFound, sequence);
@@ -426,7 +431,9 @@ internal sealed class BatchBuilder(InFlightBatches inFlight, Func<WriteBatch> be
         var batch = CurrentBatch();
         if (write.Increment is { } increment)
             write = write with { Value = Encoding.UTF8.GetBytes(increment.Sum.ToString(CultureInfo.InvariantCulture)) };
-        var version = write.Kind == DataWriteKind.Put ? batch.Put(write, write.Increment?.Expiry ?? now.ExpiryOf(write.Lifetime)) : batch.Remove(write.Key, DataChangeKind.Remove);
+        var version = write.Kind == DataWriteKind.Put
+            ? batch.Put(write, write.Increment?.Expiry ?? now.ExpiryOf(write.Lifetime))
+            : batch.Remove(write.Key, DataChangeKind.Remove);
         batch.Wait(waiter, DataOutcome.Written(version, AckLevel.Local));
     }
 

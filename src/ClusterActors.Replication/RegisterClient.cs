@@ -19,7 +19,8 @@ internal sealed class RegisterClient(IActorRef gateway, string origin, IActorRef
     public void Read() => Ask(new RegisterQuery.Read(++_ticket, _name));
 
     /// <summary>Sets the register if it still has the given revision.</summary>
-    public void Change(long revision, OriginRegister value) => Ask(new RegisterQuery.CompareAndSet(++_ticket, _name, revision, (value with { Fleet = fleet }).Write()));
+    public void Change(long revision, OriginRegister value) =>
+        Ask(new RegisterQuery.CompareAndSet(++_ticket, _name, revision, (value with { Fleet = fleet }).Write()));
 
     /// <summary>Parses the reply to the latest query; null for any other message.</summary>
     public RegisterAnswer? ParseReply(object message)

@@ -83,7 +83,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     private TimeSpan Now => _options.Clock.GetElapsedTime(0);
 
-    public static Props Props(ReplicaOptions options) => Akka.Actor.Props.Create(() => new ReplicaActor(options)).WithDispatcher("cluster-actors.store-dispatcher");
+    public static Props Props(ReplicaOptions options) =>
+        Akka.Actor.Props.Create(() => new ReplicaActor(options)).WithDispatcher("cluster-actors.store-dispatcher");
 
     protected override void PreStart()
     {
@@ -199,7 +200,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             return;
         _metrics.CountRepair(StoreRepair.Diverged);
         _log.Error(
-            "The replica of {Origin} had records that its primary lacks. They were moved to {Aside}. They were never acknowledged, unless a disk is older than it was or a takeover was forced",
+            "The replica of {Origin} had records that its primary lacks. They were moved to {Aside}. "
+                + "They were never acknowledged, unless a disk is older than it was or a takeover was forced",
             _options.Origin, aside);
     }
 
@@ -472,7 +474,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _disk.Dispose();
         var before = _state;
         Use(incoming.Complete(_disk.File));
-        _state = ReplicaRules.Share(_state with { Promised = term, LeaseUntil = before.LeaseUntil, IsConfirmed = before.IsConfirmed }, point.Sequence, point.Sequence);
+        _state = ReplicaRules.Share(
+            _state with { Promised = term, LeaseUntil = before.LeaseUntil, IsConfirmed = before.IsConfirmed }, point.Sequence, point.Sequence);
         _log.Info("The replica of {Origin} has loaded a snapshot through {Point}", _options.Origin, point);
     }
 

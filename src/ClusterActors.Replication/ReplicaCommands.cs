@@ -41,7 +41,8 @@ internal static class ReplicaEvents
 internal static class ReplicaReplies
 {
     /// <summary>Refuses an append or snapshot part, and echoes its <paramref name="term"/> and <paramref name="sent"/>.</summary>
-    public static BackupMessage.Ack Refusal(ReplicaState state, ReplicaVerdict verdict, string? why, PeerTerm term, long sent) => new(term, state.Store, 0, sent)
+    public static BackupMessage.Ack Refusal(ReplicaState state, ReplicaVerdict verdict, string? why, PeerTerm term, long sent) => new(
+        term, state.Store, 0, sent)
     {
         Refused = verdict switch
         {

@@ -35,7 +35,8 @@ internal static class ReplicaLog
     public static string? Cut(StoreDisk disk, ReplicaState state, LogTerm term, long kept)
     {
         ThrowIfContradicted(state, term, kept);
-        return disk.Log.CutAfter(kept, ReplicaRules.HasWritesAfter(disk.Log.Index, kept) ? $"{disk.Place.Directory}~{disk.Log.Index.Last.Term}.diverged" : null);
+        return disk.Log.CutAfter(
+            kept, ReplicaRules.HasWritesAfter(disk.Log.Index, kept) ? $"{disk.Place.Directory}~{disk.Log.Index.Last.Term}.diverged" : null);
     }
 
     /// <summary>
@@ -46,6 +47,7 @@ internal static class ReplicaLog
     private static void ThrowIfContradicted(ReplicaState state, LogTerm term, long kept)
     {
         if (ReplicaRules.IsContradicted(state, kept))
-            throw new StoreBrokenException($"it has committed records through {state.Committed}, but the primary in term {term} has different records after {kept}");
+            throw new StoreBrokenException(
+                $"it has committed records through {state.Committed}, but the primary in term {term} has different records after {kept}");
     }
 }

@@ -17,7 +17,8 @@ internal static class ReplicaScrub
             var range = view.HashRange(scrub.After.Span, scrub.Through.IsEmpty ? (ReadOnlyMemory<byte>?)null : scrub.Through);
             if (range.Hash == scrub.Hash && range.Count == scrub.Count)
                 return (new BackupMessage.Scrubbed(store, scrub.Point, scrub.After, true, null), null);
-            return Damaged(range.Count == scrub.Count ? "entries differ" : $"the replica has {range.Count} entries in the range, but the primary has {scrub.Count}");
+            return Damaged(
+                range.Count == scrub.Count ? "entries differ" : $"the replica has {range.Count} entries in the range, but the primary has {scrub.Count}");
         }
         catch (EntriesDamagedException damage)
         {

@@ -35,7 +35,8 @@ internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log
         {
             // The replicas may have all the data.
             Damage = broken.Message;
-            log.Error("The store in {Directory} is damaged and will be restored from a replica if there is one: {Reason}", options.Disk.Directory, broken.Message);
+            log.Error(
+                "The store in {Directory} is damaged and will be restored from a replica if there is one: {Reason}", options.Disk.Directory, broken.Message);
         }
     }
 
@@ -56,7 +57,9 @@ internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log
         IsOrdered = order is not null,
         IsForced = order is { IsForced: true },
         Succession = order?.Succession,
-        YieldsUntil = order is null && Disk?.File is { } file && file.Promised > file.Term.Ownership ? options.Clock.GetElapsedTime(0) + options.Rules.TakeoverTimeout : default,
+        YieldsUntil = order is null && Disk?.File is { } file && file.Promised > file.Term.Ownership
+            ? options.Clock.GetElapsedTime(0) + options.Rules.TakeoverTimeout
+            : default,
     };
 
     /// <summary>Moves the store that a failover produced into place.</summary>
@@ -161,7 +164,8 @@ internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log
         disk.Log.Sync();
         options.Repaired(StoreRepair.Outdated);
         log.Warning(
-            "The log of {Origin} lacked its last {Count} records, which were copied from a replica. A crash causes that, and so does a disk that is older than it was",
+            "The log of {Origin} lacked its last {Count} records, which were copied from a replica. "
+                + "A crash causes that, and so does a disk that is older than it was",
             options.Origin, disk.Log.Index.Last.Sequence - last);
         return disk;
     }

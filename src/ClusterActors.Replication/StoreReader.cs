@@ -75,6 +75,7 @@ internal sealed class StoreReader(StoreDisk disk) : IDisposable
         _positions[link] = Math.Min(request.After, index.Last.Sequence);
         var maxBytes = Math.Clamp(request.Most, 1, BackupMessage.MaxBodyBytes - RecordLimits.MaxRecordBytes);
         var batch = request.After >= index.Base.Sequence && request.After < index.Last.Sequence ? disk.Log.ReadFrom(request.After + 1, maxBytes) : null;
-        return new BackupMessage.Fetched(FetchKind.Log, index.Last.ToPeer(), batch is not null && batch.Last.Sequence < index.Last.Sequence, batch?.Bytes ?? default);
+        return new BackupMessage.Fetched(
+            FetchKind.Log, index.Last.ToPeer(), batch is not null && batch.Last.Sequence < index.Last.Sequence, batch?.Bytes ?? default);
     }
 }

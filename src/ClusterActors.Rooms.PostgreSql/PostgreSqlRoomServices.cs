@@ -16,7 +16,8 @@ public static class PostgreSqlRoomServices
     /// <param name="services">The host's services.</param>
     /// <param name="connectionString">An Npgsql connection string. It may lead to PgBouncer in transaction mode.</param>
     /// <exception cref="ArgumentException">The connection string is invalid or has no host.</exception>
-    public static IServiceCollection AddPostgreSqlRoomStore(this IServiceCollection services, string connectionString) => Add(services, connectionString, schema: null);
+    public static IServiceCollection AddPostgreSqlRoomStore(this IServiceCollection services, string connectionString) =>
+        Add(services, connectionString, schema: null);
 
     /// <summary>Stores rooms in one schema of a PostgreSQL database, whatever the search path is. The tables are created on first use.</summary>
     /// <param name="services">The host's services.</param>
@@ -48,5 +49,6 @@ public static class PostgreSqlRoomServices
     private static PostgreSqlRoomStore Create(IServiceProvider services, DatabaseHosts hosts, int connections, string? schema) =>
         new(new ConnectionPool(hosts, connections), ownsPool: true, schema, LoggerOf(services));
 
-    private static ILogger LoggerOf(IServiceProvider services) => services.GetService<ILogger<PostgreSqlRoomStore>>() ?? NullLogger<PostgreSqlRoomStore>.Instance;
+    private static ILogger LoggerOf(IServiceProvider services) =>
+        services.GetService<ILogger<PostgreSqlRoomStore>>() ?? NullLogger<PostgreSqlRoomStore>.Instance;
 }

@@ -47,7 +47,8 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
             _ = RemoveExpiredAsync(tables);
         var version = Random.Shared.NextInt64();
         long? condition = expected is null ? null : long.Parse(expected, CultureInfo.InvariantCulture);
-        var rows = await RunAsync(_writes, new Statement(condition is null ? tables.Insert : tables.Update, Parameters, _ => Changed), room, cancellation).ConfigureAwait(false);
+        var rows = await RunAsync(
+            _writes, new Statement(condition is null ? tables.Insert : tables.Update, Parameters, _ => Changed), room, cancellation).ConfigureAwait(false);
         return rows.Count == 1 ? version.ToString(CultureInfo.InvariantCulture) : null;
 
         NpgsqlParameter[] Parameters() =>
@@ -61,14 +62,17 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
         ];
     }
 
-    public async IAsyncEnumerable<KeyValuePair<string, StoredRoom>> ListRoomsAsync(string type, string prefix, string? after, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<KeyValuePair<string, StoredRoom>> ListRoomsAsync(
+        string type, string prefix, string? after, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var tables = await OpenAsync(cancellation).ConfigureAwait(false);
         List<object> rows;
         do
         {
             var list = new Statement(
-                tables.List, () => [Value(type), Value(prefix), Value(after ?? ""), Value(RowsPerList)], row => KeyValuePair.Create(row.GetString(2), RoomIn(row)));
+                tables.List,
+                () => [Value(type), Value(prefix), Value(after ?? ""), Value(RowsPerList)],
+                row => KeyValuePair.Create(row.GetString(2), RoomIn(row)));
             rows = await RunAsync(_reads, list, null, cancellation).ConfigureAwait(false);
             foreach (var room in rows.Cast<KeyValuePair<string, StoredRoom>>())
             {
@@ -82,7 +86,8 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
     public async Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation)
     {
         var tables = await OpenAsync(cancellation).ConfigureAwait(false);
-        var add = new Statement(tables.AddAlarm, () => [Value(entry.Shard), Value(entry.Due), Value(entry.Token), Value(entry.Room.Type), Value(entry.Room.Id)], _ => Changed);
+        var add = new Statement(
+            tables.AddAlarm, () => [Value(entry.Shard), Value(entry.Due), Value(entry.Token), Value(entry.Room.Type), Value(entry.Room.Id)], _ => Changed);
         await RunAsync(_writes, add, entry.Room, cancellation).ConfigureAwait(false);
     }
 
@@ -93,7 +98,8 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
         await RunAsync(_writes, remove, entry.Room, cancellation).ConfigureAwait(false);
     }
 
-    public virtual async Task<IReadOnlyList<AlarmEntry>> ListAlarmsAsync(int shard, (long Due, long Token) after, long until, int limit, CancellationToken cancellation)
+    public virtual async Task<IReadOnlyList<AlarmEntry>> ListAlarmsAsync(
+        int shard, (long Due, long Token) after, long until, int limit, CancellationToken cancellation)
     {
         var tables = await OpenAsync(cancellation).ConfigureAwait(false);
         var list = new Statement(
@@ -173,7 +179,8 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
     {
         try
         {
-            while (await _slow.ExecuteAsync(new Statement(tables.RemoveExpired, () => [], _ => Changed), CancellationToken.None).ConfigureAwait(false) is not [])
+            while (await _slow.ExecuteAsync(
+                new Statement(tables.RemoveExpired, () => [], _ => Changed), CancellationToken.None).ConfigureAwait(false) is not [])
             {
                 // Short statements hold few locks.
             }

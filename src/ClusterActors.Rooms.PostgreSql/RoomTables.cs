@@ -85,7 +85,8 @@ internal sealed class RoomTables(string schema)
         {
             var chosen = later.IsExclusive && first.MayCreate ? first : later;
             log.LogWarning(
-                "The search path begins with the schema {First}, and {Later} has tables for rooms. This worker uses {Chosen}. Fleets must not share tables; to choose, pass the schema to AddPostgreSqlRoomStore",
+                "The search path begins with the schema {First}, and {Later} has tables for rooms. This worker uses {Chosen}. "
+                    + "Fleets must not share tables; to choose, pass the schema to AddPostgreSqlRoomStore",
                 first.Name, later.Name, chosen.Name);
             first = chosen;
         }

@@ -65,7 +65,8 @@ internal sealed class LocalSubscriptions(RoomRuntime runtime)
         {
             await runtime.SendAsync(room, RoomRequestKind.Subscribe, entry.Subscription.ToJson()).ConfigureAwait(false);
             if (!IsInGroup(room, client) && !Groups.IsGone(client) && ReferenceEquals(_entries.GetValueOrDefault((room, client)), entry))
-                throw new RoomException(RoomError.Unavailable, $"The room {room} could not add the client to its group. Subscribe again.") { MayHaveHappened = true };
+                throw new RoomException(
+                    RoomError.Unavailable, $"The room {room} could not add the client to its group. Subscribe again.") { MayHaveHappened = true };
         }
         catch (RoomException failure)
         {

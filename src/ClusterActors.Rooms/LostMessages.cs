@@ -53,7 +53,8 @@ internal static class LostMessages
         try
         {
             using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
-            return await runtime.Node.Store.ReadAsync(room, timeout.Token).ConfigureAwait(false) is { } stored && RoomRecordJson.Read(stored.Json, out _).PublishedAt != 0;
+            return await runtime.Node.Store.ReadAsync(room, timeout.Token).ConfigureAwait(false) is { } stored
+                && RoomRecordJson.Read(stored.Json, out _).PublishedAt != 0;
         }
         catch (Exception)
         {

@@ -89,7 +89,9 @@ internal abstract class PendingCall : IRoomReplyTarget
     {
         var late = now - _started - _timeout;
         if (late >= (_kind == RoomRequestKind.OneWay ? OneWayLinger : 0))
-            Fail(RoomError.Timeout, FormattableString.Invariant($"There was no result within {Math.Max(_timeout, 0) / 1000.0:0.###} s. {_lastProblem}").TrimEnd());
+            Fail(
+                RoomError.Timeout,
+                FormattableString.Invariant($"There was no result within {Math.Max(_timeout, 0) / 1000.0:0.###} s. {_lastProblem}").TrimEnd());
         else if (late < 0 && now >= Volatile.Read(ref _nextAttempt))
             Attempt(now);
     }
@@ -221,7 +223,11 @@ internal abstract class PendingCall : IRoomReplyTarget
         }
         catch (Exception failure)
         {
-            Throw(RoomError.Failed, $"The call has completed, but its reply cannot be read: {failure.Message}", mayHaveHappened: true, failure.GetType().FullName);
+            Throw(
+                RoomError.Failed,
+                $"The call has completed, but its reply cannot be read: {failure.Message}",
+                mayHaveHappened: true,
+                failure.GetType().FullName);
         }
     }
 

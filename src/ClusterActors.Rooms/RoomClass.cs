@@ -22,7 +22,8 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
     public Func<JsonNode, int, JsonNode>? Migrate { get; private init; }
 
     /// <summary>Whether a text is a valid name of a room type or code of a refusal.</summary>
-    public static bool IsName(string name) => name.Length is > 0 and <= MaxNameLength && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_');
+    public static bool IsName(string name) =>
+        name.Length is > 0 and <= MaxNameLength && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_');
 
     /// <exception cref="ArgumentException">The class is not a valid room.</exception>
     public static RoomClass Of(Type type)
@@ -62,7 +63,8 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
             if (call.IsAbstract)
                 throw new ArgumentException($"The call {call.FullName} of the room {room.FullName} is abstract. Implement IHandle for each concrete call.");
             if (name.Length is 0 or > MaxNameLength)
-                throw new ArgumentException($"The name {Wording.Quote(name)} of the call {call.FullName} must have 1-{MaxNameLength} characters. Set it with [RoomCall].");
+                throw new ArgumentException(
+                    $"The name {Wording.Quote(name)} of the call {call.FullName} must have 1-{MaxNameLength} characters. Set it with [RoomCall].");
             if (calls.GetValueOrDefault(name)?.Call == call)
                 throw new ArgumentException($"The room {room.FullName} has two methods that handle {call.Name}. Remove or rename one of them.");
             if (!calls.TryAdd(name, handler))

@@ -19,13 +19,17 @@ internal static class RoomDeletion
         {
             var ids = request.Id is { } id
                 ? [id]
-                : await runtime.Node.Store.ListRoomsAsync(type, "", request.After, timeout.Token).Take(PageSize).Select(room => room.Key).ToListAsync(timeout.Token).ConfigureAwait(false);
+                : await runtime.Node.Store.ListRoomsAsync(type, "", request.After, timeout.Token)
+                    .Take(PageSize)
+                    .Select(room => room.Key)
+                    .ToListAsync(timeout.Token).ConfigureAwait(false);
             await Task.WhenAll(ids.Select(DeleteAsync)).ConfigureAwait(false);
             return new DeletedRooms(count, request.Id is null && ids.Count == PageSize ? ids[^1] : null);
         }
         catch (Exception failure)
         {
-            return new DeletedRooms(count, Problem: timeout.IsCancellationRequested ? $"a room or its store did not reply within {Timeout.TotalSeconds} s" : failure.Message);
+            return new DeletedRooms(
+                count, Problem: timeout.IsCancellationRequested ? $"a room or its store did not reply within {Timeout.TotalSeconds} s" : failure.Message);
         }
         finally
         {

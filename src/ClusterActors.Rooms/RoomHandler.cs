@@ -22,7 +22,8 @@ internal sealed record RoomHandler(MethodInfo Method, Type Call, Type? Reply)
         foreach (var handler in declared.Concat(named.Where(handler => !declared.Exists(other => other.Call == handler.Call))))
         {
             yield return handler.Method.ReturnType == typeof(void) && handler.Method.IsDefined(typeof(AsyncStateMachineAttribute))
-                ? throw new ArgumentException($"The method of the room {room.FullName} that handles {handler.Call.Name} is async void, so it cannot be awaited. Return a Task.")
+                ? throw new ArgumentException(
+                    $"The method of the room {room.FullName} that handles {handler.Call.Name} is async void, so it cannot be awaited. Return a Task.")
                 : handler;
         }
     }

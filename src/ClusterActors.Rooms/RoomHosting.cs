@@ -47,7 +47,8 @@ internal sealed record HostingState(string? StoreId, bool IsAccepted, string? Ou
             : this with
             {
                 IsAccepted = false,
-                Conflict = $"this worker has another store for rooms ({StoreId}) than {leading.Node} ({fleets}); configure the same database and schema on every worker",
+                Conflict = $"this worker has another store for rooms ({StoreId}) than {leading.Node} ({fleets}); "
+                    + "configure the same database and schema on every worker",
             };
     }
 }

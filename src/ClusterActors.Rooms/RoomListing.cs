@@ -50,7 +50,8 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
     private static readonly TimeSpan LastRetry = TimeSpan.FromSeconds(1);
 
     /// <inheritdoc cref="IRooms.ListAsync"/>
-    public static Task<RoomPage<TState>> ListAsync<TState>(RoomRuntime runtime, RoomType type, string prefix, string? after, int limit, CancellationToken cancellation)
+    public static Task<RoomPage<TState>> ListAsync<TState>(
+        RoomRuntime runtime, RoomType type, string prefix, string? after, int limit, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(prefix);
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
@@ -62,7 +63,8 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
 
     /// <summary>Reads the page once.</summary>
     /// <returns>The rooms for which <paramref name="isListed"/> holds, and where the next page begins if there is one.</returns>
-    public async Task<(List<InspectedRoom> Rooms, string? Next)> ReadAsync(RoomRuntime runtime, Func<InspectedRoom, bool> isListed, CancellationToken cancellation)
+    public async Task<(List<InspectedRoom> Rooms, string? Next)> ReadAsync(
+        RoomRuntime runtime, Func<InspectedRoom, bool> isListed, CancellationToken cancellation)
     {
         if (runtime.Hosting.State.Conflict is { } conflict)
             throw new InvalidOperationException(conflict);
@@ -88,7 +90,8 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
     private static void CheckId(string? text, [CallerArgumentExpression(nameof(text))] string name = "")
     {
         if (!string.IsNullOrEmpty(text) && !RoomRef.IsId(text))
-            throw new ArgumentException($"The value {Wording.Quote(text)} must have at most {RoomRef.MaxIdBytes} bytes of UTF-8 without control characters.", name);
+            throw new ArgumentException(
+                $"The value {Wording.Quote(text)} must have at most {RoomRef.MaxIdBytes} bytes of UTF-8 without control characters.", name);
     }
 
     /// <summary>Reads the page, and waits for the node and the store as long as a call would.</summary>
@@ -103,7 +106,8 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
                 throw Failure(runtime, RoomError.Unavailable, reason);
             try
             {
-                var (rooms, next) = await ReadAsync(runtime, room => room.State is not null || room.Problem is not null, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
+                var (rooms, next) = await ReadAsync(runtime, room => room.State is not null || room.Problem is not null, timeout.Token)
+                    .WaitAsync(timeout.Token).ConfigureAwait(false);
                 return PageOf<TState>(runtime, type, rooms, next);
             }
             catch (Exception failure) when (failure is not NotSupportedException)
@@ -123,7 +127,12 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
         var unreadable = rooms.Where(room => room.Problem is not null).ToDictionary(room => room.Id, room => room.Problem!, StringComparer.Ordinal);
         foreach (var (id, problem) in unreadable)
             runtime.Monitor!.Failed(type, id, "read", problem);
-        return new() { Rooms = [.. rooms.Where(room => room.Problem is null).Select(room => new ListedRoom<TState>(room.Id, (TState)room.State!))], Unreadable = unreadable, Next = next };
+        return new()
+        {
+            Rooms = [.. rooms.Where(room => room.Problem is null).Select(room => new ListedRoom<TState>(room.Id, (TState)room.State!))],
+            Unreadable = unreadable,
+            Next = next,
+        };
     }
 
     private RoomException Failure(RoomRuntime runtime, RoomError error, string reason)

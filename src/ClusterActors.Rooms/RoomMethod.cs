@@ -38,7 +38,8 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
     public static RoomMethod Create(string name, RoomHandler handler, RoomJson json)
     {
         var method = handler.Reply is null ? typeof(WithoutReply) : typeof(WithReply<>).MakeGenericType(handler.Reply);
-        return (RoomMethod)Activator.CreateInstance(method, BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions, null, [name, handler, json], null)!;
+        return (RoomMethod)Activator.CreateInstance(
+            method, BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions, null, [name, handler, json], null)!;
     }
 
     /// <summary>Runs the handler and returns its reply. One that may exceed <paramref name="maxBytes"/> is always JSON.</summary>

@@ -56,7 +56,8 @@ internal sealed class RoomMonitor : IDisposable
 
     /// <summary>Starts the span of a call, if anything listens.</summary>
     public static Activity? StartActivity(RoomRequest request) => Activities.HasListeners()
-        ? Activities.StartActivity($"{request.Room.Type} {request.Name}", ActivityKind.Server, request.TraceParent)?.SetTag("clusteractors.room.id", request.Room.Id)
+        ? Activities.StartActivity($"{request.Room.Type} {request.Name}", ActivityKind.Server, request.TraceParent)?.SetTag(
+            "clusteractors.room.id", request.Room.Id)
         : null;
 
     /// <summary>Records a write that has ended as a span under each call that shares it.</summary>
@@ -98,7 +99,8 @@ internal sealed class RoomMonitor : IDisposable
         Report(type, id, operation, problem, _throttle, $"room {type.Name} {operation} {problem.GetType().Name}");
 
     /// <summary>Like <see cref="Failed"/>, for code that does not end. Each room gets a line of its own.</summary>
-    public void Stuck(RoomType type, string id, string operation, string problem) => Report(type, id, operation, problem, _byRoom, $"{type.Name}/{id} {problem}");
+    public void Stuck(RoomType type, string id, string operation, string problem) =>
+        Report(type, id, operation, problem, _byRoom, $"{type.Name}/{id} {problem}");
 
     /// <summary>Like <see cref="Failed"/>, for an attempt of a one-way call. Each target gets a line of its own.</summary>
     public void SendFailed(RoomType type, string id, OneWayCall call, string problem) => Report(type, id, "send", problem, _byRoom, $"send {call.Target}");

@@ -96,7 +96,9 @@ internal sealed class RoomRef : IRoomRef
         ArgumentNullException.ThrowIfNull(call);
         return _type.MethodsByCall.TryGetValue(call.GetType(), out var method)
             ? method
-            : throw Failure(RoomError.Unknown, $"The room {_type.Class.Name} does not handle {call.GetType().Name}. Add a public method Handle that takes that call and returns its reply.");
+            : throw Failure(
+                RoomError.Unknown,
+                $"The room {_type.Class.Name} does not handle {call.GetType().Name}. Add a public method Handle that takes that call and returns its reply.");
     }
 
     private byte[] Serialize(RoomMethod method, object call)
@@ -105,7 +107,9 @@ internal sealed class RoomRef : IRoomRef
         {
             var json = method.Call.Write(call);
             return json.Length > _runtime.Options.MaxCallBytes
-                ? throw Failure(RoomError.TooLarge, $"The call {method.Name} to {Key} has {json.Length} bytes; RoomOptions.MaxCallBytes is {_runtime.Options.MaxCallBytes}.")
+                ? throw Failure(
+                    RoomError.TooLarge,
+                    $"The call {method.Name} to {Key} has {json.Length} bytes; RoomOptions.MaxCallBytes is {_runtime.Options.MaxCallBytes}.")
                 : json;
         }
         catch (RefusedException refusal)

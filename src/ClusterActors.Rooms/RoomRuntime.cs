@@ -158,10 +158,12 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     /// <summary>Makes a room look at its alarms, and waits until its record is written.</summary>
     /// <param name="room">The room.</param>
     /// <param name="token">The index entry that the room must no longer rely on; 0 for none.</param>
-    public Task WakeAsync(RoomKey room, long token) => SendAsync(room, RoomRequestKind.Wake, Encoding.UTF8.GetBytes(token.ToString(CultureInfo.InvariantCulture)));
+    public Task WakeAsync(RoomKey room, long token) =>
+        SendAsync(room, RoomRequestKind.Wake, Encoding.UTF8.GetBytes(token.ToString(CultureInfo.InvariantCulture)));
 
     /// <summary>Deletes a room of any type, ahead of its running and queued calls.</summary>
-    public Task DeleteNowAsync(RoomKey room, CancellationToken cancellation) => SendAsync(room, RoomRequestKind.Delete, "true"u8.ToArray(), cancellation: cancellation);
+    public Task DeleteNowAsync(RoomKey room, CancellationToken cancellation) =>
+        SendAsync(room, RoomRequestKind.Delete, "true"u8.ToArray(), cancellation: cancellation);
 
     /// <summary>Sends a request that has no result, and for which no room waits.</summary>
     public Task SendAsync(RoomKey room, RoomRequestKind kind, byte[] json, OneWayCall? oneWay = null, CancellationToken cancellation = default)

@@ -122,7 +122,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     public Exception? Failure { get; private set; }
 
     /// <summary>The <see cref="Failure"/>, if it is a refusal that has a recipient.</summary>
-    public RoomException? Refusal => Request is { Kind: not RoomRequestKind.Unsubscribe } && Failure is RoomException { Error: RoomError.Refused } refusal ? refusal : null;
+    public RoomException? Refusal =>
+        Request is { Kind: not RoomRequestKind.Unsubscribe } && Failure is RoomException { Error: RoomError.Refused } refusal ? refusal : null;
 
     /// <summary>The span of the call, if anything listens.</summary>
     public Activity? Activity { get; private set; }
@@ -165,7 +166,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     public IEnumerable<NestedCall> PendingCallsTo(RoomKey room) => Volatile.Read(ref _calls).Where(call => call.Room == room && !call.Reply.IsCompleted);
 
     /// <summary>Returns relations with the changes of this turn.</summary>
-    public RoomRelations Change(RoomRelations relations) => Sent?.Aggregate(relations.After(Request), (all, call) => all.WithOutgoing(call)) ?? relations.After(Request);
+    public RoomRelations Change(RoomRelations relations) =>
+        Sent?.Aggregate(relations.After(Request), (all, call) => all.WithOutgoing(call)) ?? relations.After(Request);
 
     public void Send(Type room, string id, IRoomCall call)
     {
@@ -192,7 +194,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     public void Publish(MessageKind messageKind, byte[] payload, string? recipient = null)
     {
         if (payload.Length > runtime.Node.Audience.MaxBytes)
-            throw new ArgumentException($"The message has {payload.Length} bytes; the limit is {runtime.Node.Audience.MaxBytes} (connection.maxMessageBytes less the header).");
+            throw new ArgumentException(
+                $"The message has {payload.Length} bytes; the limit is {runtime.Node.Audience.MaxBytes} (connection.maxMessageBytes less the header).");
         (Publications ??= []).Add(new Publication(messageKind, payload, recipient));
     }
 
@@ -289,7 +292,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     private ValueTask ChangeSubscriptionAsync(Subscription subscription, bool begins)
     {
         if (begins && Record.Relations.Subscriptions.Count >= RoomRelations.MaxSubscriptions)
-            throw new RefusedException(RoomStatus.Overloaded, $"The room has {RoomRelations.MaxSubscriptions} subscribers, which is the limit for a room that knows them.");
+            throw new RefusedException(
+                RoomStatus.Overloaded, $"The room has {RoomRelations.MaxSubscriptions} subscribers, which is the limit for a room that knows them.");
         Publications = [new Publication(default, [], subscription.ConnectionId, begins)];
         return Room!.RunSubscriptionAsync(subscription.Subscriber, begins, _cancel);
     }
@@ -341,6 +345,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         var grows = State is not null || Sent is not null || Request?.Kind is RoomRequestKind.OneWay or RoomRequestKind.Subscribe;
         var bytes = grows && Change(Record.Relations) is { IsInUse: true } relations ? relations.ToJson().Length + (State ?? Record.State ?? []).Length : 0;
         if (bytes > RoomRelations.MaxBytesWithState)
-            throw new RefusedException(RoomStatus.TooLarge, $"The state, the one-way calls and the subscribers have {bytes} bytes together; the limit is {RoomRelations.MaxBytesWithState}.");
+            throw new RefusedException(
+                RoomStatus.TooLarge,
+                $"The state, the one-way calls and the subscribers have {bytes} bytes together; the limit is {RoomRelations.MaxBytesWithState}.");
     }
 }

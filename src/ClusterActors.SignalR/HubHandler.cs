@@ -79,7 +79,9 @@ public class HubHandler : IAsyncBusinessHandler, IClientGate, IHubRouter
     ValueTask IAsyncBusinessHandler.OnDisconnectedAsync(IClient client) => HubSession.Of(client).EndAsync();
 
     ValueTask<ExchangeReply> IAsyncBusinessHandler.OnExchangeAsync(string from, ExchangeMessage message) => new(
-        HubEnvelope.TryRead(message.Payload, out var envelope) && envelope.Kind == EnvelopeKind.Part ? _large.Receive(envelope) : _results.ReceiveForwarded(message));
+        HubEnvelope.TryRead(message.Payload, out var envelope) && envelope.Kind == EnvelopeKind.Part
+            ? _large.Receive(envelope)
+            : _results.ReceiveForwarded(message));
 
     string IHubRouter.GroupOfAll(string hub) => Find(hub).Names.All;
 

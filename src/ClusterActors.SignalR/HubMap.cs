@@ -44,10 +44,12 @@ public sealed class HubMap
         ArgumentNullException.ThrowIfNull(path);
         ArgumentNullException.ThrowIfNull(configure);
         if (path.AsSpan().ContainsAny(NotInPaths) || path.Any(letter => char.IsWhiteSpace(letter) || char.IsControl(letter)))
-            throw new ArgumentException($"The path \"{path}\" of {typeof(THub).Name} must be a literal such as \"/chat\". Pass values in the query.", nameof(path));
+            throw new ArgumentException(
+                $"The path \"{path}\" of {typeof(THub).Name} must be a literal such as \"/chat\". Pass values in the query.", nameof(path));
         path = Normalize(path);
         if (_endpoints.Find(other => other.Path == path) is { } taken)
-            throw new ArgumentException($"The path \"{path}\" is already mapped to {taken.HubType.Name}. Choose another one for {typeof(THub).Name}.", nameof(path));
+            throw new ArgumentException(
+                $"The path \"{path}\" is already mapped to {taken.HubType.Name}. Choose another one for {typeof(THub).Name}.", nameof(path));
         var options = new HttpConnectionDispatcherOptions();
         configure(options);
         if (!options.Transports.HasFlag(HttpTransportType.WebSockets))
@@ -57,7 +59,8 @@ public sealed class HubMap
         if (!_endpoints.Exists(other => other.HubType == typeof(THub)))
         {
             _services.AddKeyedSingleton(typeof(THub), (provider, _) => FleetHub.Create<THub>(() => path, provider));
-            _services.AddSingleton<HubLifetimeManager<THub>>(provider => new FleetLifetimeManager<THub>(HubOf(provider), provider.GetRequiredService<ClientResults>()));
+            _services.AddSingleton<HubLifetimeManager<THub>>(provider =>
+                new FleetLifetimeManager<THub>(HubOf(provider), provider.GetRequiredService<ClientResults>()));
             _services.AddSingleton<IHubPresence<THub>>(provider => new HubPresence<THub>(HubOf(provider)));
         }
 

@@ -23,7 +23,8 @@ internal sealed class RoomProblems(IEnumerable<RoomClass> rooms) : MatcherPolicy
     {
         for (var index = 0; index < candidates.Count; index++)
         {
-            if (candidates.IsValidCandidate(index) && candidates[index] is { Endpoint: RouteEndpoint { RequestDelegate: not null } endpoint, Values: var values })
+            if (candidates.IsValidCandidate(index)
+                && candidates[index] is { Endpoint: RouteEndpoint { RequestDelegate: not null } endpoint, Values: var values })
                 candidates.ReplaceEndpoint(index, _wrapped.GetValue(endpoint, Wrap), values);
         }
 

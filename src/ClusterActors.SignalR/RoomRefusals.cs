@@ -109,5 +109,7 @@ internal sealed class RoomRefusals : IHubFilter
     private static string TextOf(RoomException refusal) => refusal.Code is null ? refusal.Message : $"{refusal.Message} ({refusal.Code})";
 
     private static bool IsStream(Type result) => result.IsGenericType && result.GetGenericTypeDefinition() is var open
-        && (open == typeof(Task<>) || open == typeof(ValueTask<>) ? IsStream(result.GenericTypeArguments[0]) : open == typeof(IAsyncEnumerable<>) || open == typeof(ChannelReader<>));
+        && (open == typeof(Task<>) || open == typeof(ValueTask<>)
+            ? IsStream(result.GenericTypeArguments[0])
+            : open == typeof(IAsyncEnumerable<>) || open == typeof(ChannelReader<>));
 }

@@ -24,7 +24,8 @@ public static class RoomSubscriptions
         ArgumentNullException.ThrowIfNull(room);
         ArgumentNullException.ThrowIfNull(context);
         if (!RoomMessages.IsRoom(room.Group))
-            throw new ArgumentException("A hub connection can subscribe only to a room whose type name and id together have at most 120 bytes of UTF-8.", nameof(room));
+            throw new ArgumentException(
+                "A hub connection can subscribe only to a room whose type name and id together have at most 120 bytes of UTF-8.", nameof(room));
         var session = IHubSession.Of(context.Features);
         if (room is RoomRef { KnowsSubscribers: true } known)
             return known.SubscribeAsync(session.Client, context.UserIdentifier);

@@ -24,13 +24,15 @@ internal sealed class MemoryRoomStore : IRoomStore
     public Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation)
     {
         var version = Interlocked.Increment(ref _lastVersion).ToString(CultureInfo.InvariantCulture);
-        var row = new Row(new StoredRoom(json.ToArray(), version), lifetime is { } span ? Environment.TickCount64 + (long)span.TotalMilliseconds : long.MaxValue);
+        var row = new Row(
+            new StoredRoom(json.ToArray(), version), lifetime is { } span ? Environment.TickCount64 + (long)span.TotalMilliseconds : long.MaxValue);
         var before = _rooms.GetValueOrDefault(room);
         var isWritten = before?.Current?.Version == expected && (before is null ? _rooms.TryAdd(room, row) : _rooms.TryUpdate(room, row, before));
         return Task.FromResult(isWritten ? version : null);
     }
 
-    public IAsyncEnumerable<KeyValuePair<string, StoredRoom>> ListRoomsAsync(string type, string prefix, string? after, CancellationToken cancellation) => _rooms
+    public IAsyncEnumerable<KeyValuePair<string, StoredRoom>> ListRoomsAsync(
+        string type, string prefix, string? after, CancellationToken cancellation) => _rooms
         .Where(room => room.Key.Type == type && room.Value.Current is not null)
         .Select(room => KeyValuePair.Create(room.Key.Id, room.Value.Room))
         .Where(room => room.Key.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(room.Key, after) > 0)

@@ -143,7 +143,9 @@ public sealed class TestClient : IAsyncDisposable
         // 1011: the handler failed (RFC 6455 section 7.4.1).
         if (_socket.CloseStatus == WebSocketCloseStatus.InternalServerError)
             await Task.WhenAny(_log.Failure, Task.Delay(LogTimeout)).ConfigureAwait(false);
-        var cause = _socket.CloseStatus == WebSocketCloseStatus.InternalServerError && _log.Failure.IsCompleted ? await _log.Failure.ConfigureAwait(false) : null;
+        var cause = _socket.CloseStatus == WebSocketCloseStatus.InternalServerError && _log.Failure.IsCompleted
+            ? await _log.Failure.ConfigureAwait(false)
+            : null;
         return new ClientClosedException((int?)_socket.CloseStatus, _socket.CloseStatusDescription, cause);
     }
 }
@@ -162,7 +164,9 @@ public sealed record TestMessage(MessageKind Kind, ReadOnlyMemory<byte> Payload)
 /// <param name="reason">The close reason.</param>
 /// <param name="cause">The handler's exception, if it caused the close.</param>
 public sealed class ClientClosedException(int? code, string? reason, Exception? cause) : Exception(
-    (code is null ? "The connection to the worker was lost" : $"The worker closed this client with {code} ({(string.IsNullOrEmpty(reason) ? "without a reason" : reason)})")
+    (code is null
+        ? "The connection to the worker was lost"
+        : $"The worker closed this client with {code} ({(string.IsNullOrEmpty(reason) ? "without a reason" : reason)})")
     + (cause is null ? "." : $", because the handler threw {cause.GetType().Name}: {cause.Message}"), cause)
 {
     /// <summary>

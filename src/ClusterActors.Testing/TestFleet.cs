@@ -109,7 +109,8 @@ public sealed class TestFleet : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The room is not running, because it has not been called or is idle.</exception>
     public TestFleetWorker WorkerOf<TRoom>(string id)
         where TRoom : Room =>
-        _workers.FirstOrDefault(worker => worker.RunningNode?.Services.GetService<RoomRuntime>() is { } rooms && rooms.TypeOf(typeof(TRoom)).Live.ContainsKey(id))
+        _workers.FirstOrDefault(worker =>
+            worker.RunningNode?.Services.GetService<RoomRuntime>() is { } rooms && rooms.TypeOf(typeof(TRoom)).Live.ContainsKey(id))
         ?? throw new InvalidOperationException($"The {typeof(TRoom).Name} \"{id}\" is not running on any worker. Call it first.");
 
     /// <summary>Kills all nodes and deletes their data.</summary>

@@ -44,7 +44,8 @@ public sealed class TestRoom : IAsyncDisposable
         _room = new RoomRef(_runtime, _runtime.TypeOf(room), id);
         _key = new RoomKey(_runtime.TypeOf(room).Name, id);
         _recorder = new RecordingAudience(_key);
-        _system = ActorSystem.Create("test-room", "akka { stdout-loglevel = OFF, loglevel = OFF, loggers = [], coordinated-shutdown.run-by-clr-shutdown-hook = off }");
+        _system = ActorSystem.Create(
+            "test-room", "akka { stdout-loglevel = OFF, loglevel = OFF, loggers = [], coordinated-shutdown.run-by-clr-shutdown-hook = off }");
         _runtime.Attach(new RoomNode(_store, _recorder, clock), _system, NodeMetrics.Of(_system).Meter);
         _runtime.Monitor!.OnFailure = NoteFailure;
         _parent = _system.ActorOf(LocalRoomsActor.Props(_runtime), "rooms");
@@ -96,7 +97,9 @@ public sealed class TestRoom : IAsyncDisposable
     public async Task<Subscriber> SubscribeAsync(string? user = null)
     {
         var subscriber = new Subscriber(FormattableString.Invariant($"test~{Interlocked.Increment(ref _subscribers)}"), user);
-        await (_room.KnowsSubscribers ? NotifyAsync(RoomRequestKind.Subscribe, subscriber) : _recorder.AddAsync(_key, subscriber.ConnectionId)).ConfigureAwait(false);
+        await (_room.KnowsSubscribers
+            ? NotifyAsync(RoomRequestKind.Subscribe, subscriber)
+            : _recorder.AddAsync(_key, subscriber.ConnectionId)).ConfigureAwait(false);
         await StartForSubscribersAsync().ConfigureAwait(false);
         return subscriber;
     }
@@ -132,7 +135,8 @@ public sealed class TestRoom : IAsyncDisposable
         await RestartAsync().ConfigureAwait(false);
         var stored = await _store.ReadAsync(_key, CancellationToken.None).ConfigureAwait(false);
         var record = (stored is null ? RoomRecord.Empty : RoomRecordJson.Read(stored.Json, out _)) with { State = state, StateVersion = stateVersion };
-        if (await _store.TryWriteAsync(_key, RoomRecordJson.Write(record, new CallReceipts()), stored?.Version, null, CancellationToken.None).ConfigureAwait(false) is null)
+        if (await _store.TryWriteAsync(
+            _key, RoomRecordJson.Write(record, new CallReceipts()), stored?.Version, null, CancellationToken.None).ConfigureAwait(false) is null)
             throw new InvalidOperationException("The room has saved meanwhile. Await its calls before you set its state.");
     }
 
@@ -193,7 +197,8 @@ public sealed class TestRoom : IAsyncDisposable
         for (var deadline = _runtime.DeadlineAfter(RoomRuntime.RealNow); _runtime.IsSending;)
         {
             if (RoomRuntime.RealNow > deadline + RoomActor.GracePeriod + (2 * RoomActor.ClockTolerance))
-                throw new TimeoutException("The rooms were still sending one-way calls after RoomOptions.CallTimeout. Check that they do not send in an endless circle.");
+                throw new TimeoutException(
+                    "The rooms were still sending one-way calls after RoomOptions.CallTimeout. Check that they do not send in an endless circle.");
             await Task.Delay(1).ConfigureAwait(false);
         }
     }
@@ -211,6 +216,7 @@ public sealed class TestRoom : IAsyncDisposable
     private void NoteFailure(RoomKey room, string operation, object problem)
     {
         if (operation is "alarm" or "timer" or "send" or "deliver" && _failures.IsEmpty)
-            _failures.Enqueue(new InvalidOperationException($"The {operation} of {room} has failed: {(problem as Exception)?.Message ?? problem}", problem as Exception));
+            _failures.Enqueue(
+                new InvalidOperationException($"The {operation} of {room} has failed: {(problem as Exception)?.Message ?? problem}", problem as Exception));
     }
 }

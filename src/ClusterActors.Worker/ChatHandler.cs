@@ -67,7 +67,8 @@ internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
         if (Read(message.Payload.Span, fields) is { } error)
             return ExchangeReply.Refuse(error);
         var (what, text) = (fields.GetValueOrDefault("event"), fields.GetValueOrDefault("text"));
-        if (!fields.TryGetValue("room", out var room) || !fields.TryGetValue("name", out var name) || !(what is "came" or "left" || (what is "said" && text is not null)))
+        if (!fields.TryGetValue("room", out var room) || !fields.TryGetValue("name", out var name)
+            || !(what is "came" or "left" || (what is "said" && text is not null)))
             return ExchangeReply.Refuse("the chat handler expects event=said&room=R&name=N&text=T");
         var (id, line) = what == "said" ? FormatChatMessage(room, name, fields, text!, fields.GetValueOrDefault("at")) : ("", message.Text);
         ((ILocalGroups)_host).SendToGroupHere(room, line, id, from);

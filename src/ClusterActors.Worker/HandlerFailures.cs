@@ -73,7 +73,8 @@ internal sealed class HandlerFailures(ILoggingAdapter log, string handler)
     {
         if (Interlocked.Exchange(ref _hasBlockedLoop, 1) == 0)
             log.Warning(
-                "The handler blocked an event loop and its other clients for {Milliseconds} ms. Await slow operations, or set worker.execution = threads ({Handler}; logged only once)",
+                "The handler blocked an event loop and its other clients for {Milliseconds} ms. "
+                    + "Await slow operations, or set worker.execution = threads ({Handler}; logged only once)",
                 (long)time.TotalMilliseconds, handler);
     }
 

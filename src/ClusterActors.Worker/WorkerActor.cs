@@ -239,7 +239,8 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
         var levels = LogLevels.Of(Context.System);
         return levels.TrySet(part, level, out var before)
             ? new CommandOutcome.Done(before.ToWord(), levels.All[part].ToWord())
-            : new CommandOutcome.Refused(FailureCode.OutOfRange, $"this server has no log part {Wording.Name(part)}; use one of {string.Join(", ", levels.All.Keys)}");
+            : new CommandOutcome.Refused(
+                FailureCode.OutOfRange, $"this server has no log part {Wording.Name(part)}; use one of {string.Join(", ", levels.All.Keys)}");
     }
 
     private void UpdateReadiness() => _readiness.NotReadyReason =
@@ -354,7 +355,13 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     {
         var (cannotWrite, isLastResort) = (_rejectsWrites || _diskStall is not null, _readiness.IsLastResort);
         var status = new WorkerQueries.Status(
-            _options.ClientCount(), _options.MaxClientCount(), _threads.Count, _threads.Waiting, _ports.Open, [.. _leases], _draining || cannotWrite || isLastResort)
+            _options.ClientCount(),
+            _options.MaxClientCount(),
+            _threads.Count,
+            _threads.Waiting,
+            _ports.Open,
+            [.. _leases],
+            _draining || cannotWrite || isLastResort)
         {
             IsNotReady = !_draining && (cannotWrite || isLastResort),
             IsLastResort = !_draining && !cannotWrite && isLastResort,

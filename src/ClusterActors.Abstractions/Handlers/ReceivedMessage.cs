@@ -86,6 +86,7 @@ public sealed class ReceivedMessage
         }
 
         return own != Ended ? own : throw new InvalidOperationException(
-            "The message is no longer valid, because its OnMessageAsync call has completed. Await the code that uses it, or read Text or Memory during the call.");
+            "The message is no longer valid, because its OnMessageAsync call has completed. "
+                + "Await the code that uses it, or read Text or Memory during the call.");
     }
 }

@@ -39,7 +39,9 @@ public static class DataExtensions
     {
         ArgumentNullException.ThrowIfNull(store);
         var read = store.Get(Encoding.UTF8.GetBytes(key));
-        return read.Refusal is { } refusal ? throw new DataUnavailableException(refusal) : read.Entry is { } entry ? Encoding.UTF8.GetString(entry.Value.Span) : null;
+        return read.Refusal is { } refusal
+            ? throw new DataUnavailableException(refusal)
+            : read.Entry is { } entry ? Encoding.UTF8.GetString(entry.Value.Span) : null;
     }
 
     /// <summary>

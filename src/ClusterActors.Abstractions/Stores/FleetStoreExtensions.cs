@@ -45,7 +45,8 @@ public static class FleetStoreExtensions
         store.PutJsonAsync(key, value, WebType<T>(), lifetime: null, cancellation);
 
     /// <inheritdoc cref="IFleetStore.PutAsync"/>
-    public static Task<EntryVersion> PutJsonAsync<T>(this IFleetStore store, string key, T value, TimeSpan? lifetime, CancellationToken cancellation = default) =>
+    public static Task<EntryVersion> PutJsonAsync<T>(
+        this IFleetStore store, string key, T value, TimeSpan? lifetime, CancellationToken cancellation = default) =>
         store.PutJsonAsync(key, value, WebType<T>(), lifetime, cancellation);
 
     /// <summary>Writes a JSON value, with type metadata from a source-generated <c>JsonSerializerContext</c>.</summary>
@@ -61,7 +62,8 @@ public static class FleetStoreExtensions
         store.TryPutAsync(key, value, expected, lifetime: null, cancellation);
 
     /// <inheritdoc cref="TryPutAsync(IFleetStore, string, ReadOnlyMemory{byte}, EntryVersion?, CancellationToken)"/>
-    public static Task<EntryVersion?> TryPutAsync(this IFleetStore store, string key, string value, EntryVersion? expected, CancellationToken cancellation = default) =>
+    public static Task<EntryVersion?> TryPutAsync(
+        this IFleetStore store, string key, string value, EntryVersion? expected, CancellationToken cancellation = default) =>
         store.TryPutAsync(key, value, expected, lifetime: null, cancellation);
 
     /// <inheritdoc cref="IFleetStore.TryPutAsync"/>
@@ -76,7 +78,8 @@ public static class FleetStoreExtensions
         store.AddAsync(key, amount, lifetime: null, cancellation);
 
     /// <summary>Lists the entries with a key prefix, in byte order of their keys. The list is not a snapshot.</summary>
-    public static IAsyncEnumerable<KeyValuePair<string, DataEntry>> ListAsync(this IFleetStore store, string prefix = "", CancellationToken cancellation = default) =>
+    public static IAsyncEnumerable<KeyValuePair<string, DataEntry>> ListAsync(
+        this IFleetStore store, string prefix = "", CancellationToken cancellation = default) =>
         store.ListAsync(prefix, after: "", cancellation);
 
     /// <summary>
@@ -94,7 +97,8 @@ public static class FleetStoreExtensions
 
     /// <summary>Updates a JSON value without losing concurrent updates, and gives it a new time to live.</summary>
     /// <returns>The value that was written.</returns>
-    public static Task<T> UpdateJsonAsync<T>(this IFleetStore store, string key, Func<T?, T> update, TimeSpan? lifetime, CancellationToken cancellation = default) =>
+    public static Task<T> UpdateJsonAsync<T>(
+        this IFleetStore store, string key, Func<T?, T> update, TimeSpan? lifetime, CancellationToken cancellation = default) =>
         store.UpdateJsonAsync(key, update, WebType<T>(), lifetime, cancellation);
 
     /// <summary>Updates a JSON value without losing concurrent updates, with source-generated type metadata.</summary>

@@ -95,7 +95,9 @@ public sealed record StoreChange(StoreChangeKind Kind, string Key, ReadOnlyMemor
 /// <summary>The kinds of <see cref="StoreChange"/>.</summary>
 public enum StoreChangeKind
 {
-    /// <summary>Changes may be missing. Unless <see cref="StoreChange.Interruption"/> is set, all later ones are reported: read the watched entries again.</summary>
+    /// <summary>
+    /// Changes may be missing. Unless <see cref="StoreChange.Interruption"/> is set, all later ones are reported: read the watched entries again.
+    /// </summary>
     Reset,
 
     /// <summary>The entry was created or replaced.</summary>

@@ -67,15 +67,19 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
         if (_temporary is not null && settings.ClustersSwitch)
         {
             log.LogWarning(
-                "This instance of a fleet keeps its data and votes in a temporary directory, because the application has loaded TestHost. Set dataDirectory to keep them");
+                "This instance of a fleet keeps its data and votes in a temporary directory, because the application has loaded TestHost. "
+                    + "Set dataDirectory to keep them");
         }
 
         if (settings is { ClustersSwitch: true, PostgreSql.IsOn: true, IsLoopbackHost: true })
             log.LogInformation("ClusterActors forms a fleet with the instances on this machine. To include other machines, set security.secretFile");
         else if (settings is { ClustersSwitch: false, PostgreSql.IsOn: false })
-            log.LogInformation("ClusterActors runs as a single instance, with its data in {Directory}. To form a fleet, set clustersServer", settings.DataDirectory);
+            log.LogInformation(
+                "ClusterActors runs as a single instance, with its data in {Directory}. To form a fleet, set clustersServer", settings.DataDirectory);
         else if (settings.Node != ApplicationSettings.SingleNode && NodeFolder.Exists(settings.DataDirectory, ApplicationSettings.SingleNode))
-            log.LogWarning("The fleet does not use the data that this application stored as a single instance, in {Directory}", Path.Combine(settings.DataDirectory, ApplicationSettings.SingleNode));
+            log.LogWarning(
+                "The fleet does not use the data that this application stored as a single instance, in {Directory}",
+                Path.Combine(settings.DataDirectory, ApplicationSettings.SingleNode));
         if (Path.GetFileName(settings.DataDirectory) == DefaultFolder)
             HideFromGit(settings.DataDirectory);
         if (!RuntimeFeature.LocksAtStartup(node) || RuntimeFeature.TryLockFolder(node) is not { } obstacle)

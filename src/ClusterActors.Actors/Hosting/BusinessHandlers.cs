@@ -11,7 +11,8 @@ public static class BusinessHandlers
 {
     /// <summary>Creates a built-in handler, or a custom one from its type name.</summary>
     /// <param name="name">
-    /// <c>data</c>, <c>chat</c>, <c>echo</c>, <c>broadcast</c>; <c>Namespace.Type, Assembly</c> for an assembly beside the program; or <c>Namespace.Type, path/to/Assembly.dll</c>.
+    /// <c>data</c>, <c>chat</c>, <c>echo</c>, <c>broadcast</c>; <c>Namespace.Type, Assembly</c> for an assembly beside the program; or
+    /// <c>Namespace.Type, path/to/Assembly.dll</c>.
     /// </param>
     /// <param name="origins">The stores that the <c>data</c> handler serves.</param>
     /// <exception cref="ArgumentException">The handler was not found or cannot be created.</exception>
@@ -76,7 +77,8 @@ public static class BusinessHandlers
         {
             throw new ArgumentException($"worker.handler = \"{name}\": {missing}", failure);
         }
-        catch (Exception failure) when (failure is ArgumentException or TypeLoadException or IOException or BadImageFormatException or UnauthorizedAccessException)
+        catch (Exception failure)
+            when (failure is ArgumentException or TypeLoadException or IOException or BadImageFormatException or UnauthorizedAccessException)
         {
             // A malformed type name or a broken assembly throws despite throwOnError: false.
             var isMissing = failure is FileNotFoundException or DirectoryNotFoundException || (failure as TypeLoadException)?.TypeName == type;
@@ -98,7 +100,9 @@ public static class BusinessHandlers
     }
 
     private static ArgumentException InvalidHandler(string name, string why) =>
-        new($"worker.handler = \"{name}\": {why}; use data, store, chat, echo, broadcast, or the name of a class that implements IAsyncBusinessHandler or IBusinessHandler, such as \"Shop.Orders, Shop\" or \"Shop.Orders, path/to/Shop.dll\"");
+        new(
+            $"worker.handler = \"{name}\": {why}; use data, store, chat, echo, broadcast, or the name of a class that implements "
+                + "IAsyncBusinessHandler or IBusinessHandler, such as \"Shop.Orders, Shop\" or \"Shop.Orders, path/to/Shop.dll\"");
 }
 
 /// <summary>Sends every message to all clients of the worker, the sender included (PROTOCOL.md section 8): handler <c>broadcast</c>.</summary>

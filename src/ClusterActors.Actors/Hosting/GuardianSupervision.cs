@@ -15,7 +15,9 @@ internal sealed class GuardianSupervision : SupervisorStrategyConfigurator
         [
             "ClusterActors.Actors",
             "ClusterActors.Web",
-            .. typeof(Strategy).Assembly.GetReferencedAssemblies().Select(other => other.Name).Where(name => name?.StartsWith("ClusterActors.", StringComparison.Ordinal) == true),
+            .. typeof(Strategy).Assembly.GetReferencedAssemblies()
+                .Select(other => other.Name)
+                .Where(name => name?.StartsWith("ClusterActors.", StringComparison.Ordinal) == true),
         ];
 
         private readonly IDecider _ofNode = new DutySupervision().Create().Decider;

@@ -133,7 +133,8 @@ internal sealed class HandlerHost
         foreach (var (key, value) in invalid)
         {
             log.Warning(
-                "{Source}: {Key} = {Value} is not a log level, so the section Logging is ignored. Use Trace, Debug, Information, Warning, Error, Critical or None.",
+                "{Source}: {Key} = {Value} is not a log level, so the section Logging is ignored. "
+                    + "Use Trace, Debug, Information, Warning, Error, Critical or None.",
                 AppSettingsFile.LocatorOf(configuration)(key)?.ToString() ?? "Environment", key, value);
         }
 
@@ -147,13 +148,15 @@ internal sealed class HandlerHost
             .OfType<MethodInfo>()
             .ToList();
         if (methods.Count > 1)
-            throw new InvalidOperationException($"More than one class has a method {ConfigureServices}: {string.Join(", ", methods.Select(method => method.DeclaringType!.FullName))}.");
+            throw new InvalidOperationException(
+                $"More than one class has a method {ConfigureServices}: {string.Join(", ", methods.Select(method => method.DeclaringType!.FullName))}.");
         if (methods is not [var register])
             return;
         object[] known = [builder.Services, builder.Configuration, builder.Environment];
         register.Invoke(null, [.. register.GetParameters().Select(parameter => known.FirstOrDefault(parameter.ParameterType.IsInstanceOfType)
             ?? throw new InvalidOperationException(
-                $"{register.DeclaringType!.FullName}.{ConfigureServices} has a parameter of type {parameter.ParameterType.Name}. It can take IServiceCollection, IConfiguration and IHostEnvironment."))]);
+                $"{register.DeclaringType!.FullName}.{ConfigureServices} has a parameter of type {parameter.ParameterType.Name}. "
+                    + "It can take IServiceCollection, IConfiguration and IHostEnvironment."))]);
     }
 
     private void JoinShutdown()

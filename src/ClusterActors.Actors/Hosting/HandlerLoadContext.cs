@@ -79,7 +79,8 @@ internal sealed class HandlerLoadContext : AssemblyLoadContext
             return null;
         var name = new AssemblyName(missing);
         return OfProgram.TryGetValue(name.Name!, out var file)
-            ? $"The handler needs {name.Name} {name.Version}, but it shares this assembly with the node, which has {AssemblyName.GetAssemblyName(file).Version}. "
+            ? $"The handler needs {name.Name} {name.Version}, but it shares this assembly with the node, "
+                + $"which has {AssemblyName.GetAssemblyName(file).Version}. "
                 + "Build the handler with that version, or run the node in a host of your own."
             : $"The handler needs {name.Name} {name.Version}, which was not found beside it. "
                 + "Use the output of dotnet publish, or set EnableDynamicLoading to true in the handler's project.";

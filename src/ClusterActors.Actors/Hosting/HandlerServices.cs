@@ -58,7 +58,9 @@ internal static class HandlerServices
             catch (Exception failure)
             {
                 throw Explain(
-                    $"the handler {typeof(THandler).FullName} cannot be created", failure, "Register the service with builder.Services.Add... before you build the host.");
+                    $"the handler {typeof(THandler).FullName} cannot be created",
+                    failure,
+                    "Register the service with builder.Services.Add... before you build the host.");
             }
         });
 
@@ -152,7 +154,8 @@ internal static class HandlerServices
         foreach (var path in ScopedDependencies.Find(type, services))
         {
             Logging.GetLogger(system, type).Warning(
-                "The handler depends on the scoped service {Service} ({Path}). One handler serves all clients, so they would share one instance of it. " + ScopedAdvice,
+                "The handler depends on the scoped service {Service} ({Path}). One handler serves all clients, so they would share one instance of it. "
+                    + ScopedAdvice,
                 ScopedDependencies.NameOf(path[^1]), string.Join(" -> ", path.Select(ScopedDependencies.NameOf)));
         }
 
@@ -161,7 +164,12 @@ internal static class HandlerServices
             return registered;
 
         // AddAkka runs its callback after the container is built, too late to register these.
-        (Type Service, Func<object> Get)[] ofNode = [(typeof(IBusinessHost), node.Get<IBusinessHost>), (typeof(IDataOrigins), node.Get<IDataOrigins>), (typeof(IFleetStore), node.Get<UseFleetStore>().Invoke)];
+        (Type Service, Func<object> Get)[] ofNode =
+        [
+            (typeof(IBusinessHost), node.Get<IBusinessHost>),
+            (typeof(IDataOrigins), node.Get<IDataOrigins>),
+            (typeof(IFleetStore), node.Get<UseFleetStore>().Invoke),
+        ];
         var wanted = type.GetConstructors().SelectMany(constructor => constructor.GetParameters()).Select(parameter => parameter.ParameterType).ToHashSet();
         object[] arguments = [.. ofNode.Where(each => wanted.Contains(each.Service) && services.GetService(each.Service) is null).Select(each => each.Get())];
         return DisposeAtEnd(system, (IBusinessHandler)ActivatorUtilities.CreateInstance(services, type, arguments));
@@ -175,7 +183,9 @@ internal static class HandlerServices
         {
             _ when Mentions("scoped service") => ScopedAdvice,
             _ when !Mentions("Unable to resolve service") && !Mentions("No service for type") => host?.Locate(cause),
-            _ when Mentions($"'{typeof(IBusinessHost).FullName}'") || Mentions($"'{typeof(IDataOrigins).FullName}'") || Mentions($"'{typeof(IFleetStore).FullName}'") =>
+            _
+                when Mentions($"'{typeof(IBusinessHost).FullName}'") || Mentions($"'{typeof(IDataOrigins).FullName}'")
+                    || Mentions($"'{typeof(IFleetStore).FullName}'") =>
                 $"Call builder.Services.{nameof(NodeRegistration.AddClusterActorsServices)}() to register it.",
             _ => registerAdvice,
         };

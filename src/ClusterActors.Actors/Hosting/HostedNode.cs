@@ -67,7 +67,9 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
             .AddSingleton(services.GetRequiredService<ILoggerFactory>())
             .AddSingleton(typeof(ILogger<>), typeof(Logger<>))
             .AddSingleton(services.GetRequiredService<IHostApplicationLifetime>())
-            .AddAkka(NodeRegistration.SystemName, akka => (registration?.AddNode ?? ((builder, _) => application!.AddTo(builder)))(akka.AddNodeFeature(this), services));
+            .AddAkka(
+                NodeRegistration.SystemName,
+                akka => (registration?.AddNode ?? ((builder, _) => application!.AddTo(builder)))(akka.AddNodeFeature(this), services));
         _second = second.BuildServiceProvider();
     }
 
@@ -138,7 +140,8 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
             {
                 var reason = first == WorkerLinks.UnknownWorkers ? "this instance has found no leader" : $"{string.Join(", ", missing)} did not confirm them";
                 throw new TimeoutException(
-                    FormattableString.Invariant($"Hub messages were not delivered, because {reason} within {limit.TotalSeconds:0.#} s (fleetStore.handOverTimeout). ")
+                    FormattableString.Invariant(
+                        $"Hub messages were not delivered, because {reason} within {limit.TotalSeconds:0.#} s (fleetStore.handOverTimeout). ")
                     + "Check that the fleet runs and can be reached.");
             }
 
@@ -151,7 +154,8 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
     {
         _isRunByHost = true;
         if (_services.GetServices<Registration>().Count() > 1)
-            _services.GetService<ILogger<HostedNode>>()?.LogWarning("AddClusterActors was called more than once. A host runs one node, so only the last call counts.");
+            _services.GetService<ILogger<HostedNode>>()?.LogWarning(
+                "AddClusterActors was called more than once. A host runs one node, so only the last call counts.");
         return IsInTool ? Task.CompletedTask : StartOnUseAsync().WaitAsync(cancellationToken);
     }
 

@@ -47,7 +47,8 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
     private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(500);
 
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(3);
-    private static readonly FramedActor.CloseRequest ShutdownCloseRequest = new(CloseCode.GoingAway, "this server is leaving", CloseTimeout, KeepsStreamsOpen: true);
+    private static readonly FramedActor.CloseRequest ShutdownCloseRequest = new(
+        CloseCode.GoingAway, "this server is leaving", CloseTimeout, KeepsStreamsOpen: true);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly HashSet<string> _unflushed = [];
@@ -157,7 +158,8 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
                 Flush(_worker!);
                 break;
             case StepTookTooLong:
-                _log.Warning("The handler's last calls for {Count} clients did not complete in time and are cut off by the shutdown", _worker!.Calls.Unfinished);
+                _log.Warning(
+                    "The handler's last calls for {Count} clients did not complete in time and are cut off by the shutdown", _worker!.Calls.Unfinished);
                 Flush(_worker);
                 break;
             default:
@@ -300,7 +302,8 @@ internal sealed class LeaveFeature : INodeFeature
             return;
         var additions = node.Get<WorkerAdditions>();
         var worker = node.Find<StartedWorker>() is { } started
-            ? new LeavingWorker(started.Actor, started.Calls, started.RefreshWorkers, [.. additions.Outputs.Select(output => (output.What, Last(output.Flush)))])
+            ? new LeavingWorker(
+                started.Actor, started.Calls, started.RefreshWorkers, [.. additions.Outputs.Select(output => (output.What, Last(output.Flush)))])
             : null;
         var (io, leadership, gateway) = (node.GetActor<IoActor>(), node.FindActor<LeadershipActor>(), node.GetActor<GatewayActor>());
         node.System.OnStop(StopStage.Leave, "leave", () => NodeStages.StepAsync(

@@ -114,7 +114,11 @@ internal sealed class ScopedDependencies
             try
             {
                 var (one, again, other) = (Resolve(first), Resolve(first), Resolve(second));
-                return [.. one.Select((instance, at) => new Registration(ReferenceEquals(instance, again[at]) && !ReferenceEquals(instance, other[at]), instance.GetType()))];
+                return
+                [
+                    .. one.Select((instance, at) =>
+                        new Registration(ReferenceEquals(instance, again[at]) && !ReferenceEquals(instance, other[at]), instance.GetType())),
+                ];
             }
             finally
             {

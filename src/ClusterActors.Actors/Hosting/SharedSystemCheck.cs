@@ -25,7 +25,9 @@ internal static class SharedSystemCheck
         foreach (var key in new[] { Loggers, Guardian }.Where(key => HidesSetting(system.Settings.Config, key)))
         {
             system.Log.Warning(
-                "Your setting {Key} is ignored, because it was appended after the node's defaults. Add it before AddClusterActors, or with HoconAddMode.Prepend.", key);
+                "Your setting {Key} is ignored, because it was appended after the node's defaults. "
+                    + "Add it before AddClusterActors, or with HoconAddMode.Prepend.",
+                key);
         }
     }
 

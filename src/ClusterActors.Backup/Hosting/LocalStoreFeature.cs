@@ -32,7 +32,8 @@ internal sealed class LocalStoreFeature(OriginStores stores) : INodeFeature
                 break;
             case StartStage.Prepare when node.Handler is { UsesData: true } && node.Settings.PostgreSql.IsOn:
                 throw new StartupException(
-                    $"The handler {node.Handler.GetType().Name} uses a local store (UsesData), which needs a disk and voters. On PostgreSQL, use IFleetStore or rooms instead.");
+                    $"The handler {node.Handler.GetType().Name} uses a local store (UsesData), which needs a disk and voters. "
+                        + "On PostgreSQL, use IFleetStore or rooms instead.");
             case StartStage.Prepare when node.Handler is { UsesData: true }:
                 EntryStore.CheckLibrary();
                 break;
@@ -52,7 +53,10 @@ internal sealed class LocalStoreFeature(OriginStores stores) : INodeFeature
     {
         var (settings, origins, state) = (node.Settings, node.Get<OriginStatusTable>(), Departure.Of(node.System));
         var options = new DepartureOptions(
-            settings.Node, NodeFolder.PathOf(settings.DataDirectory, settings.Node, ""), node.GetActor<GatewayActor>(), node.GetActor<WorkerContracts.IWorker>(),
+            settings.Node,
+            NodeFolder.PathOf(settings.DataDirectory, settings.Node, ""),
+            node.GetActor<GatewayActor>(),
+            node.GetActor<WorkerContracts.IWorker>(),
             node.FindActor<WorkerContracts.ILocalStores>(), node.FindActor<WorkerContracts.IPartitions>());
         var departure = node.StartActor<WorkerContracts.IDeparture>(DepartureActor.Props(options), "departure");
         node.Get<WorkerAdditions>().Reports.Add(report => report with { Origins = origins.Current, Decommissioned = state.IsDecommissioned });
@@ -71,7 +75,8 @@ internal sealed class LocalStoreFeature(OriginStores stores) : INodeFeature
         StoreInstruments.RegisterDisk(node.Metrics.Meter, options.Origins, () => options.FreeBytes(options.Directory));
         var backup = node.StartActor<WorkerContracts.ILocalStores>(BackupActor.Props(options), "backup");
         node.System.EventStream.Subscribe(backup, typeof(PeerLinkEvents.ServeAlone));
-        node.Get<RequestRoutes>().Add<BackupStreamRequest>((stream, source) => StoreWiring.IsLocal(stream) ? StoreWiring.StreamTo(backup, stream, source) : null);
+        node.Get<RequestRoutes>()
+            .Add<BackupStreamRequest>((stream, source) => StoreWiring.IsLocal(stream) ? StoreWiring.StreamTo(backup, stream, source) : null);
         node.Get<WorkerAdditions>().Outputs.Add(("writes", () => DataExtensions.WriteAsync(stores.Own, PrimaryWrite.Barrier)));
     }
 }

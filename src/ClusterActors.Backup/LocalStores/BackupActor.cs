@@ -239,12 +239,17 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             return [];
 
         // Skip directories that were set aside or never completed.
-        return Directory.GetDirectories(directory).Select(path => NodeFolder.NodeOf(Path.GetFileName(path))).Where(NodeFolder.IsNode).Order(StringComparer.Ordinal);
+        return Directory.GetDirectories(directory)
+            .Select(path => NodeFolder.NodeOf(Path.GetFileName(path)))
+            .Where(NodeFolder.IsNode)
+            .Order(StringComparer.Ordinal);
     }
 
-    private DirectoryPlace Disk(string folder, long memory) => new(Path.Combine(_options.Directory, folder), _options.SegmentBytes, Math.Max(MinMemory, memory));
+    private DirectoryPlace Disk(string folder, long memory) =>
+        new(Path.Combine(_options.Directory, folder), _options.SegmentBytes, Math.Max(MinMemory, memory));
 
-    private DirectoryPlace ReplicaDisk(string origin) => Disk(Path.Combine(ReplicasFolder, NodeFolder.NameOf(origin)), _options.MemoryBytes / ReplicaMemoryShare);
+    private DirectoryPlace ReplicaDisk(string origin) =>
+        Disk(Path.Combine(ReplicasFolder, NodeFolder.NameOf(origin)), _options.MemoryBytes / ReplicaMemoryShare);
 
     private void StartPrimary(string origin, string folder, OriginStore store, Startup? startup, PrimaryCommands.TakeOver? order = null)
     {
@@ -324,7 +329,11 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         if (ending is null)
         {
             _log.Error("The store of {Origin} has failed and is not served. Run 'backup adopt {Origin} --by NODE' to open it again", origin, origin);
-            _options.Origins.Publish(new OriginView(origin, OriginState.Broken) { Why = $"the store has failed; see the log of {_options.Node}", IsInCustody = _custody.Contains(origin) });
+            _options.Origins.Publish(new OriginView(origin, OriginState.Broken)
+            {
+                Why = $"the store has failed; see the log of {_options.Node}",
+                IsInCustody = _custody.Contains(origin),
+            });
             return;
         }
 
@@ -445,7 +454,8 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         {
             _ when !NodeFolder.IsNode(origin) => $"origin must be a node id: {NodeFolder.Allowed}",
             _ when Held(origin).Ending is not null => $"{node} is closing the store of {origin}; try again in a moment",
-            BackupOrder.Scrub when !isServed && !_custody.Status.IsPrimary(node, origin) => $"{node} is not the primary of {origin}; 'backup status' shows which worker is",
+            BackupOrder.Scrub when !isServed && !_custody.Status.IsPrimary(node, origin) =>
+                $"{node} is not the primary of {origin}; 'backup status' shows which worker is",
             BackupOrder.Restore or BackupOrder.Adopt when isServed => $"{node} is already the primary of {origin}",
             BackupOrder.Keep when Held(origin).Primary is not null => $"{node} already has the store of {origin}",
 
@@ -499,7 +509,8 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     {
         if (!_known.IsSettled || Held(lost.Origin).Primary is not null || _known.Live.Any(peer => peer.Node == lost.PrimaryNode))
             return;
-        _log.Warning("{Owner} has been unreachable for {Time}. Adopting the data of {Origin} (backup.adoptAfter)", lost.PrimaryNode, _options.AdoptAfter, lost.Origin);
+        _log.Warning(
+            "{Owner} has been unreachable for {Time}. Adopting the data of {Origin} (backup.adoptAfter)", lost.PrimaryNode, _options.AdoptAfter, lost.Origin);
         _custody.Remove(lost.Origin);
         Adopt(lost.Origin, new PrimaryCommands.TakeOver(IsForced: false));
     }

@@ -74,7 +74,14 @@ internal sealed class CustodyStores(string directory)
     // Names no primary, because managers of every version send the clients of a waiting store to its primary for reads.
     private static OriginView AsReported(OriginView view) => view.State is OriginState.Restoring or OriginState.Broken
         ? view with { IsInCustody = true, Owner = null, Acks = null }
-        : view with { IsInCustody = true, Owner = null, Acks = null, State = OriginState.Waiting, Why = "its worker is gone, and this worker only keeps it replicated" };
+        : view with
+        {
+            IsInCustody = true,
+            Owner = null,
+            Acks = null,
+            State = OriginState.Waiting,
+            Why = "its worker is gone, and this worker only keeps it replicated",
+        };
 
     private MarkerFile MarkerOf(string origin) => new(Path.Combine(_markers, NodeFolder.NameOf(origin)));
 }

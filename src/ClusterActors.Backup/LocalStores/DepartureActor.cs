@@ -87,7 +87,8 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
             case GatewayEvents.LastCopiesAnswered answered when LastCopiesReply.Read(answered.Reply) is { } last:
                 HandleLastCopies(last);
                 break;
-            case GatewayEvents.LastCopiesAnswered answered when _last is null && (answered.Reply.Code == FailureCode.UnknownAction || ++_failures > MaxFailuresAtFirst):
+            case GatewayEvents.LastCopiesAnswered answered
+                when _last is null && (answered.Reply.Code == FailureCode.UnknownAction || ++_failures > MaxFailuresAtFirst):
                 FinishWithoutLeader(answered.Reply.Code == FailureCode.UnknownAction ? "it runs an older version" : answered.Reply.Msg);
                 break;
             case GatewayEvents.LastCopiesAnswered:
@@ -97,7 +98,9 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
                 FinishWithoutLeader("it did not reply");
                 break;
             case TimeIsUp:
-                FinishWithLastCopies(LogLevel.ErrorLevel, "the hand-over did not finish in time (fleetStore.handOverTimeout). Use 'decommission' before you remove a worker with much data");
+                FinishWithLastCopies(
+                    LogLevel.ErrorLevel,
+                    "the hand-over did not finish in time (fleetStore.handOverTimeout). Use 'decommission' before you remove a worker with much data");
                 break;
             default:
                 OnReceive(message);
@@ -141,7 +144,10 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
 
     private void FinishWithoutLeader(string? reason)
     {
-        _log.Warning("This worker may have the last copy of a local store, so keep {Directory}. The leader cannot confirm other copies: {Reason}", _options.Directory, reason);
+        _log.Warning(
+            "This worker may have the last copy of a local store, so keep {Directory}. The leader cannot confirm other copies: {Reason}",
+            _options.Directory,
+            reason);
         Finish();
     }
 

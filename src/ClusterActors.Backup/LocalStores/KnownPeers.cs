@@ -42,7 +42,10 @@ internal sealed record KnownPeers
 
         // A primary waits for a missing worker before it replaces its replica. Listing it as leaving ends that wait.
         return new(
-            [.. Live.Select(peer => peer with { IsLeaving = peer.IsLeaving || leaving.Contains(peer.Node) }), .. Missing.Keys.Select(peer => peer with { IsLeaving = true })],
+            [
+                .. Live.Select(peer => peer with { IsLeaving = peer.IsLeaving || leaving.Contains(peer.Node) }),
+                .. Missing.Keys.Select(peer => peer with { IsLeaving = true }),
+            ],
             IsSettled: true)
         {
             MustConfirm = true,

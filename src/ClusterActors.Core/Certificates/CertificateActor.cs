@@ -83,7 +83,9 @@ internal sealed class CertificateActor : UntypedActor
         {
             watched.IsLogged = true;
             _log.Warning(
-                "The changed certificate files cannot be used, so clients still get the certificate of {Certificate}: {Problem}", watched.Tls.Current.Description, problem);
+                "The changed certificate files cannot be used, so clients still get the certificate of {Certificate}: {Problem}",
+                watched.Tls.Current.Description,
+                problem);
         }
     }
 
@@ -117,9 +119,14 @@ internal sealed class CertificateActor : UntypedActor
         if (due is { } time && time != watched.Warned)
         {
             if (time == TimeSpan.Zero)
-                _log.Error("The certificate of {Certificate}, has expired, so clients refuse to connect. Put a new one into {File}", certificate.Description, watched.Tls.Settings.Certificate);
+                _log.Error(
+                    "The certificate of {Certificate}, has expired, so clients refuse to connect. Put a new one into {File}",
+                    certificate.Description,
+                    watched.Tls.Settings.Certificate);
             else
-                _log.Warning("The certificate of {Certificate}, expires in {Left}. Put a new one into {File}", certificate.Description, CertificateTerm.Format(certificate.End - now), watched.Tls.Settings.Certificate);
+                _log.Warning(
+                    "The certificate of {Certificate}, expires in {Left}. Put a new one into {File}",
+                    certificate.Description, CertificateTerm.Format(certificate.End - now), watched.Tls.Settings.Certificate);
         }
 
         watched.Warned = due;

@@ -176,7 +176,9 @@ internal sealed class CertificateFile
     }
 
     private CertificateException WrongPassword(string where, string otherCause) => new(
-        _password is null ? $"{where}its private key is encrypted; set the file that contains its password" : $"{where}the password does not open it, or {otherCause}",
+        _password is null
+            ? $"{where}its private key is encrypted; set the file that contains its password"
+            : $"{where}the password does not open it, or {otherCause}",
         TlsSetting.PasswordFile);
 
     private static AsymmetricAlgorithm? ImportKey(byte[] der) =>

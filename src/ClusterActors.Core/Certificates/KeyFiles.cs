@@ -15,7 +15,9 @@ internal static class KeyFiles
             using var file = File.OpenRead(path);
             var bytes = new byte[Math.Min(file.Length, MaxBytes) + 1];
             var count = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-            return count <= MaxBytes ? bytes[..count] : throw new CertificateException($"it has more than {MaxBytes} bytes, which is too large for a certificate or key file");
+            return count <= MaxBytes
+                ? bytes[..count]
+                : throw new CertificateException($"it has more than {MaxBytes} bytes, which is too large for a certificate or key file");
         }
         catch (UnauthorizedAccessException) when (Directory.Exists(path))
         {

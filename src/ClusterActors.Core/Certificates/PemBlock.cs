@@ -67,11 +67,16 @@ internal sealed partial record PemBlock(string Label, int Line)
         return content switch
         {
             "" => "it is empty",
-            ['-' or '\u2013' or '\u2014', ..] when content.Contains("BEGIN", StringComparison.Ordinal) => $"line {line}: the BEGIN line needs five plain hyphens on each side",
-            _ when content.StartsWith("LS0tLS1CRUdJTi", StringComparison.Ordinal) => $"line {line}: it is a PEM file in base64, as in a Kubernetes manifest; decode it with 'base64 -d'",
-            _ when content.StartsWith("MI", StringComparison.Ordinal) || content.StartsWith("MFk", StringComparison.Ordinal) => $"line {line}: it holds base64 without the BEGIN and END lines of a PEM file",
-            _ when content.StartsWith("ssh-", StringComparison.Ordinal) || content.StartsWith("ecdsa-sha2-", StringComparison.Ordinal) => $"line {line}: it holds a key for SSH, not a PEM block",
-            _ when content.Replace("\0", "", StringComparison.Ordinal).Contains(Begin, StringComparison.Ordinal) => $"line {line}: it is UTF-16 without a byte-order mark; save it as UTF-8",
+            ['-' or '\u2013' or '\u2014', ..] when content.Contains("BEGIN", StringComparison.Ordinal) =>
+                $"line {line}: the BEGIN line needs five plain hyphens on each side",
+            _ when content.StartsWith("LS0tLS1CRUdJTi", StringComparison.Ordinal) =>
+                $"line {line}: it is a PEM file in base64, as in a Kubernetes manifest; decode it with 'base64 -d'",
+            _ when content.StartsWith("MI", StringComparison.Ordinal) || content.StartsWith("MFk", StringComparison.Ordinal) =>
+                $"line {line}: it holds base64 without the BEGIN and END lines of a PEM file",
+            _ when content.StartsWith("ssh-", StringComparison.Ordinal) || content.StartsWith("ecdsa-sha2-", StringComparison.Ordinal) =>
+                $"line {line}: it holds a key for SSH, not a PEM block",
+            _ when content.Replace("\0", "", StringComparison.Ordinal).Contains(Begin, StringComparison.Ordinal) =>
+                $"line {line}: it is UTF-16 without a byte-order mark; save it as UTF-8",
             _ => null,
         };
     }

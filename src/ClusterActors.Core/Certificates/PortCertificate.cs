@@ -27,7 +27,8 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
     public string Names => NameOf(Certificate);
 
     /// <summary>The name and expiry time, for the log.</summary>
-    public string Description => string.Create(CultureInfo.InvariantCulture, $"{NameOf(Certificate)}, valid until {Certificate.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC");
+    public string Description =>
+        string.Create(CultureInfo.InvariantCulture, $"{NameOf(Certificate)}, valid until {Certificate.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC");
 
     /// <summary>Loads the certificate from its files.</summary>
     /// <exception cref="CertificateException">A file cannot be used. The exception names the setting and the cause.</exception>
@@ -55,15 +56,23 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
         var keys = bytes.Key is null ? file : CertificateException.Of(TlsSetting.Key, () => CertificateFile.Read(bytes.Key, password));
         var own = Own(file, keys, hasKeyFile: bytes.Key is not null);
         X509Certificate2Collection others = [.. file.Certificates.Where(other => !other.RawDataMemory.Span.SequenceEqual(own.RawDataMemory.Span))];
-        var authorityFile = bytes.Authorities is null ? null : CertificateException.Of(TlsSetting.ClientAuthorities, () => CertificateFile.ReadCertificates(bytes.Authorities));
+        var authorityFile = bytes.Authorities is null
+            ? null
+            : CertificateException.Of(TlsSetting.ClientAuthorities, () => CertificateFile.ReadCertificates(bytes.Authorities));
         var authorities = authorityFile is null ? null : Authorities(authorityFile);
 
         // A client with several certificates chooses one by the names of the authorities. Windows does not send them.
         var trust = authorities is null ? null : SslCertificateTrust.CreateForX509Collection(authorities, sendTrustInHandshake: OperatingSystem.IsLinux());
         var context = SslStreamCertificateContext.Create(own, others, offline: true, trust);
         var clients = authorities is null ? null : new ClientCertificateRule(authorities, settings.ClientCertificates == ClientCertificateDemand.Require);
-        string[] skipped = [.. Skipped(settings.Certificate, file), .. Skipped(settings.Key, keys == file ? null : keys), .. Skipped(settings.ClientAuthorities, authorityFile)];
-        return new PortCertificate(new TlsRole.Public(context, clients), bytes.Fingerprint, [.. skipped, .. CompatibilityWarnings(context, others), .. PermissionWarnings(settings)]);
+        string[] skipped =
+        [
+            .. Skipped(settings.Certificate, file),
+            .. Skipped(settings.Key, keys == file ? null : keys),
+            .. Skipped(settings.ClientAuthorities, authorityFile),
+        ];
+        return new PortCertificate(
+            new TlsRole.Public(context, clients), bytes.Fingerprint, [.. skipped, .. CompatibilityWarnings(context, others), .. PermissionWarnings(settings)]);
     }
 
     private static IEnumerable<string> Skipped(string path, CertificateFile? file) =>
@@ -90,14 +99,17 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
             .FirstOrDefault()
             ?? throw (file.Skipped.FirstOrDefault() is { } cause
                 ? new CertificateException(cause, TlsSetting.Certificate)
-                : new CertificateException($"the private key belongs to another certificate than {string.Join(" and ", file.Certificates.Select(NameOf))}", TlsSetting.Key));
+                : new CertificateException(
+                    $"the private key belongs to another certificate than {string.Join(" and ", file.Certificates.Select(NameOf))}", TlsSetting.Key));
     }
 
     private static bool IsOf(AsymmetricAlgorithm key, X509Certificate2 certificate) =>
         key.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(certificate.PublicKey.ExportSubjectPublicKeyInfo());
 
     private static X509Certificate2 With(X509Certificate2 certificate, AsymmetricAlgorithm key) =>
-        certificate.HasPrivateKey ? certificate : OwnCertificate.ForTls(key is RSA rsa ? certificate.CopyWithPrivateKey(rsa) : certificate.CopyWithPrivateKey((ECDsa)key));
+        certificate.HasPrivateKey
+            ? certificate
+            : OwnCertificate.ForTls(key is RSA rsa ? certificate.CopyWithPrivateKey(rsa) : certificate.CopyWithPrivateKey((ECDsa)key));
 
     private static bool IsAuthority(X509Certificate2 certificate) =>
         certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(constraints => constraints.CertificateAuthority);
@@ -126,7 +138,8 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
         var last = context.IntermediateCertificates.Count > 0 ? context.IntermediateCertificates[^1] : own;
         if (IssuerOf(last, others) is null && !IsKnownHere(last.IssuerName))
         {
-            yield return $"The certificate {NameOf(own)} comes without that of {last.Issuer}, an authority unknown to this machine. Clients that do not know it "
+            yield return $"The certificate {NameOf(own)} comes without that of {last.Issuer}, an authority unknown to this machine. "
+                + "Clients that do not know it "
                 + "will refuse to connect. Put the intermediate certificates into the same file, as in certbot's fullchain.pem.";
         }
     }
@@ -153,7 +166,9 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
     }
 
     private static string NameOf(X509Certificate2 certificate) =>
-        certificate.GetNameInfo(X509NameType.DnsName, forIssuer: false) is { Length: > 0 } name ? name : certificate.Subject is { Length: > 0 } subject ? subject : certificate.Thumbprint;
+        certificate.GetNameInfo(X509NameType.DnsName, forIssuer: false) is { Length: > 0 } name
+            ? name
+            : certificate.Subject is { Length: > 0 } subject ? subject : certificate.Thumbprint;
 }
 
 /// <summary>The bytes of the files that a <see cref="PortCertificate"/> is made of.</summary>

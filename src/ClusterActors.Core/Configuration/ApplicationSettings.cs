@@ -38,7 +38,11 @@ internal static class ApplicationSettings
             if (needsDirectory && defaultDirectory(isFleet) is { } directory)
                 defaults["dataDirectory"] = directory;
             else if (needsDirectory)
-                journal.Refuse($"{KnownKeys.Root}.dataDirectory", null, "an instance of a fleet keeps its data and votes there", "a directory that survives a deployment, or AddClusterActorsPostgreSql");
+                journal.Refuse(
+                    $"{KnownKeys.Root}.dataDirectory",
+                    null,
+                    "an instance of a fleet keeps its data and votes there",
+                    "a directory that survives a deployment, or AddClusterActorsPostgreSql");
             journal.NeedsNoPort = true;
             RefuseUnused(written, isFleet, journal);
             return SectionOf(defaults, "the defaults of AddClusterActors", reference).Under(written);
@@ -50,7 +54,10 @@ internal static class ApplicationSettings
         Refuse(["http"], "the node opens no HTTP port inside an application", "MapClusterActorsDashboard and AddHealthChecks().AddClusterActors() instead");
         Refuse(["log"], "the node logs through the application's ILogger", "the section Logging instead");
         if (!Has(written, "port"))
-            Refuse(OfClientPorts, "it applies to client ports, and the application's own server has the connections", "the same setting of Kestrel or SignalR instead");
+            Refuse(
+                OfClientPorts,
+                "it applies to client ports, and the application's own server has the connections",
+                "the same setting of Kestrel or SignalR instead");
         if (!isFleet && !Has(written, "clustersSwitch"))
             Refuse(OfFleets, "it has no effect on a single instance", "clustersServer too, with the addresses of the managers");
         if (Find(written, "clustersRole") is HoconScalar { Text: "2" })
@@ -63,7 +70,8 @@ internal static class ApplicationSettings
         }
     }
 
-    private static bool Has(HoconSection section, string key) => Find(section, key) is not (null or HoconNull or HoconList { Items: [] } or HoconScalar { Text: "" });
+    private static bool Has(HoconSection section, string key) =>
+        Find(section, key) is not (null or HoconNull or HoconList { Items: [] } or HoconScalar { Text: "" });
 
     private static HoconNode? Find(HoconSection section, string key) =>
         key.Split('.').Aggregate((HoconNode?)section, static (node, name) => (node as HoconSection)?.Members.GetValueOrDefault(name));

@@ -41,7 +41,8 @@ public static class ConfigurationSummary
         ArgumentNullException.ThrowIfNull(settings);
         var warnings = new List<string>();
         warnings.AddRange(settings.Security.Accepted().Select(SecuritySettings.WhyNoSecret).OfType<string>().Distinct());
-        warnings.AddRange(CertificatesOf(settings.Tls).Concat(settings.Http.Tls?.Loaded is { } own ? [own] : []).SelectMany(certificate => certificate.Warnings).Distinct());
+        warnings.AddRange(
+            CertificatesOf(settings.Tls).Concat(settings.Http.Tls?.Loaded is { } own ? [own] : []).SelectMany(certificate => certificate.Warnings).Distinct());
         warnings.AddRange(CertificateMismatches(settings));
         if (settings.Unused.Count > 0)
         {
@@ -62,7 +63,8 @@ public static class ConfigurationSummary
         if (settings.ClustersSwitch && settings.IsAdvertisedButLoopbackOnly)
         {
             warnings.Add(
-                $"Other nodes are given the address {settings.ClustersHost}, but the cluster ports listen on loopback only and cannot be reached from other machines. "
+                $"Other nodes are given the address {settings.ClustersHost}, "
+                    + "but the cluster ports listen on loopback only and cannot be reached from other machines. "
                 + "Set security.secretFile to open them to nodes that have the secret.");
         }
 
@@ -109,12 +111,14 @@ public static class ConfigurationSummary
     private static IEnumerable<string> OpenHttp(SecuritySettings security, HttpSettings http)
     {
         if (http.Tls is null)
-            yield return $"The HTTP port is open on the network ({http.Host}) without a certificate, so sign-in secrets and all other traffic are unencrypted. Set http.certificate.";
+            yield return $"The HTTP port is open on the network ({http.Host}) without a certificate, "
+                + "so sign-in secrets and all other traffic are unencrypted. Set http.certificate.";
         if (security.Secret is null)
         {
             yield return security.Insecure
                 ? "The HTTP port is open on the network without a secret (security.secretFile). Anyone who can reach it can command the fleet."
-                : "The HTTP port is open on the network without a secret (security.secretFile). Anyone who can reach it can view the fleet, and commands are disabled on it.";
+                : "The HTTP port is open on the network without a secret (security.secretFile). "
+                    + "Anyone who can reach it can view the fleet, and commands are disabled on it.";
         }
     }
 
@@ -135,7 +139,9 @@ public static class ConfigurationSummary
         if (tls.Common?.Loaded is { } common)
             yield return $"Client ports use TLS with the certificate of {common.Description}.";
         foreach (var (port, own) in tls.Ports.Where(port => port.Value != tls.Common))
-            yield return own?.Loaded is { } certificate ? $"Port {port} uses TLS with the certificate of {certificate.Description}." : $"Port {port} does not use TLS.";
+            yield return own?.Loaded is { } certificate
+                ? $"Port {port} uses TLS with the certificate of {certificate.Description}."
+                : $"Port {port} does not use TLS.";
     }
 
     private static IEnumerable<string> ExternalAccess(NodeSettings settings)
@@ -156,7 +162,8 @@ public static class ConfigurationSummary
             // A URL with a path belongs to a proxy, and the client sees the proxy's certificate.
             var uri = new Uri(url);
             if (settings.Tls.Of(port)?.Loaded is { } own && uri.AbsolutePath == "/" && !own.Certificate.MatchesHostname(uri.IdnHost.Trim('[', ']')))
-                yield return $"Clients are directed to {url}, but the certificate is for {own.Names}, so they will not trust it. Set publicAddress to a matching name.";
+                yield return $"Clients are directed to {url}, but the certificate is for {own.Names}, so they will not trust it. "
+                    + "Set publicAddress to a matching name.";
         }
     }
 
@@ -171,14 +178,19 @@ public static class ConfigurationSummary
     private static string[] AkkaPort(NodeSettings settings) => settings switch
     {
         { ClustersSwitch: false } => [],
-        { AkkaMember: true, IsAdvertisedButLoopbackOnly: true } => ["It does not join the Akka.Cluster, because other members could not reach it (see the warning)."],
+        { AkkaMember: true, IsAdvertisedButLoopbackOnly: true } =>
+            ["It does not join the Akka.Cluster, because other members could not reach it (see the warning)."],
         { AkkaMember: false } => ["It does not join the Akka.Cluster (akkaMember off) and is monitored through its links only."],
         _ => [$"It opens {Ports([settings.AkkaPort])} on {Where(settings.ClustersBindAddress)} for the other members of the Akka.Cluster."],
     };
 
     private static string Http(HttpSettings http) => http.Enabled
-        ? $"It opens {Ports([http.Port])} on {(IPAddress.Any.Equals(http.Host) || IPAddress.IPv6Any.Equals(http.Host) ? "every address of this machine" : http.IsOnLoopback ? Where(http.Host) : http.Host)} for the dashboard and monitoring ({(http.Tls is null ? "http" : "https")})."
+        ? $"It opens {Ports([http.Port])} on {HostOf(http)} for the dashboard and monitoring ({(http.Tls is null ? "http" : "https")})."
         : "It opens no HTTP port (http.enabled off).";
+
+    private static string HostOf(HttpSettings http) => IPAddress.Any.Equals(http.Host) || IPAddress.IPv6Any.Equals(http.Host)
+        ? "every address of this machine"
+        : http.IsOnLoopback ? Where(http.Host) : $"{http.Host}";
 
     private static string Dials(NodeSettings settings) => settings switch
     {

@@ -41,7 +41,9 @@ internal static class HostSettings
         void Copy(IConfigurationSection section)
         {
             var last = root.Providers.LastOrDefault(provider => provider.TryGet(section.Path, out _) || provider.GetChildKeys([], section.Path).Any());
-            var value = values[section.Path] = last is EnvironmentVariablesConfigurationProvider && section.Value is { } text ? EnvironmentValue.Read(text) : section.Value;
+            var value = values[section.Path] = last is EnvironmentVariablesConfigurationProvider && section.Value is { } text
+                ? EnvironmentValue.Read(text)
+                : section.Value;
 
             // .NET keeps the elements of a list in appsettings.json beside a later value such as ClusterActors__port=9101,9102.
             if (section.Path != key && !string.IsNullOrEmpty(value) && last?.GetChildKeys([], section.Path).Any() == false)
@@ -55,7 +57,8 @@ internal static class HostSettings
     {
         var origin = originOf(from);
         var children = from.GetChildren().ToList();
-        var isList = reference is HoconList || (reference is null && children.Count > 0 && children.TrueForAll(child => int.TryParse(child.Key, CultureInfo.InvariantCulture, out _)));
+        var isList = reference is HoconList
+            || (reference is null && children.Count > 0 && children.TrueForAll(child => int.TryParse(child.Key, CultureInfo.InvariantCulture, out _)));
         if (isList && (children.Count > 0 || string.IsNullOrEmpty(from.Value)))
             return new HoconList([.. children.Select(child => ToNode(child, null, originOf))], origin);
         if (children.Count > 0)

@@ -32,7 +32,8 @@ public sealed record HttpSettings
     internal static HttpSettings Read(SettingsReader reader) => reader.Complete(new HttpSettings
     {
         Enabled = reader.OnOff("enabled"),
-        Host = AddressOf(reader.Text("host", "an IP address of this machine: 0.0.0.0 or \"::\" for all, 127.0.0.1 for loopback only", text => AddressOf(text) is not null))!,
+        Host = AddressOf(
+            reader.Text("host", "an IP address of this machine: 0.0.0.0 or \"::\" for all, 127.0.0.1 for loopback only", text => AddressOf(text) is not null))!,
         Port = reader.Integer("port", 0, IPEndPoint.MaxPort),
         Tls = PortTlsSettings.ReadOwn(reader),
         PublicNames = reader.List(
@@ -42,5 +43,7 @@ public sealed record HttpSettings
     private static bool IsHostName(string text) => Ascii.IsValid(text) && Uri.CheckHostName(text) != UriHostNameType.Unknown;
 
     private static IPAddress? AddressOf(string text) =>
-        text.Equals("localhost", StringComparison.OrdinalIgnoreCase) ? IPAddress.Loopback : IPAddress.TryParse(text.Trim('[', ']'), out var address) ? address : null;
+        text.Equals("localhost", StringComparison.OrdinalIgnoreCase)
+            ? IPAddress.Loopback
+            : IPAddress.TryParse(text.Trim('[', ']'), out var address) ? address : null;
 }

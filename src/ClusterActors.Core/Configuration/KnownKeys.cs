@@ -26,7 +26,8 @@ internal sealed class KnownKeys
             return null;
         // The edit distance is at least the difference in length.
         var maxTypos = MaxTypos(unknown);
-        var nearest = _keys.Where(known => Math.Abs(Leaf(known).Length - Leaf(unknown).Length) <= maxTypos).MinBy(known => (Distance(known, unknown, path), Sections(known, path)));
+        var nearest = _keys.Where(known => Math.Abs(Leaf(known).Length - Leaf(unknown).Length) <= maxTypos)
+            .MinBy(known => (Distance(known, unknown, path), Sections(known, path)));
         return nearest is not null && EditDistance.Between(Leaf(nearest), Leaf(unknown)) <= maxTypos ? nearest : null;
     }
 

@@ -32,7 +32,9 @@ internal static class NodeSettingsReader
             ClustersSwitch = reader.ZeroOrOne("clustersSwitch"),
             ClustersPort = reader.Integer("clustersPort", 0, IPEndPoint.MaxPort),
             ClustersHost = reader.Text(
-                "clustersHost", "an IP address or DNS name that other nodes can reach, or empty to use host", text => text.Length == 0 || IsReachableHost(text)),
+                "clustersHost",
+                "an IP address or DNS name that other nodes can reach, or empty to use host",
+                text => text.Length == 0 || IsReachableHost(text)),
             ClustersRole = reader.Choice(
                 "clustersRole", ("1", NodeRole.Worker), ("2", NodeRole.Manager), ("3", NodeRole.Both)),
             ClustersServer = reader.List<HostAndPort>(

@@ -91,7 +91,8 @@ internal static class NodeSettingsRules
         {
             refuse(
                 settings.ClustersServer.Count > LeadershipLimits.MaxVoters ? "clustersServer" : "clustersWitness",
-                $"together with {(settings.ClustersServer.Count > LeadershipLimits.MaxVoters ? "clustersWitness" : "clustersServer")} there are {voters} voters",
+                $"together with {(settings.ClustersServer.Count > LeadershipLimits.MaxVoters ? "clustersWitness" : "clustersServer")} "
+                    + $"there are {voters} voters",
                 $"at most {LeadershipLimits.MaxVoters}, preferably 1, 3 or 5",
                 "clustersServer",
                 "clustersWitness");

@@ -25,7 +25,10 @@ internal sealed record PostgreSqlSettings(string ConnectionString, string Schema
     public bool IsOn => ConnectionString.Length > 0;
 
     public static PostgreSqlSettings Read(SettingsReader reader) => reader.Complete(new PostgreSqlSettings(
-        reader.Text("connectionString", "a connection string such as \"Host=db;Database=shop;Username=shop;Password=secret\", or empty", text => text.Length == 0 || HasHost(text)),
+        reader.Text(
+            "connectionString",
+            "a connection string such as \"Host=db;Database=shop;Username=shop;Password=secret\", or empty",
+            text => text.Length == 0 || HasHost(text)),
         reader.Text("schema", $"a name of 1 to {MaxSchemaBytes} bytes that does not start with pg_", IsSchema),
         reader.Integer("maxConnections", 4, 100)));
 

@@ -11,7 +11,8 @@ namespace ClusterActors.Core.Configuration;
 /// <param name="Applied">The changes that <paramref name="Next"/> includes.</param>
 /// <param name="NeedRestart">The changes that it does not include.</param>
 /// <param name="Errors">Why the new configuration must not be used at all.</param>
-internal sealed record ReloadPlan(LoadedConfiguration Next, ImmutableArray<SettingChange> Applied, ImmutableArray<SettingChange> NeedRestart, ImmutableArray<string> Errors)
+internal sealed record ReloadPlan(
+    LoadedConfiguration Next, ImmutableArray<SettingChange> Applied, ImmutableArray<SettingChange> NeedRestart, ImmutableArray<string> Errors)
 {
     public const string LogLevelKey = "akka.loglevel";
 
@@ -46,7 +47,8 @@ internal sealed record ReloadPlan(LoadedConfiguration Next, ImmutableArray<Setti
         };
 
         // The content of a secret's file can change while its path stays the same.
-        var kinds = SecretKinds.All.Where(kind => HasSecrets(before, after) && (after.Security.PairOf(kind) is not null || keys.Any(key => KindOf(key) == kind)));
+        var kinds = SecretKinds.All.Where(kind =>
+            HasSecrets(before, after) && (after.Security.PairOf(kind) is not null || keys.Any(key => KindOf(key) == kind)));
         var security = kinds.Aggregate(next.Security, (settings, kind) => settings.With(kind, after.Security.PairOf(kind)));
         var akka = Differences(inUse.Akka, read.Akka).ToLookup(change => change.Key == LogLevelKey);
         var level = read.Akka.GetString(LogLevelKey, "INFO").ToUpperInvariant();
@@ -91,14 +93,17 @@ internal sealed record ReloadPlan(LoadedConfiguration Next, ImmutableArray<Setti
     {
         var known = before.Changed.Concat(after.Changed);
         return Differences(ValuesOf(before), ValuesOf(after), key => known.FirstOrDefault(setting => setting.Key == key)?.Default ?? Unset)
-            .Select(change => change.Key == "tokens.keys" ? change with { Before = KeyLocation.Display(change.Before), After = KeyLocation.Display(change.After) } : change)
+            .Select(change => change.Key == "tokens.keys"
+                ? change with { Before = KeyLocation.Display(change.Before), After = KeyLocation.Display(change.After) }
+                : change)
             .Concat(before.PostgreSql.IsOn && after.PostgreSql.IsOn && before.PostgreSql.ConnectionString != after.PostgreSql.ConnectionString
                 ? [new SettingChange("postgreSql.connectionString", "(old value)", "(new value)")]
                 : []);
 
         static Dictionary<string, string> ValuesOf(NodeSettings settings) => settings.Changed
             .Select(setting => (setting.Key, setting.Value))
-            .Concat(settings.Tls.Ports.Where(port => port.Value is null).Select(port => (Key: FormattableString.Invariant($"tls.ports.{port.Key}"), Value: "off")))
+            .Concat(
+                settings.Tls.Ports.Where(port => port.Value is null).Select(port => (Key: FormattableString.Invariant($"tls.ports.{port.Key}"), Value: "off")))
             .DistinctBy(setting => setting.Key)
             .ToDictionary(StringComparer.Ordinal);
     }
@@ -107,7 +112,9 @@ internal sealed record ReloadPlan(LoadedConfiguration Next, ImmutableArray<Setti
     private static IEnumerable<SettingChange> Differences(Config before, Config after)
     {
         return Differences(ValuesOf(before), ValuesOf(after), key => key == LogLevelKey ? "INFO" : Unset)
-            .Select(change => change.Key == LogLevelKey ? change : change with { Before = Hidden(change.Before, "(old value)"), After = Hidden(change.After, "(new value)") });
+            .Select(change => change.Key == LogLevelKey
+                ? change
+                : change with { Before = Hidden(change.Before, "(old value)"), After = Hidden(change.After, "(new value)") });
 
         static string Hidden(string value, string placeholder) => value == Unset ? value : placeholder;
 

@@ -43,7 +43,8 @@ public sealed record SecuritySettings
     internal ImmutableDictionary<IPNetwork, ProxyKind> ProxyKinds { get; init; } = ImmutableDictionary<IPNetwork, ProxyKind>.Empty;
 
     /// <summary>The second secrets whose files are configured. Keys <c>secondSecretFile</c> and the like.</summary>
-    private ImmutableDictionary<SecretKind, (string File, SharedSecret? Secret)> Seconds { get; init; } = ImmutableDictionary<SecretKind, (string, SharedSecret?)>.Empty;
+    private ImmutableDictionary<SecretKind, (string File, SharedSecret? Secret)> Seconds { get; init; } =
+        ImmutableDictionary<SecretKind, (string, SharedSecret?)>.Empty;
 
     /// <summary>Returns a warning if every local user can read the secret's file; otherwise <see langword="null"/>.</summary>
     /// <param name="secret">The secret.</param>
@@ -85,7 +86,10 @@ public sealed record SecuritySettings
     /// <summary>Replaces the secrets of a kind.</summary>
     internal SecuritySettings With(SecretKind kind, SecretPair? pair)
     {
-        var settings = this with { Seconds = pair is { SecondFile.Length: > 0 } ? Seconds.SetItem(kind, (pair.SecondFile, pair.Second)) : Seconds.Remove(kind) };
+        var settings = this with
+        {
+            Seconds = pair is { SecondFile.Length: > 0 } ? Seconds.SetItem(kind, (pair.SecondFile, pair.Second)) : Seconds.Remove(kind),
+        };
         return kind switch
         {
             SecretKind.Fleet => settings with { Secret = pair?.Own },
@@ -98,7 +102,10 @@ public sealed record SecuritySettings
     /// <summary>Returns the reasons why a running node must not change to other secrets.</summary>
     internal IEnumerable<string> ValidateReplacement(SecuritySettings next) => SecretKinds.All
         .Select(kind => PairOf(kind) is { } pair && next.PairOf(kind) is { } other ? pair.ValidateReplacement(kind, other) : null)
-        .Append(next.SharedPushSecret() is { } shared ? $"the push secret in {shared.FilePath} is also one of the other secrets, so it would allow more than pushing" : null)
+        .Append(
+            next.SharedPushSecret() is { } shared
+                ? $"the push secret in {shared.FilePath} is also one of the other secrets, so it would allow more than pushing"
+                : null)
         .OfType<string>();
 
     internal static SecuritySettings Read(SettingsReader reader)
@@ -136,7 +143,8 @@ public sealed record SecuritySettings
         if (file.Length == 0)
             return settings;
         if (SecretPair.ReadSecond(file, out var second) is { } problem)
-            reader.Refuse(kind.SecondKey(), problem, $"a file with {SharedSecret.MinBytes} to {SharedSecret.MaxBytes} random bytes, or one that is empty or missing");
+            reader.Refuse(
+                kind.SecondKey(), problem, $"a file with {SharedSecret.MinBytes} to {SharedSecret.MaxBytes} random bytes, or one that is empty or missing");
         if (settings.PairOf(kind) is { } pair)
             return settings.With(kind, pair with { SecondFile = file, Second = second });
         reader.Refuse(kind.SecondKey(), $"{kind.Key()} is not set, so there is no secret to rotate", $"empty, or {kind.Key()} to be set too", kind.Key());
@@ -161,7 +169,8 @@ public sealed record SecuritySettings
     }
 
     private static SharedSecret? Read(SettingsReader reader, string name) => reader.Secret(
-        name, $"a file with {SharedSecret.MinBytes} to {SharedSecret.MaxBytes} random bytes, such as the output of 'head -c 32 /dev/urandom | base64', or empty");
+        name,
+        $"a file with {SharedSecret.MinBytes} to {SharedSecret.MaxBytes} random bytes, such as the output of 'head -c 32 /dev/urandom | base64', or empty");
 
     private static void RejectSecretDependentSettings(SettingsReader reader, SecuritySettings settings)
     {
@@ -173,6 +182,7 @@ public sealed record SecuritySettings
         if (settings.PushSecret is not null)
             reader.Refuse("pushSecretFile", noAuthentication, "empty, or secretFile to be set too", "secretFile");
         if (!settings.AnonymousView)
-            reader.Refuse("anonymousView", "without secretFile, anyone who can reach the port can view the fleet", "on, or secretFile to be set too", "secretFile");
+            reader.Refuse(
+                "anonymousView", "without secretFile, anyone who can reach the port can view the fleet", "on, or secretFile to be set too", "secretFile");
     }
 }

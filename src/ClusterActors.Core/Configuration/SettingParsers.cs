@@ -212,7 +212,9 @@ internal static class SettingParsers
     {
         // An unquoted null is not a string, and a .NET host's configuration loses the quotes.
         value = written is HoconNull ? "null" : (written as HoconScalar)?.Text.TrimEnd('/') ?? string.Empty;
-        return value is "*" or "null" || (Uri.TryCreate(value, UriKind.Absolute, out var uri) && uri.Authority.Length > 0 && value.EndsWith(uri.Authority, StringComparison.OrdinalIgnoreCase))
+        return value is "*" or "null"
+            || (Uri.TryCreate(value, UriKind.Absolute, out var uri) && uri.Authority.Length > 0
+                && value.EndsWith(uri.Authority, StringComparison.OrdinalIgnoreCase))
             ? null
             : "it is not an origin";
     }

@@ -92,7 +92,11 @@ public sealed record PortTlsSettings
             return RejectCertificateDependentSettings(reader, settings);
         if (settings is { ClientCertificates: not ClientCertificateDemand.Off, ClientAuthorities: "" })
         {
-            reader.Refuse(TlsSetting.ClientAuthorities, "client certificates cannot be verified without a certificate authority", "a PEM file with the CA certificates", "clientCertificates");
+            reader.Refuse(
+                TlsSetting.ClientAuthorities,
+                "client certificates cannot be verified without a certificate authority",
+                "a PEM file with the CA certificates",
+                "clientCertificates");
             return settings;
         }
 

@@ -59,7 +59,9 @@ internal sealed class TokenKeyReader
             if (block is { Problem: null, HasPrefix: false } && block.Label.Contains("PRIVATE KEY", StringComparison.Ordinal))
             {
                 // Anyone who reads this file could issue tokens, so the whole file is refused.
-                Reject($"line {block.Line}: it holds {block.Label}; only public keys and certificates are wanted here ('openssl pkey -pubout' extracts the public key)");
+                Reject(
+                    $"line {block.Line}: it holds {block.Label}; "
+                        + "only public keys and certificates are wanted here ('openssl pkey -pubout' extracts the public key)");
                 return;
             }
 

@@ -11,7 +11,8 @@ public sealed record TokenSettings
     private const string KeysKey = "keys";
     private const string IssuerKey = "issuer";
     private const string AudienceKey = "audience";
-    private const string KeysForm = "a file with public keys or certificates in PEM or a JSON Web Key Set, or the https URL of a key set or an OpenID discovery document";
+    private const string KeysForm =
+        "a file with public keys or certificates in PEM or a JSON Web Key Set, or the https URL of a key set or an OpenID discovery document";
 
     // ConfigurationManager accepts no shorter interval.
     private static readonly TimeSpan MinRefreshInterval = TimeSpan.FromMinutes(5);
@@ -63,7 +64,8 @@ public sealed record TokenSettings
             Issuer = issuer,
             Audience = audiences.FirstOrDefault(""),
             AdditionalAudiences = [.. audiences.Skip(1)],
-            Cookie = reader.Text("cookie", "the name of a cookie, or empty", static text => text.All(letter => letter is > ' ' and < (char)0x7f and not (';' or '=' or ','))),
+            Cookie = reader.Text(
+                "cookie", "the name of a cookie, or empty", static text => text.All(letter => letter is > ' ' and < (char)0x7f and not (';' or '=' or ','))),
             RoleClaims = reader.List("roleClaims", "a list of claim names", SettingParsers.Text(IsName)),
             RefreshInterval = reader.Time("refreshInterval", MinRefreshInterval, TimeSpan.FromDays(1)),
             AllowHttp = reader.OnOff("allowHttp"),
@@ -116,7 +118,8 @@ public sealed record TokenSettings
 
     private void CheckUrl(SettingsReader reader)
     {
-        const string Mandatory = "it must be set when keys come from OpenID discovery, because a provider signs the tokens of all its applications with the same keys";
+        const string Mandatory =
+            "it must be set when keys come from OpenID discovery, because a provider signs the tokens of all its applications with the same keys";
         if (!Uri.TryCreate(Keys, UriKind.Absolute, out var url))
         {
             reader.Refuse(KeysKey, "it is not a valid URL", KeysForm);
@@ -126,7 +129,11 @@ public sealed record TokenSettings
         if (url.UserInfo.Length > 0)
             reader.Refuse(KeysKey, "a user name or password in the URL is not supported", KeysForm);
         if (!KeyLocation.IsAllowed(url, AllowHttp))
-            reader.Refuse(KeysKey, "over http, anyone on the network path could replace the keys", "an https URL, or allowHttp = on in a network that you trust", "allowHttp");
+            reader.Refuse(
+                KeysKey,
+                "over http, anyone on the network path could replace the keys",
+                "an https URL, or allowHttp = on in a network that you trust",
+                "allowHttp");
         if (KeyLocation.IsDiscovery(url) && Issuer.Length == 0)
             reader.Refuse(IssuerKey, Mandatory, "the iss claim of your tokens");
         if (KeyLocation.IsDiscovery(url) && Audiences.IsEmpty)

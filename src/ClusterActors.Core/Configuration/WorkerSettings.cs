@@ -37,7 +37,10 @@ public sealed record WorkerSettings
     /// <summary>The maximum number of client connections, 1-1,000,000. Key <c>maxClientCount</c>.</summary>
     public required int MaxClientCount { get; init; }
 
-    /// <summary><c>data</c>, <c>store</c>, <c>chat</c>, <c>echo</c>, <c>broadcast</c>, or the name of a type: <c>Shop.Orders, Shop</c> or <c>Shop.Orders, path/to/Shop.dll</c>. Key <c>handler</c>.</summary>
+    /// <summary>
+    /// <c>data</c>, <c>store</c>, <c>chat</c>, <c>echo</c>, <c>broadcast</c>, or the name of a type: <c>Shop.Orders, Shop</c> or
+    /// <c>Shop.Orders, path/to/Shop.dll</c>. Key <c>handler</c>.
+    /// </summary>
     public required string Handler { get; init; }
 
     /// <summary>Whether the client ports serve a page for plain HTTP requests.</summary>

@@ -61,7 +61,10 @@ internal sealed partial class NodeFolderLock : IDisposable
         }
 
         if (OwnerFiles.IsOpenToOthers(directory))
-            log.Warning("Every user of this machine can read {Directory}, where this node keeps its data; restrict access with 'chmod 700 {Directory}'", directory, directory);
+            log.Warning(
+                "Every user of this machine can read {Directory}, where this node keeps its data; restrict access with 'chmod 700 {Directory}'",
+                directory,
+                directory);
         return new NodeFolderLock(file);
     }
 

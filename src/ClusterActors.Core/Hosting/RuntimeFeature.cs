@@ -25,7 +25,8 @@ internal sealed class RuntimeFeature : INodeFeature
         : Math.Min(settings.Worker.MaxReaderWriters, Math.Max(1, Environment.ProcessorCount / 2));
 
     /// <summary>Whether the node locks its folder at startup. Otherwise the first use of the fleet store does.</summary>
-    public static bool LocksAtStartup(NodeContext node) => !node.Settings.PostgreSql.IsOn && (node.Settings.ClustersSwitch || node.Handler is { UsesData: true });
+    public static bool LocksAtStartup(NodeContext node) =>
+        !node.Settings.PostgreSql.IsOn && (node.Settings.ClustersSwitch || node.Handler is { UsesData: true });
 
     /// <summary>Locks the node's folder, unless it has done so. Returns what it must wait for, or null.</summary>
     /// <exception cref="StartupException">The folder cannot be used.</exception>
@@ -58,13 +59,27 @@ internal sealed class RuntimeFeature : INodeFeature
         LogThrottle.Install(system, node.Time);
         DescriptorLimit.Check(settings, system.Log);
         var meter = NodeMetrics.Install(system, settings.Node).Meter;
-        node.StartActor<IoActor>(IoActor.Props(loops, ReaderWriters(settings), ToEngine(settings.Connection.Engine), node.Time, reserves: node.Handler is not null && !settings.PostgreSql.IsOn), "io");
+        node.StartActor<IoActor>(
+            IoActor.Props(
+                loops,
+                ReaderWriters(settings),
+                ToEngine(settings.Connection.Engine),
+                node.Time,
+                reserves: node.Handler is not null && !settings.PostgreSql.IsOn),
+            "io");
         if (HeapActor.IsAllowed)
             system.ActorOf(HeapActor.Props(), "heap");
-        meter.CreateObservableUpDownCounter<long>("clusteractors.output.usage", () => loops.HeldOutput, "By", "Total pending output for slow clients and links.");
-        meter.CreateObservableUpDownCounter("clusteractors.output.limit", () => (long)loops.Settings.TotalOutputLimit, "By", "Limit of pending output. Above it, the connections with the most are closed.");
+        meter.CreateObservableUpDownCounter<long>(
+            "clusteractors.output.usage", () => loops.HeldOutput, "By", "Total pending output for slow clients and links.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.output.limit",
+            () => (long)loops.Settings.TotalOutputLimit, "By", "Limit of pending output. Above it, the connections with the most are closed.");
         meter.CreateObservableUpDownCounter<long>("clusteractors.input.usage", () => loops.HeldInput, "By", "Total size of incomplete incoming messages.");
-        meter.CreateObservableUpDownCounter("clusteractors.input.limit", () => (long)loops.Settings.TotalInputLimit, "By", "Limit of incomplete messages. Above it, the connections with the largest and oldest are closed.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.input.limit",
+            () => (long)loops.Settings.TotalInputLimit,
+            "By",
+            "Limit of incomplete messages. Above it, the connections with the largest and oldest are closed.");
         meter.CreateObservableUpDownCounter("clusteractors.reader_writer.count", () => loops.Count, "{thread}", "Event loops.");
     }
 }

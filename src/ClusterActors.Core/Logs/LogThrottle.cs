@@ -67,7 +67,8 @@ internal sealed class LogThrottle : IDisposable
         ImmutableInterlocked.Update(ref _kinds, now =>
         {
             kinds = now;
-            return now.Clear().AddRange(now.Where(kind => kind.Value.Suppressed > 0).Select(kind => KeyValuePair.Create(kind.Key, kind.Value with { Suppressed = 0 })));
+            return now.Clear().AddRange(
+                now.Where(kind => kind.Value.Suppressed > 0).Select(kind => KeyValuePair.Create(kind.Key, kind.Value with { Suppressed = 0 })));
         });
         foreach (var kind in kinds.Values.Where(kind => kind.Suppressed > 0))
             kind.Log.Log(kind.Level, null, kind.Template + " (the last of {Count} like it within a minute)", [.. kind.Values, kind.Suppressed]);

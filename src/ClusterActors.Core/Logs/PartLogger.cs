@@ -39,7 +39,8 @@ internal sealed class LogLevels
     public Part Configured { get; }
 
     /// <summary>The parts that have a logger, with their levels.</summary>
-    public IReadOnlyDictionary<string, PartLogLevel> All => _parts.ToImmutableSortedDictionary(part => part.Key, part => Word(part.Value.Level), StringComparer.Ordinal);
+    public IReadOnlyDictionary<string, PartLogLevel> All =>
+        _parts.ToImmutableSortedDictionary(part => part.Key, part => Word(part.Value.Level), StringComparer.Ordinal);
 
     /// <summary>The part that an actor belongs to.</summary>
     public Part Of(ActorPath path)

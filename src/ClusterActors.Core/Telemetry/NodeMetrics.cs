@@ -24,11 +24,13 @@ internal sealed class NodeMetrics : IDisposable
     {
         Meter = new Meter(new MeterOptions(MeterName) { Tags = [new("clusteractors.node", node)], Scope = system });
         ConnectionDuration = Durations("clusteractors.client.connection.duration", "Duration of client connections.", LongTimes);
-        HandlerDuration = new HandlerTimer(Durations("clusteractors.handler.duration", "Time the handler took for the messages of one read from a client.", ShortTimes));
+        HandlerDuration = new HandlerTimer(
+            Durations("clusteractors.handler.duration", "Time the handler took for the messages of one read from a client.", ShortTimes));
         TimeInQueue = Durations("clusteractors.handler.time_in_queue", "Time the messages of one read from a client waited for a worker thread.", ShortTimes);
         SyncDuration = Durations("clusteractors.data.sync.duration", "Time taken to sync a batch of writes to disk.", ShortTimes);
         _repairs = Meter.CreateCounter<long>("clusteractors.data.repairs", "{repair}", "Repairs of stored data, by their cause.");
-        Reloads = Meter.CreateCounter<long>("clusteractors.settings.reloads", "{reload}", "Reloads of the configuration or of changed secret files, by their result.");
+        Reloads = Meter.CreateCounter<long>(
+            "clusteractors.settings.reloads", "{reload}", "Reloads of the configuration or of changed secret files, by their result.");
         TokenKeyLoads = Meter.CreateCounter<long>("clusteractors.token_keys.loads", "{load}", "Attempts to load the keys that verify tokens, by their result.");
     }
 
@@ -52,7 +54,8 @@ internal sealed class NodeMetrics : IDisposable
     /// <summary>Sets the node id of an actor system's meter. Call it before the meter is first used.</summary>
     public static NodeMetrics Install(ActorSystem system, string node) => NodeParts.GetOrAdd(system, system => new NodeMetrics(node, system));
 
-    public void CountRepair(StoreRepair cause) => _repairs.Add(1, KeyValuePair.Create<string, object?>("clusteractors.cause", cause.ToString().ToLowerInvariant()));
+    public void CountRepair(StoreRepair cause) =>
+        _repairs.Add(1, KeyValuePair.Create<string, object?>("clusteractors.cause", cause.ToString().ToLowerInvariant()));
 
     /// <inheritdoc/>
     public void Dispose() => Meter.Dispose();

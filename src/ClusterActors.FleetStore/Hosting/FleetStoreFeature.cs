@@ -46,7 +46,8 @@ internal sealed class FleetStoreFeature : INodeFeature
     private static void CreateRouter(NodeContext node)
     {
         var partitions = new PartitionStores(node.Settings.Node, BootClock.Instance);
-        var router = node.Add(new StoreRouter(partitions, node.Settings.FleetStore.Timeout, BootClock.Instance) { HasDatabase = node.Settings.PostgreSql.IsOn });
+        var router = node.Add(
+            new StoreRouter(partitions, node.Settings.FleetStore.Timeout, BootClock.Instance) { HasDatabase = node.Settings.PostgreSql.IsOn });
         var store = new FleetStoreService(router);
         node.Add<UseFleetStore>(() =>
         {
@@ -72,7 +73,8 @@ internal sealed class FleetStoreFeature : INodeFeature
         }
 
         router.Actor.Tell(new RouterCommands.UseDatabase(node.Get<IDatabaseStore>()), ActorRefs.NoSender);
-        node.Get<RequestRoutes>().Add<BackupStreamRequest>((stream, source) => stream.Use == StreamUse.Forward ? StoreWiring.StreamTo(router.Actor, stream, source) : null);
+        node.Get<RequestRoutes>()
+            .Add<BackupStreamRequest>((stream, source) => stream.Use == StreamUse.Forward ? StoreWiring.StreamTo(router.Actor, stream, source) : null);
     }
 
     private static void StartPartitions(NodeContext node)
@@ -110,7 +112,8 @@ internal sealed class FleetStoreFeature : INodeFeature
         system.OnStop(StopStage.HandOver, "hand-over-partitions", () =>
         {
             // The actor keeps the time limit itself, unless its disk is stalled.
-            var moved = NodeStages.StepAsync(done => partitions.Tell(new PartitionCommands.HandOver(done), ActorRefs.NoSender), options.HandOverTimeout + TimeSpan.FromSeconds(1));
+            var moved = NodeStages.StepAsync(
+                done => partitions.Tell(new PartitionCommands.HandOver(done), ActorRefs.NoSender), options.HandOverTimeout + TimeSpan.FromSeconds(1));
             if (!router.Partitions.HasHeld || !settings.ClustersSwitch)
                 return Task.CompletedTask;
             readiness.BeginHandOver();
@@ -160,10 +163,13 @@ internal sealed class FleetStoreFeature : INodeFeature
             "clusteractors.store.calls",
             () => router.Partitions.Table.Store is null && !router.Partitions.IsUsed
                 ? []
-                : Results.Select(result => new Measurement<long>(router.CountOf(result.Status), KeyValuePair.Create<string, object?>("clusteractors.result", result.Name))),
+                : Results.Select(result =>
+                    new Measurement<long>(router.CountOf(result.Status), KeyValuePair.Create<string, object?>("clusteractors.result", result.Name))),
             "{call}",
             "Calls to the fleet store that were made on this worker, by result.");
-        meter.CreateObservableUpDownCounter("clusteractors.store.pending_calls", () => (long)router.Pending, "{call}", "Calls to the fleet store that have not completed.");
-        meter.CreateObservableCounter("clusteractors.store.watch_resets", () => router.Resets, "{reset}", "Notices to watchers that they may have missed changes.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.store.pending_calls", () => (long)router.Pending, "{call}", "Calls to the fleet store that have not completed.");
+        meter.CreateObservableCounter(
+            "clusteractors.store.watch_resets", () => router.Resets, "{reset}", "Notices to watchers that they may have missed changes.");
     }
 }

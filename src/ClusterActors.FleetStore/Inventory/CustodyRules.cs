@@ -50,7 +50,12 @@ internal static class CustodyRules
 
     /// <summary>Chooses the worker that should take over a store; null if none can.</summary>
     public static string? ChooseSuccessor(LocalStoreFacts store, FleetFacts fleet, bool asCustodian) => fleet.Workers.Values
-        .Where(worker => worker is { AcceptsStores: true, OwnState: not (OriginState.Waiting or OriginState.Broken), Origins.Count: < OriginView.MaxOrigins - 1 })
+        .Where(worker => worker is
+        {
+            AcceptsStores: true,
+            OwnState: not (OriginState.Waiting or OriginState.Broken),
+            Origins.Count: < OriginView.MaxOrigins - 1,
+        })
         .Where(worker => worker.Node != store.Primary && (!asCustodian || (worker.CanKeep && worker.Node != store.Name)))
         .Where(worker => worker.Origins.Count(origin => origin.State == OriginState.Restoring) < MaxTakeoversPerWorker)
         .OrderByDescending(worker => worker.Node == store.Name)
@@ -80,8 +85,11 @@ internal static class CustodyRules
         if (store is null || store.RegisterError is not null || (store.Primary is null && !store.IsRetired))
             return Reply.Failed(FailureCode.UnknownNode, $"no local store named {name} can be retired; 'backup status' lists the stores");
         if (store.Reports.FirstOrDefault(report => report.View is { IsInCustody: false, State: not (OriginState.Restoring or OriginState.Broken) }) is { } open)
-            return Reply.Failed(FailureCode.BadRequest, $"{open.Node} is running and is the primary of {name}; only a store whose worker is gone can be retired");
-        return fleet.IsSettled ? null : Reply.Failed(FailureCode.NotAuthority, "the manager has just started, and workers may not have reported yet; try again in a moment");
+            return Reply.Failed(
+                FailureCode.BadRequest, $"{open.Node} is running and is the primary of {name}; only a store whose worker is gone can be retired");
+        return fleet.IsSettled
+            ? null
+            : Reply.Failed(FailureCode.NotAuthority, "the manager has just started, and workers may not have reported yet; try again in a moment");
     }
 
     private static bool Stays(WorkerFacts worker) => worker is { IsLive: true, StoppingFor: null };
@@ -152,7 +160,8 @@ internal static class CustodyRules
         _ => null,
     };
 
-    private static CustodyEffect.Order Order(string node, BackupOrder what, LocalStoreFacts store) => new(node, new ServerCommand.Backup(what, store.Name, Force: false));
+    private static CustodyEffect.Order Order(string node, BackupOrder what, LocalStoreFacts store) =>
+        new(node, new ServerCommand.Backup(what, store.Name, Force: false));
 }
 
 /// <summary>What the leader remembers between two decisions. A new leader starts with <see cref="Empty"/>.</summary>

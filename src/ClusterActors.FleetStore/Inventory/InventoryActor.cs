@@ -71,7 +71,9 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
                 Complete(change, answer.Reply);
                 break;
             case BackupRecorded recorded:
-                Complete(recorded.Change, recorded.Problem is { } problem ? Reply.Failed(FailureCode.Unreachable, $"PostgreSQL is unavailable: {problem}") : Reply.Done());
+                Complete(
+                    recorded.Change,
+                    recorded.Problem is { } problem ? Reply.Failed(FailureCode.Unreachable, $"PostgreSQL is unavailable: {problem}") : Reply.Done());
                 break;
             case ManagerQueries.CommandAnswer:
                 // The manager and the worker log a refusal. The order is repeated while its reason remains.
@@ -96,7 +98,8 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
         foreach (var effect in effects)
         {
             if (effect is CustodyEffect.Order order)
-                _options.Manager.Current?.Tell(new ManagerQueries.Command(new CommandRequest(order.Command) { Node = order.Node, By = _options.Node }, "the leader"));
+                _options.Manager.Current?.Tell(
+                    new ManagerQueries.Command(new CommandRequest(order.Command) { Node = order.Node, By = _options.Node }, "the leader"));
             else if (effect is CustodyEffect.SetHome home)
                 _ = Change(fleet, FleetFacts.HomeRegisterOf(home.Origin), home.Node, new PendingChange(ActorRefs.Nobody, null));
         }
@@ -126,7 +129,8 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
         };
     }
 
-    private PendingChange PendingBackup(InventoryRequest.RecordBackup backup) => new(Sender, $"backup of the fleet completed by {Wording.Name(backup.By ?? "unknown")}");
+    private PendingChange PendingBackup(InventoryRequest.RecordBackup backup) =>
+        new(Sender, $"backup of the fleet completed by {Wording.Name(backup.By ?? "unknown")}");
 
     private Reply? RecordBackup(IDatabaseStore database, InventoryRequest.RecordBackup backup)
     {
@@ -152,7 +156,8 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
             return Reply.Failed(FailureCode.NoCapacity, "too many register changes are pending; try again in a moment");
         var seq = (++_lastSeq).ToString(CultureInfo.InvariantCulture);
         _changes[seq] = change;
-        _options.Leadership.Tell(new LeadershipQueries.Register(new RegisterRequest(register) { Revision = fleet.RevisionOf(register), Value = value, Seq = seq }));
+        _options.Leadership.Tell(
+            new LeadershipQueries.Register(new RegisterRequest(register) { Revision = fleet.RevisionOf(register), Value = value, Seq = seq }));
         return null;
     }
 
@@ -180,7 +185,8 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
         if ((_options.Database is null ? Gate.Registers : ImmutableSortedDictionary.Create<string, Register>(StringComparer.Ordinal)) is not { } registers)
             return null;
         var addressOf = LiveWorkers.Addresses(Gate);
-        var workers = _manager.Servers.Where(server => ServerRole.IsWorker(server.Role)).ToImmutableDictionary(server => server.Node, server => new WorkerFacts(server.Node)
+        var workers = _manager.Servers.Where(server => ServerRole.IsWorker(server.Role)).ToImmutableDictionary(server => server.Node, server => new WorkerFacts(
+            server.Node)
         {
             Address = addressOf(server),
             IsLive = server.Eligibility < Eligibility.Late,

@@ -17,13 +17,23 @@ internal sealed class InventoryMetrics
 
     public InventoryMetrics(Meter meter, ManagerStatistics manager, TimeProvider time)
     {
-        meter.CreateObservableUpDownCounter("clusteractors.fleet.partition.count", () => ByState(View?.Partitions), "{partition}", "Partitions of the fleet store, by state.");
-        meter.CreateObservableUpDownCounter("clusteractors.fleet.local_store.count", () => ByState(View?.LocalStores), "{store}", "Local stores of all workers, by state.");
-        meter.CreateObservableUpDownCounter("clusteractors.fleet.data.unserved", () => Count(store => !store.IsServed), "{store}", "Partitions and local stores that accept no writes.");
-        meter.CreateObservableUpDownCounter("clusteractors.fleet.data.under_replicated", () => Count(LacksReplicas), "{store}", "Partitions and local stores with fewer live in-sync replicas than configured.");
-        meter.CreateObservableUpDownCounter("clusteractors.fleet.data.moves", () => Count(store => store.Move is not null), "{move}", "Partitions and local stores that are being moved.");
-        meter.CreateObservableGauge("clusteractors.fleet.backup.age", () => IfAny((time.GetUtcNow() - View?.LastBackupAt)?.TotalSeconds), "s", "Time since the last backup of the whole fleet.");
-        meter.CreateObservableUpDownCounter("clusteractors.fleet.server.lost", () => IfAny(View is null ? null : manager.LostServers), "{server}", "Listed nodes that stopped reporting without leaving gracefully.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.fleet.partition.count", () => ByState(View?.Partitions), "{partition}", "Partitions of the fleet store, by state.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.fleet.local_store.count", () => ByState(View?.LocalStores), "{store}", "Local stores of all workers, by state.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.fleet.data.unserved", () => Count(store => !store.IsServed), "{store}", "Partitions and local stores that accept no writes.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.fleet.data.under_replicated",
+            () => Count(LacksReplicas), "{store}", "Partitions and local stores with fewer live in-sync replicas than configured.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.fleet.data.moves", () => Count(store => store.Move is not null), "{move}", "Partitions and local stores that are being moved.");
+        meter.CreateObservableGauge(
+            "clusteractors.fleet.backup.age",
+            () => IfAny((time.GetUtcNow() - View?.LastBackupAt)?.TotalSeconds), "s", "Time since the last backup of the whole fleet.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.fleet.server.lost",
+            () => IfAny(View is null ? null : manager.LostServers), "{server}", "Listed nodes that stopped reporting without leaving gracefully.");
     }
 
     private DataView? View => Volatile.Read(ref _view);
@@ -35,7 +45,8 @@ internal sealed class InventoryMetrics
 
     private static IEnumerable<Measurement<long>> ByState(IReadOnlyList<StoreView>? stores) => stores is null
         ? []
-        : States.Select(state => new Measurement<long>(stores.Count(store => store.State == state), new KeyValuePair<string, object?>("clusteractors.state", state.ToWord())));
+        : States.Select(state =>
+            new Measurement<long>(stores.Count(store => store.State == state), new KeyValuePair<string, object?>("clusteractors.state", state.ToWord())));
 
     private static IEnumerable<Measurement<T>> IfAny<T>(T? value)
         where T : struct => value is { } known ? [new Measurement<T>(known)] : [];

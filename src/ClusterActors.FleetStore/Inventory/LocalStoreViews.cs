@@ -10,10 +10,16 @@ internal static class LocalStoreViews
     public static StoreView? Of(LocalStoreFacts store, FleetFacts fleet)
     {
         if (store.RegisterError is { } error)
-            return new StoreView(store.Name, OriginState.Unknown) { Problem = $"the leader cannot read its register: {error}", Action = "Upgrade the managers" };
+            return new StoreView(store.Name, OriginState.Unknown)
+            {
+                Problem = $"the leader cannot read its register: {error}",
+                Action = "Upgrade the managers",
+            };
         if (store.Primary is not { } primary)
             return store.Reports.FirstOrDefault(report => !report.View.IsInCustody) is { } first ? Reported(first.Node, first.View) : null;
-        var view = store.AtPrimary is { } report ? Reported(primary, report) : new StoreView(store.Name, OriginState.Waiting) { Primary = primary, Wanted = fleet.Copies };
+        var view = store.AtPrimary is { } report
+            ? Reported(primary, report)
+            : new StoreView(store.Name, OriginState.Waiting) { Primary = primary, Wanted = fleet.Copies };
         view = view with { Needed = store.Register.Active!.Set.Needed, Replicas = Replicas(store, fleet) };
         view = store.AtPrimary is null ? WithoutPrimary(view, store, fleet) : WithPrimary(view, store, fleet);
         if (store.Successor is not { } successor)
@@ -57,7 +63,8 @@ internal static class LocalStoreViews
         { IsInCustody: true } => view with
         {
             Problem = $"{store.Home} is gone. {view.Primary} keeps this store replicated, but serves no clients",
-            Action = $"Start {store.Home} again, or run 'backup adopt {view.Name} --by {view.Primary}'. If the data is not needed, run 'backup retire {view.Name}'",
+            Action = $"Start {store.Home} again, or run 'backup adopt {view.Name} --by {view.Primary}'. "
+                + $"If the data is not needed, run 'backup retire {view.Name}'",
         },
         { State: OriginState.Broken } => view with { Action = Recovery(view, fleet, mayReturn: false) },
         { State: OriginState.Restoring } when !view.IsSafeWith(node => fleet.Worker(node).IsLive) && view.Needed > 0 =>
@@ -69,7 +76,12 @@ internal static class LocalStoreViews
     {
         var primary = fleet.Worker(view.Primary!);
         if (!store.IsOrphaned(fleet))
-            return view with { State = OriginState.Unknown, Problem = $"{primary.Node} has more stores than a report can list", Action = "Move or retire some of its stores" };
+            return view with
+            {
+                State = OriginState.Unknown,
+                Problem = $"{primary.Node} has more stores than a report can list",
+                Action = "Move or retire some of its stores",
+            };
         if (!fleet.IsSettled && !fleet.Workers.ContainsKey(primary.Node))
             return view with { State = OriginState.Unknown, Problem = $"{primary.Node} has not reported since the manager started" };
         var absence = primary.IsLive ? "does not have the store open" : primary.HasLeft ? "has left" : "cannot be reached";

@@ -160,7 +160,10 @@ internal sealed class SharedLinksActor(string node, IActorRef gateway, TimeProvi
 
     private void AnswerHeld(Peer peer, bool accepts)
     {
-        peer.Held?.Tell(accepts ? new PeerLinkCommands.Accept(Self, node) { IsShared = true } : new PeerLinkCommands.Refuse(FailureCode.Unreachable, $"{node} has another link to this worker"));
+        peer.Held?.Tell(
+            accepts
+                ? new PeerLinkCommands.Accept(Self, node) { IsShared = true }
+                : new PeerLinkCommands.Refuse(FailureCode.Unreachable, $"{node} has another link to this worker"));
         peer.Held = null;
     }
 
@@ -236,12 +239,14 @@ internal sealed class SharedLinksActor(string node, IActorRef gateway, TimeProvi
     {
         if (!link.MayPeerOpen(number) || link.Channels.Count >= MaxChannels)
         {
-            link.Actor.Tell(new PeerLinkCommands.Close($"channel {number} must be a new number of the sender's parity, and a link has at most {MaxChannels} channels"));
+            link.Actor.Tell(
+                new PeerLinkCommands.Close($"channel {number} must be a new number of the sender's parity, and a link has at most {MaxChannels} channels"));
             return;
         }
 
         var channel = link.Channels[number] = new LinkChannel((IInternalActorRef)Self, link, number);
-        (open.Use == StreamUse.Forward ? _targets.Router : _targets.Partitions).Tell(new PeerLinkEvents.Offered(channel, open.Origin, open.Use, link.Node), channel);
+        (open.Use == StreamUse.Forward ? _targets.Router : _targets.Partitions).Tell(
+            new PeerLinkEvents.Offered(channel, open.Origin, open.Use, link.Node), channel);
     }
 
     private static void Execute(LinkChannel channel, object command)

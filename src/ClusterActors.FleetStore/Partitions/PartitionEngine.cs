@@ -41,7 +41,8 @@ internal sealed class PartitionEngine(PartitionsOptions options, PartitionFiles 
         get
         {
             var (stores, self) = (options.Stores, context.Self);
-            return new EngineOptions(files.Directory, Math.Min(stores.SegmentBytes, MaxSegmentBytes), Math.Max(MinMemoryBytes, options.MemoryBytes), options.Loop)
+            return new EngineOptions(
+                files.Directory, Math.Min(stores.SegmentBytes, MaxSegmentBytes), Math.Max(MinMemoryBytes, options.MemoryBytes), options.Loop)
             {
                 FreeBytes = () => options.Partitions.FreeBytes = stores.FreeBytes(files.Directory),
                 Synced = duration => _metrics.SyncDuration.Record(duration.TotalSeconds),

@@ -41,7 +41,8 @@ internal sealed class PartitionFiles(string directory)
     /// <summary>The same while it is a replica.</summary>
     public static string ReplicaOf(int partition) => string.Create(CultureInfo.InvariantCulture, $"replica-{partition}");
 
-    public static IEnumerable<string> NamesOf(int partitions) => Enumerable.Range(0, partitions).SelectMany(number => new[] { PrimaryOf(number), ReplicaOf(number) });
+    public static IEnumerable<string> NamesOf(int partitions) =>
+        Enumerable.Range(0, partitions).SelectMany(number => new[] { PrimaryOf(number), ReplicaOf(number) });
 
     /// <summary>Whether the last <see cref="Load"/> found partitions without a readable table, which no newer version explains.</summary>
     public bool HasLostTable { get; private set; }
@@ -78,7 +79,8 @@ internal sealed class PartitionFiles(string directory)
         return !hasPartitions
             ? null
             : throw new InvalidDataException(
-                $"{_file.FilePath} {(stored is Stored<Content>.Damaged damaged ? $"cannot be used: {damaged.Reason}" : "is missing")}. It names the store that the partitions "
+                $"{_file.FilePath} {(stored is Stored<Content>.Damaged damaged ? $"cannot be used: {damaged.Reason}" : "is missing")}. "
+                    + "It names the store that the partitions "
                 + "beside it belong to. Unless the leader recognizes them, restore it or copy it from another worker of this fleet");
     }
 

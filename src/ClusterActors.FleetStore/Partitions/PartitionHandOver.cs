@@ -30,7 +30,8 @@ internal sealed class PartitionHandOver(PartitionsOptions options, Action done, 
             _answeredAt = now;
         var node = options.Stores.Node;
         var reason = table is not null && !table.Rows.Any(row => row.Relieves.Contains(node) || row.Successor == node) ? NoOtherWorker
-            : now >= _deadline ? FormattableString.Invariant($"they did not move within {options.HandOverTimeout.TotalSeconds:0.#} s (fleetStore.handOverTimeout)")
+            : now >= _deadline ?
+                FormattableString.Invariant($"they did not move within {options.HandOverTimeout.TotalSeconds:0.#} s (fleetStore.handOverTimeout)")
             : now - _answeredAt > options.Planner.LiveFor ? problem
             : null;
         if (reason is null)
@@ -57,7 +58,8 @@ internal sealed class PartitionHandOver(PartitionsOptions options, Action done, 
             log.Log(
                 level,
                 null,
-                "This worker stops with the only complete copy of the partitions {Partitions} of the fleet store: {Reason}. Keep {Directory}, and start the worker again to serve them",
+                "This worker stops with the only complete copy of the partitions {Partitions} of the fleet store: {Reason}. "
+                    + "Keep {Directory}, and start the worker again to serve them",
                 [string.Join(", ", only), reason, options.Stores.Directory]);
         }
 

@@ -305,7 +305,8 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
     private IActorRef Start(Props props, string name, bool isPrimary)
     {
         options.Partitions.HasHeld = true;
-        return context.WatchWith(context.ActorOf(props.WithDispatcher(StoreLoopDispatcher.Name), FormattableString.Invariant($"{name}-{number}")), new Stopped(number, isPrimary));
+        return context.WatchWith(
+            context.ActorOf(props.WithDispatcher(StoreLoopDispatcher.Name), FormattableString.Invariant($"{name}-{number}")), new Stopped(number, isPrimary));
     }
 
     private void StopPrimary()

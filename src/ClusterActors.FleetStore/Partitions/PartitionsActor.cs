@@ -151,7 +151,8 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
                 break;
             case WorkerCommands.Execute { Command: ServerCommand.Backup order } execute:
                 var refusal = SlotOf(order.Origin) is { } target ? target.Execute(order) : WhyNoSlot(order.Origin);
-                Sender.Tell(new WorkerEvents.Executed(execute.Run, refusal is null ? new CommandOutcome.Done("", "begun") : new CommandOutcome.Refused(FailureCode.BadRequest, refusal)));
+                Sender.Tell(new WorkerEvents.Executed(
+                    execute.Run, refusal is null ? new CommandOutcome.Done("", "begun") : new CommandOutcome.Refused(FailureCode.BadRequest, refusal)));
                 ExpediteReport();
                 break;
             case var change when SlotOf(change) is { } slot:
@@ -208,7 +209,9 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
             return;
         _saved = _files.Load();
         if (_saved is { Addresses.Count: > 0 })
-            throw new InvalidDataException($"{_files.Directory} is a part of a fleet's store, so a standalone server cannot serve it. Set clustersSwitch = on, or move the directory away");
+            throw new InvalidDataException(
+                $"{_files.Directory} is a part of a fleet's store, so a standalone server cannot serve it. "
+                    + "Set clustersSwitch = on, or move the directory away");
         if (_files.IsInEngineFormat && !_engine.Exists && !_placed.IsRefused)
             _log.Error("{Directory} has no directory 'engine', so the fleet store starts empty. To undo that, stop and put it back", _files.Directory);
         var store = _saved?.Store ?? StoreIdentity.New(_options.Count);
@@ -307,7 +310,11 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
             IsStalled = isStalled,
             FreeBytes = free,
             Table = _tableHash,
-            Primaries = [.. _slots.Select((slot, number) => slot.ReportPrimary(statuses.GetValueOrDefault(number), Table.Rows[number].Primary is null)).OfType<PrimaryReport>()],
+            Primaries =
+            [
+                .. _slots.Select((slot, number) => slot.ReportPrimary(statuses.GetValueOrDefault(number), Table.Rows[number].Primary is null))
+                    .OfType<PrimaryReport>(),
+            ],
             Replicas = [.. _slots.Select(slot => slot.ReportReplica()).OfType<ReplicaReport>()],
         })));
     }
@@ -318,7 +325,9 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         var wasFull = _isFull;
         _isFull = free < _options.Stores.ReserveBytes;
         if (_isFull && !wasFull)
-            _log.Error("The disk of {Directory} is full: {Free} bytes are free and {Needed} are needed (store.reserve); its partitions move to workers with space", _files.Directory, free, _options.Stores.ReserveBytes);
+            _log.Error(
+                "The disk of {Directory} is full: {Free} bytes are free and {Needed} are needed (store.reserve); its partitions move to workers with space",
+                _files.Directory, free, _options.Stores.ReserveBytes);
     }
 
     private void HandleAnswer(Reply reply)
@@ -335,7 +344,10 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
 
         var planner = _options.Planner;
         var isIdle = (problem is null || reply.Code == FailureCode.UnknownAction) && Table.Store is null && !_options.Partitions.IsUsed && !_isWanted;
-        ReportWithin(_isExpedited || (_isWanted && Table.Store is null) ? ExpeditedInterval : isIdle ? planner.IdleReportInterval : planner.ReportInterval / (problem is null ? 1 : 2));
+        ReportWithin(
+            _isExpedited || (_isWanted && Table.Store is null)
+                ? ExpeditedInterval
+                : isIdle ? planner.IdleReportInterval : planner.ReportInterval / (problem is null ? 1 : 2));
     }
 
     private static string ProblemOf(Reply reply) => reply.Code == FailureCode.UnknownAction
@@ -383,10 +395,13 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         var isUnknown = _saved is null && _files.HasLostTable && !NamesStoreHere(table);
         _refused = isForeign || isUnknown ? table : null;
         if (isForeign && table.Replaces != _saved!.Store!.Id)
-            throw new InvalidDataException($"{_files.Directory} belongs to another fleet store than this fleet's. Its files are untouched. Move the directory away, and restart");
+            throw new InvalidDataException(
+                $"{_files.Directory} belongs to another fleet store than this fleet's. Its files are untouched. Move the directory away, and restart");
         if (isUnknown && (table.Store is null || table.Rows.Any(row => row.Register is null)))
             return;
-        if (_refused is null || TrySetAside(isForeign ? "it is part of a store that was created while the managers had lost this fleet's store" : "its placement.json is damaged"))
+        if (_refused is null
+            || TrySetAside(
+                isForeign ? "it is part of a store that was created while the managers had lost this fleet's store" : "its placement.json is damaged"))
             Apply(table, null);
     }
 
@@ -493,7 +508,8 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         {
             action();
         }
-        catch (Exception failure) when (failure is IOException or InvalidDataException or UnauthorizedAccessException or StartupException or EntriesLibraryException)
+        catch (Exception failure)
+            when (failure is IOException or InvalidDataException or UnauthorizedAccessException or StartupException or EntriesLibraryException)
         {
             var problem = $"{_options.Stores.Node} cannot use the fleet store: {failure.Message}";
             const string Template = "This server cannot use the fleet store: {Reason}";

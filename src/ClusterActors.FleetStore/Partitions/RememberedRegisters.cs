@@ -32,7 +32,10 @@ internal sealed class RememberedRegisters
 
     /// <summary>Returns the entries of the partitions whose registers the leader is restoring.</summary>
     public RegisterClaim[] ClaimsFor(PlacementTable table) =>
-        [.. _entries.Where(entry => table.Rows.ElementAtOrDefault(entry.Key) is { IsRecovering: true }).Select(entry => new RegisterClaim(entry.Key, entry.Value))];
+        [
+            .. _entries.Where(entry => table.Rows.ElementAtOrDefault(entry.Key) is { IsRecovering: true })
+                .Select(entry => new RegisterClaim(entry.Key, entry.Value)),
+        ];
 
     /// <summary>Returns a table with these entries in place of its own, which may be older.</summary>
     public PlacementTable Into(PlacementTable table) =>

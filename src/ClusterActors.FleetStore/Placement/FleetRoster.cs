@@ -28,13 +28,17 @@ internal sealed record FleetRoster(ImmutableArray<string> Workers, ImmutableArra
 
         // The voters may have lost the roster together with the registers.
         if (!IsLarge())
-            return facts.Workers.Values.FirstOrDefault(worker => worker.Report is { Claims.Length: > 0, Named.Length: >= Large }) is { } witness ? With(witness.Report.Named!, []) : this;
+            return facts.Workers.Values.FirstOrDefault(worker => worker.Report is { Claims.Length: > 0, Named.Length: >= Large }) is { } witness
+                ? With(witness.Report.Named!, [])
+                : this;
 
         // A fleet that shuts down as a whole keeps its size.
         if (running.Length == 0)
             return With(Workers, []);
         string[] stopped = [.. Workers.Where(node => facts.Workers.TryGetValue(node, out var worker) ? worker.Report.IsStopping : Stopped.Contains(node))];
-        var planned = Workers.Union(running).Where(node => stopped.Contains(node) ? facts.AbsentFor(node) < facts.Rules.ShrinkAfter : !facts.IsLeaving(node)).ToArray();
+        var planned = Workers.Union(running)
+            .Where(node => stopped.Contains(node) ? facts.AbsentFor(node) < facts.Rules.ShrinkAfter : !facts.IsLeaving(node))
+            .ToArray();
         var remaining = planned.Count(node => !stopped.Contains(node) || facts.IsLive(node));
         return planned.Length < Large || remaining == 1 ? Small : With(Workers, stopped);
     }

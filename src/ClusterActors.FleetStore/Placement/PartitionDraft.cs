@@ -64,7 +64,8 @@ internal sealed class PartitionDraft
     public bool IsChanging => Successor is not null || Filling.Any();
 
     /// <summary>Whether the partition is served exactly where it should be, so that it is free to move.</summary>
-    public bool IsSteady => IsServed && Successor is null && Holders.Count == Members.Length && Holders.TrueForAll(node => Members.Contains(node) && _facts.IsEligible(node));
+    public bool IsSteady =>
+        IsServed && Successor is null && Holders.Count == Members.Length && Holders.TrueForAll(node => Members.Contains(node) && _facts.IsEligible(node));
 
     /// <summary>The in-sync replicas that are alive, can write, and still have the store that the register names.</summary>
     public IEnumerable<(string Node, TimeSpan Silence)> Survivors =>

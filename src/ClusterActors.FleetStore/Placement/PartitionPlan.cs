@@ -26,7 +26,8 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
         IsRecovering = draft.IsRecovering,
         IsFull = draft.IsFull,
         IsShrinking = draft.Report is { IsShrinking: true } && facts.Workers.Keys.Any(facts.IsFull),
-        Relieves = [.. draft.Members.Append(draft.Successor).OfType<string>().Distinct().Where(node => facts.IsLeaving(node) && CanMoveOff(draft, node, eligible))],
+        Relieves =
+            [.. draft.Members.Append(draft.Successor).OfType<string>().Distinct().Where(node => facts.IsLeaving(node) && CanMoveOff(draft, node, eligible))],
     };
 
     private static bool CanMoveOff(PartitionDraft draft, string node, string[] eligible) =>
@@ -50,13 +51,17 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
         Repaired = draft.Report?.Repaired,
         Scrubbing = draft.Report?.Scrubbing,
         Move = MoveOf(draft),
-        Why = draft.Successor is { } successor ? facts.PrimaryAt(successor, draft.Number)?.Why : draft.Report is null ? WhyLost(facts, draft, eligible) : ExplainShortfall(facts, draft),
+        Why = draft.Successor is { } successor
+            ? facts.PrimaryAt(successor, draft.Number)?.Why
+            : draft.Report is null ? WhyLost(facts, draft, eligible) : ExplainShortfall(facts, draft),
     };
 
-    private static PartitionStatus RecoveringStatus(PartitionDraft draft, RegisterRecovery recovery, string[] eligible) => new(draft.Number, OriginState.Waiting)
+    private static PartitionStatus RecoveringStatus(PartitionDraft draft, RegisterRecovery recovery, string[] eligible) => new(
+        draft.Number, OriginState.Waiting)
     {
         Why = recovery.Awaited(draft.Number) is { Length: > 0 } awaited
-            ? $"the managers have lost its register, and absent workers may have newer data; start {string.Join(" or ", awaited)}, or {AcceptLoss(draft, eligible.FirstOrDefault())}"
+            ? $"the managers have lost its register, and absent workers may have newer data; start {string.Join(" or ", awaited)}, "
+                + $"or {AcceptLoss(draft, eligible.FirstOrDefault())}"
             : "the managers have lost its register, which is being restored from the workers",
     };
 

@@ -107,7 +107,8 @@ internal sealed class PartitionPlanner
         && ReplicasInContact(draft).Any() && _eligible.Any(node => _facts.Workers[node].Report.Unreachable?.Contains(primary) == true);
 
     private IEnumerable<string> ReplicasInContact(PartitionDraft draft) =>
-        draft.Survivors.Where(replica => replica.Silence < _facts.Rules.FailOverAfter && !_facts.ReplicaAt(replica.Node, draft.Number)!.IsUnconfirmed).Select(replica => replica.Node);
+        draft.Survivors.Where(replica => replica.Silence < _facts.Rules.FailOverAfter && !_facts.ReplicaAt(replica.Node, draft.Number)!.IsUnconfirmed)
+            .Select(replica => replica.Node);
 
     private void ChoosePrimary(PartitionDraft draft)
     {
@@ -180,10 +181,14 @@ internal sealed class PartitionPlanner
         .FirstOrDefault();
 
     private string? FewestPrimaries(PartitionDraft draft, IEnumerable<string> nodes) =>
-        nodes.OrderBy(_facts.CutsOf).ThenBy(node => _drafts.Count(other => other.Holders.FirstOrDefault() == node)).ThenBy(node => TieBreakScore(draft, node)).FirstOrDefault();
+        nodes.OrderBy(_facts.CutsOf)
+            .ThenBy(node => _drafts.Count(other => other.Holders.FirstOrDefault() == node))
+            .ThenBy(node => TieBreakScore(draft, node))
+            .FirstOrDefault();
 
     private int CopiesAt(string node) => _drafts.Count(draft => draft.Holders.Contains(node));
 
     // Breaks ties differently for each partition, so that the partitions of a lost worker spread over the fleet.
-    private static ulong TieBreakScore(PartitionDraft draft, string node) => Rendezvous.Score(Rendezvous.Hash(FleetPartitions.NameOf(draft.Number)), Rendezvous.Hash(node));
+    private static ulong TieBreakScore(PartitionDraft draft, string node) =>
+        Rendezvous.Score(Rendezvous.Hash(FleetPartitions.NameOf(draft.Number)), Rendezvous.Hash(node));
 }

@@ -117,7 +117,8 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
             return Reply.Failed(FailureCode.BadRequest, $"the report is invalid: {error.Message}");
         }
 
-        if (_term.Table is null || HasRelevantChange(before, report.For(_term.Store)) || _term.Registers != _gate.Registers || _gate.Now - _term.PlannedAt > _rules.ReportInterval / 2)
+        if (_term.Table is null || HasRelevantChange(before, report.For(_term.Store)) || _term.Registers != _gate.Registers
+            || _gate.Now - _term.PlannedAt > _rules.ReportInterval / 2)
             Replan();
         return _term switch
         {
@@ -135,7 +136,8 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
 
     private void Replan()
     {
-        if (_term is not { } term || _gate.Registers is not { } registers || _gate.Now - term.Facts.StartedAt < _rules.SettleTime || _writing.Contains(StoreRegister.Name))
+        if (_term is not { } term || _gate.Registers is not { } registers || _gate.Now - term.Facts.StartedAt < _rules.SettleTime
+            || _writing.Contains(StoreRegister.Name))
             return;
         _planned = registers;
         try
@@ -187,7 +189,9 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
             Replaces = register.Replaces,
 
             // Version 0.7 has no use for the registers, and limits the table to the size of a client's message.
-            Rows = facts.Workers.Values.All(worker => worker.Report.Ranks is not null || worker.Report.IsLeaving) ? plan.Rows : [.. plan.Rows.Select(row => row with { Register = null })],
+            Rows = facts.Workers.Values.All(worker => worker.Report.Ranks is not null || worker.Report.IsLeaving)
+                ? plan.Rows
+                : [.. plan.Rows.Select(row => row with { Register = null })],
             Addresses = facts.Workers.Where(worker => named.Contains(worker.Key) || worker.Value.Replicas.Count > 0 || worker.Value.Primaries.Count > 0)
                 .ToImmutableSortedDictionary(worker => worker.Key, worker => worker.Value.Report.Address, StringComparer.Ordinal),
             IsRepairing = plan.IsRepairing,
@@ -252,7 +256,8 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
         if (older is null || !Write(StoreRegister.Name, PlacementJson.Write(new StoreRegister(older.Key!, IsRecovered: true) { Replaces = store.Id })))
             return;
         _log.Error(
-            "The voters had lost the fleet store that {Nodes} have, and a new one was created {Seconds} s ago. The fleet returns to the older store. The writes to the new one are set aside",
+            "The voters had lost the fleet store that {Nodes} have, and a new one was created {Seconds} s ago. "
+                + "The fleet returns to the older store. The writes to the new one are set aside",
             string.Join(", ", older.Select(report => report.Node)), (long)(facts.Now - created.At).TotalSeconds);
     }
 
@@ -262,7 +267,8 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
         var recovery = new RegisterRecovery(facts);
         for (var partition = 0; partition < store.Partitions; partition++)
         {
-            if (recovery.Restore(partition) is not { } value || !Write(RegisterOf(partition), (value with { Fleet = store.Id }).Write()) || value.Active == facts.Registers[partition].Active)
+            if (recovery.Restore(partition) is not { } value || !Write(RegisterOf(partition), (value with { Fleet = store.Id }).Write())
+                || value.Active == facts.Registers[partition].Active)
                 continue;
             NodeMetrics.Of(Context.System).CountRepair(StoreRepair.Register);
             _log.Warning("The voters have lost the newest register of {Origin}. It is restored from the workers", FleetPartitions.NameOf(partition));
@@ -274,7 +280,8 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
     {
         if (!_writing.Add(name))
             return false;
-        _authority.Tell(new LeadershipQueries.Register(new RegisterRequest(name) { Revision = _planned!.GetValueOrDefault(name)?.Revision ?? 0, Value = value, Seq = name }));
+        _authority.Tell(new LeadershipQueries.Register(
+            new RegisterRequest(name) { Revision = _planned!.GetValueOrDefault(name)?.Revision ?? 0, Value = value, Seq = name }));
         return true;
     }
 

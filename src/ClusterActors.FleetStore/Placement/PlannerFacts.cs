@@ -42,7 +42,8 @@ internal sealed record PlannerFacts
     /// <summary>Applies <see cref="PartitionsReport.For"/> to the reports that arrived before the store was known.</summary>
     public PlannerFacts For(StoreIdentity store) => this with
     {
-        Workers = Workers.SetItems(Workers.Values.Select(worker => KeyValuePair.Create(worker.Report.Node, new SeenWorker(worker.Report.For(store), worker.At, worker.LiveSince)))),
+        Workers = Workers.SetItems(
+            Workers.Values.Select(worker => KeyValuePair.Create(worker.Report.Node, new SeenWorker(worker.Report.For(store), worker.At, worker.LiveSince)))),
     };
 
     /// <summary>Advances the time, and forgets workers that have long been silent and links that work again.</summary>
@@ -50,7 +51,8 @@ internal sealed record PlannerFacts
     {
         Now = now,
         Workers = Workers.RemoveRange(Workers.Where(worker => now - worker.Value.At > PlannerRules.ForgetAfter).Select(worker => worker.Key)),
-        Cuts = Cuts.RemoveRange(Cuts.Where(cut => now - cut.Value > Rules.CutFor || !IsEligible(cut.Key.From) || !IsEligible(cut.Key.To)).Select(cut => cut.Key)),
+        Cuts = Cuts.RemoveRange(
+            Cuts.Where(cut => now - cut.Value > Rules.CutFor || !IsEligible(cut.Key.From) || !IsEligible(cut.Key.To)).Select(cut => cut.Key)),
     };
 
     public bool IsCut(string? from, string to) => from is not null && Cuts.ContainsKey((from, to));
@@ -103,7 +105,8 @@ internal sealed record SeenWorker(PartitionsReport Report, TimeSpan At, TimeSpan
     /// <summary>The entries that it offers for lost registers. Version 0.7 offers only those of its running primaries.</summary>
     /// <exception cref="FormatException">One of those is invalid.</exception>
     public IReadOnlyDictionary<int, Ownership> Claims { get; } = (Report.Claims ?? [])
-        .Concat(Report.Primaries.Select(one => OriginRegister.Parse(one.Register).Active is { } entry ? new RegisterClaim(one.Partition, entry) : null).OfType<RegisterClaim>())
+        .Concat(Report.Primaries.Select(one => OriginRegister.Parse(one.Register).Active is { } entry ? new RegisterClaim(one.Partition, entry) : null)
+            .OfType<RegisterClaim>())
         .DistinctBy(claim => claim.Partition)
         .ToDictionary(claim => claim.Partition, claim => claim.Entry);
 

@@ -42,7 +42,8 @@ internal sealed class RegisterRecovery
     /// <summary>Returns the value to write to a register; null if there is none yet.</summary>
     public OriginRegister? Restore(int partition)
     {
-        if (!IsLost(partition) || _live.Select(worker => worker.Claims.GetValueOrDefault(partition)).FirstOrDefault(claim => claim?.Rank == _known[partition]) is not { } best)
+        if (!IsLost(partition)
+            || _live.Select(worker => worker.Claims.GetValueOrDefault(partition)).FirstOrDefault(claim => claim?.Rank == _known[partition]) is not { } best)
             return null;
 
         // A primary that still serves, or that needed no replica, cannot have been replaced.

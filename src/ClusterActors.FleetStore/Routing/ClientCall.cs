@@ -77,7 +77,12 @@ internal sealed class ClientCall(StoreRequest request, StoreRouter router, IDefe
                 DataReplyWriter.WriteConflict(reply, mark, response.Version);
                 break;
             default:
-                var code = response.Status switch { StoreStatus.Unknown => DataCode.Timeout, StoreStatus.Invalid => DataCode.BadRequest, _ => DataCode.Unavailable };
+                var code = response.Status switch
+                {
+                    StoreStatus.Unknown => DataCode.Timeout,
+                    StoreStatus.Invalid => DataCode.BadRequest,
+                    _ => DataCode.Unavailable,
+                };
                 DataReplyWriter.WriteFailed(reply, mark, code, response.Reason);
                 break;
         }

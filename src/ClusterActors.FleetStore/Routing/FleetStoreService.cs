@@ -90,15 +90,23 @@ internal sealed class FleetStoreService(StoreRouter router, bool failsFast = fal
         (await CallAsync(Request(StoreOperation.Remove, key), cancellation).ConfigureAwait(false)).Status == StoreStatus.Done;
 
     public async Task<bool> TryRemoveAsync(string key, EntryVersion expected, CancellationToken cancellation = default) =>
-        (await CallAsync(Request(StoreOperation.Remove, key) with { Condition = EntryCondition.Of(expected) }, cancellation).ConfigureAwait(false)).Status == StoreStatus.Done;
+        (await CallAsync(
+            Request(StoreOperation.Remove, key) with { Condition = EntryCondition.Of(expected) },
+            cancellation).ConfigureAwait(false)).Status == StoreStatus.Done;
 
     public async Task<long> AddAsync(string key, long amount, TimeSpan? lifetime, CancellationToken cancellation = default) =>
-        (await CallAsync(Request(StoreOperation.Add, key) with { Number = amount, LifetimeMs = MillisecondsOf(lifetime) }, cancellation).ConfigureAwait(false)).Number;
+        (await CallAsync(
+            Request(StoreOperation.Add, key) with { Number = amount, LifetimeMs = MillisecondsOf(lifetime) }, cancellation).ConfigureAwait(false)).Number;
 
     public IAsyncEnumerable<KeyValuePair<string, DataEntry>> ListAsync(string prefix, string after, CancellationToken cancellation = default)
     {
-        var request = new StoreRequest(0, StoreOperation.ListEntries, 0, BytesOf(prefix, min: 0)) { Value = BytesOf(after, min: 0), Number = DataLimits.DefaultListed };
-        return StoreListing.MergeAsync(router, request, cancellation).Select(item => KeyValuePair.Create(Encoding.UTF8.GetString(item.Key.Span), EntryOf(item)));
+        var request = new StoreRequest(0, StoreOperation.ListEntries, 0, BytesOf(prefix, min: 0))
+        {
+            Value = BytesOf(after, min: 0),
+            Number = DataLimits.DefaultListed,
+        };
+        return StoreListing.MergeAsync(router, request, cancellation)
+            .Select(item => KeyValuePair.Create(Encoding.UTF8.GetString(item.Key.Span), EntryOf(item)));
     }
 
     public IAsyncEnumerable<StoreChange> WatchAsync(string prefix, CancellationToken cancellation = default) =>
@@ -136,9 +144,10 @@ internal sealed class FleetStoreService(StoreRouter router, bool failsFast = fal
 
     private static StoreRequest Request(StoreOperation operation, string key) => new(0, operation, StoreRequest.AnyPartition, BytesOf(key, min: 1));
 
-    private static StoreRequest Put(string key, ReadOnlyMemory<byte> value, EntryCondition condition, TimeSpan? lifetime) => value.Length <= DataLimits.MaxValueBytes
-        ? Request(StoreOperation.Put, key) with { Value = value.ToArray(), Condition = condition, LifetimeMs = MillisecondsOf(lifetime) }
-        : throw new ArgumentException($"The value has {value.Length} bytes. The maximum is {DataLimits.MaxValueBytes}.", nameof(value));
+    private static StoreRequest Put(string key, ReadOnlyMemory<byte> value, EntryCondition condition, TimeSpan? lifetime) =>
+        value.Length <= DataLimits.MaxValueBytes
+            ? Request(StoreOperation.Put, key) with { Value = value.ToArray(), Condition = condition, LifetimeMs = MillisecondsOf(lifetime) }
+            : throw new ArgumentException($"The value has {value.Length} bytes. The maximum is {DataLimits.MaxValueBytes}.", nameof(value));
 
     private static byte[] BytesOf(string text, int min, [CallerArgumentExpression(nameof(text))] string? name = null)
     {
@@ -146,7 +155,8 @@ internal sealed class FleetStoreService(StoreRouter router, bool failsFast = fal
         var length = text.Length > DataLimits.MaxKeyBytes ? text.Length : Strict.GetByteCount(text);
         return length >= min && length <= DataLimits.MaxKeyBytes
             ? Strict.GetBytes(text)
-            : throw new ArgumentException($"A key or prefix must have {min} to {DataLimits.MaxKeyBytes} bytes of UTF-8, but this one has {(length == 0 ? "none" : "more")}.", name);
+            : throw new ArgumentException(
+                $"A key or prefix must have {min} to {DataLimits.MaxKeyBytes} bytes of UTF-8, but this one has {(length == 0 ? "none" : "more")}.", name);
     }
 
     private static long MillisecondsOf(TimeSpan? lifetime) => lifetime switch
@@ -165,7 +175,8 @@ internal sealed class FleetStoreService(StoreRouter router, bool failsFast = fal
     {
         StoreStatus.Done or StoreStatus.NotFound or StoreStatus.Conflict => response,
         StoreStatus.Invalid => throw new InvalidOperationException($"Cannot change the entry {Wording.Quote(key.Span)}: {response.Reason}."),
-        StoreStatus.Unknown => throw new FleetStoreException(DataCode.Timeout, $"The write to {Wording.Quote(key.Span)} may or may not have happened: {response.Reason}."),
+        StoreStatus.Unknown =>
+            throw new FleetStoreException(DataCode.Timeout, $"The write to {Wording.Quote(key.Span)} may or may not have happened: {response.Reason}."),
         _ => throw new FleetStoreException(DataCode.Unavailable, $"Nothing was done for {Wording.Quote(key.Span)}: {response.Reason}."),
     };
 }

@@ -28,7 +28,8 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
     {
         public void Told(in DataOutcome outcome) => endpoint.Finish(outcome.Result switch
         {
-            DataResult.Written => new StoreResponse(request.Id, StoreStatus.Done) { Version = outcome.Version, Acks = outcome.Acks, Number = increment?.Sum ?? 0 },
+            DataResult.Written =>
+                new StoreResponse(request.Id, StoreStatus.Done) { Version = outcome.Version, Acks = outcome.Acks, Number = increment?.Sum ?? 0 },
             DataResult.NotFound => new StoreResponse(request.Id, StoreStatus.NotFound),
             DataResult.Conflict => new StoreResponse(request.Id, StoreStatus.Conflict) { Version = outcome.Version },
             _ => endpoint.Refusal(request, outcome.Refusal!),
@@ -54,7 +55,12 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
                 return;
             }
 
-            var status = change.Kind switch { DataChangeKind.Put => StoreStatus.WasPut, DataChangeKind.Remove => StoreStatus.WasRemoved, _ => StoreStatus.HasExpired };
+            var status = change.Kind switch
+            {
+                DataChangeKind.Put => StoreStatus.WasPut,
+                DataChangeKind.Remove => StoreStatus.WasRemoved,
+                _ => StoreStatus.HasExpired,
+            };
             endpoint.Respond(new StoreResponse(0, status) { Key = change.Key.ToArray(), Value = change.Value.ToArray(), Version = change.Version });
         }
 
@@ -99,11 +105,13 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
     public static string? WhyInvalid(StoreRequest request) => request switch
     {
         _ when !Enum.IsDefined(request.Operation) => $"operation {(int)request.Operation} is unknown to this version",
-        { Key.Length: > DataLimits.MaxKeyBytes } or { Key.IsEmpty: true, Operation: <= StoreOperation.Add } => $"a key must have 1 to {DataLimits.MaxKeyBytes} bytes",
+        { Key.Length: > DataLimits.MaxKeyBytes } or { Key.IsEmpty: true, Operation: <= StoreOperation.Add } =>
+            $"a key must have 1 to {DataLimits.MaxKeyBytes} bytes",
         _ when !Utf8.IsValid(request.Key.Span) => "a key must be UTF-8",
         { Value.Length: > DataLimits.MaxValueBytes } => $"a value must have at most {DataLimits.MaxValueBytes} bytes",
         { LifetimeMs: < 0 or > DataLimits.MaxExpirySeconds * 1000L } => "a lifetime must be at most 10 years",
-        { Operation: StoreOperation.ListKeys or StoreOperation.ListEntries } and ({ Number: < 1 or > DataLimits.MaxListed } or { Value.Length: > DataLimits.MaxKeyBytes }) =>
+        { Operation: StoreOperation.ListKeys or StoreOperation.ListEntries } and ({ Number: < 1 or > DataLimits.MaxListed }
+            or { Value.Length: > DataLimits.MaxKeyBytes }) =>
             $"a list needs a limit of 1 to {DataLimits.MaxListed}, and a key of at most {DataLimits.MaxKeyBytes} bytes to start after",
         _ => null,
     };
@@ -192,7 +200,8 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
         var count = partitions.Table.Rows.Length;
         if (count == 0)
             return StoreResponse.Failed(request.Id, StoreStatus.Retry, $"{partitions.Node} does not know the partitions yet");
-        if (request.Partition < 0 || request.Partition >= count || (request.Operation <= StoreOperation.Add && FleetPartitions.Of(request.Key.Span, count) != request.Partition))
+        if (request.Partition < 0 || request.Partition >= count
+            || (request.Operation <= StoreOperation.Add && FleetPartitions.Of(request.Key.Span, count) != request.Partition))
             return StoreResponse.Failed(request.Id, StoreStatus.Invalid, $"the key does not belong to partition {request.Partition} of {count}");
         if (request.Operation >= StoreOperation.UnwatchKey)
             return null;
@@ -278,7 +287,9 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
         var (page, count) = (new ArrayBufferWriter<byte>(), 0);
         for (; count < listing.Keys.Count && page.WrittenCount < MaxPageBytes; count++)
         {
-            var item = request.Operation == StoreOperation.ListKeys ? new StoreResponse(0, StoreStatus.Done) : Get(request, listing.Keys[count], mayBlock: true)!;
+            var item = request.Operation == StoreOperation.ListKeys
+                ? new StoreResponse(0, StoreStatus.Done)
+                : Get(request, listing.Keys[count], mayBlock: true)!;
             if (item.Status is not (StoreStatus.Done or StoreStatus.NotFound))
                 return item;
             StoreCodec.Write(page, item with { Id = 0, Key = listing.Keys[count] });
@@ -306,6 +317,9 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
         // The term may have ended before the listener was added.
         if (store.ReadRefusal is { Code: DataCode.NotOwner } ended)
             watches.Ended(ended.Msg);
-        Respond(watches.HasEnded ? StoreResponse.Failed(request.Id, StoreStatus.Retry, $"{partitions.Node} has just ended this link's watches") : new StoreResponse(request.Id, StoreStatus.Done));
+        Respond(
+            watches.HasEnded
+                ? StoreResponse.Failed(request.Id, StoreStatus.Retry, $"{partitions.Node} has just ended this link's watches")
+                : new StoreResponse(request.Id, StoreStatus.Done));
     }
 }

@@ -23,7 +23,8 @@ internal static class StoreListing
             if (!_hasMore)
                 return false;
             var response = Check(await router.CallAsync(new AwaitedCall(_next), cancellation).ConfigureAwait(false));
-            _page = StoreCodec.ReadResponses(response.Value) ?? throw new FleetStoreException(DataCode.Unavailable, "The primary has sent a list that cannot be read.");
+            _page = StoreCodec.ReadResponses(response.Value)
+                ?? throw new FleetStoreException(DataCode.Unavailable, "The primary has sent a list that cannot be read.");
             (_index, _hasMore) = (0, response.Number != 0);
             if (_page.Count == 0)
                 return false;
@@ -36,21 +37,24 @@ internal static class StoreListing
 
     private const int MinPage = 8;
 
-    private static readonly Comparer<ReadOnlyMemory<byte>> KeyOrder = Comparer<ReadOnlyMemory<byte>>.Create((one, other) => one.Span.SequenceCompareTo(other.Span));
+    private static readonly Comparer<ReadOnlyMemory<byte>> KeyOrder = Comparer<ReadOnlyMemory<byte>>.Create((one, other) =>
+        one.Span.SequenceCompareTo(other.Span));
 
     /// <summary>Lists keys or entries in byte order.</summary>
     /// <param name="router">Sends the requests.</param>
     /// <param name="request">The operation and prefix, the key to start after, and how many items the caller is likely to take.</param>
     /// <param name="cancellation">Ends the enumeration.</param>
     /// <exception cref="FleetStoreException">A partition is unavailable.</exception>
-    public static async IAsyncEnumerable<StoreResponse> MergeAsync(StoreRouter router, StoreRequest request, [EnumeratorCancellation] CancellationToken cancellation)
+    public static async IAsyncEnumerable<StoreResponse> MergeAsync(
+        StoreRouter router, StoreRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var count = (int)Check(await router.CallAsync(new PartitionCountCall(), cancellation).ConfigureAwait(false)).Number;
         int[] partitions = FleetPartitions.OfPrefix(request.Key.Span, count) is { } only ? [only] : [.. Enumerable.Range(0, count)];
         var page = Math.Min((request.Number * 3 / 2 / partitions.Length) + MinPage, DataLimits.MaxListed);
         var cursors = Array.ConvertAll(partitions, partition => new Cursor(request with { Partition = partition, Number = page }));
         var hasItems = await Task.WhenAll(cursors.Select(cursor => cursor.MoveNextAsync(router, cancellation).AsTask())).ConfigureAwait(false);
-        var queue = new PriorityQueue<Cursor, ReadOnlyMemory<byte>>(cursors.Where((_, index) => hasItems[index]).Select(cursor => (cursor, cursor.Current.Key)), KeyOrder);
+        var queue = new PriorityQueue<Cursor, ReadOnlyMemory<byte>>(
+            cursors.Where((_, index) => hasItems[index]).Select(cursor => (cursor, cursor.Current.Key)), KeyOrder);
         while (queue.TryDequeue(out var first, out _))
         {
             if (first.Current.Status == StoreStatus.Done)
@@ -61,5 +65,7 @@ internal static class StoreListing
     }
 
     private static StoreResponse Check(StoreResponse response) =>
-        response.Status == StoreStatus.Done ? response : throw new FleetStoreException(DataCode.Unavailable, $"Cannot list the fleet store: {response.Reason}.");
+        response.Status == StoreStatus.Done
+            ? response
+            : throw new FleetStoreException(DataCode.Unavailable, $"Cannot list the fleet store: {response.Reason}.");
 }

@@ -86,7 +86,10 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
         var (calls, bytes) = (Interlocked.Increment(ref _calls), Interlocked.Add(ref _bytes, call.Bytes));
         if (calls > MaxCalls || bytes > MaxBytes)
         {
-            Fail(call, StoreStatus.Unavailable, $"this worker already has {MaxCalls} calls or {MaxBytes >> 20} MiB waiting for the fleet store; try again later");
+            Fail(
+                call,
+                StoreStatus.Unavailable,
+                $"this worker already has {MaxCalls} calls or {MaxBytes >> 20} MiB waiting for the fleet store; try again later");
             return;
         }
 
@@ -132,7 +135,8 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
         catch (TimeoutException)
         {
             call.IsAbandoned = true;
-            return StoreResponse.Failed(0, call.IsWrite ? StoreStatus.Unknown : StoreStatus.Unavailable, $"the store of {partitions.Node} does not respond; its disk may be stalled");
+            return StoreResponse.Failed(
+                0, call.IsWrite ? StoreStatus.Unknown : StoreStatus.Unavailable, $"the store of {partitions.Node} does not respond; its disk may be stalled");
         }
         catch (OperationCanceledException)
         {

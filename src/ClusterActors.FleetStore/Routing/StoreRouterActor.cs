@@ -262,13 +262,19 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
             return;
         call.Deadline = extended;
         LogThrottle.Of(Context.System).Log(
-            _log, LogLevel.InfoLevel, "store start", "The start of the application waits for the fleet store: {Reason}", _placed.Problem ?? call.LastFailureReason!);
+            _log,
+            LogLevel.InfoLevel,
+            "store start",
+            "The start of the application waits for the fleet store: {Reason}",
+            _placed.Problem ?? call.LastFailureReason!);
     }
 
     private string Explain(StoreCall call)
     {
         var subject = _primaries.Length == 0 ? "the fleet store" : _router.NameOf(PartitionOf(call));
-        var reason = _primaries.Length == 0 && _placed.Problem is { } only ? only : string.Join("; ", new[] { call.LastFailureReason, _placed.Problem }.OfType<string>());
+        var reason = _primaries.Length == 0 && _placed.Problem is { } only
+            ? only
+            : string.Join("; ", new[] { call.LastFailureReason, _placed.Problem }.OfType<string>());
         return FormattableString.Invariant($"{subject} was unavailable for {_router.Timeout.TotalSeconds:0.#} s (fleetStore.timeout): {reason}");
     }
 
@@ -340,7 +346,8 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         if (response.Status == StoreStatus.Retry)
         {
             Wait(call, response.Reason);
-            if (!response.Key.IsEmpty && _primaries[call.Request.Partition] == peer && _peers.GetValueOrDefault(Encoding.UTF8.GetString(response.Key.Span)) is { } hinted)
+            if (!response.Key.IsEmpty && _primaries[call.Request.Partition] == peer
+                && _peers.GetValueOrDefault(Encoding.UTF8.GetString(response.Key.Span)) is { } hinted)
                 SetPrimary(call.Request.Partition, hinted);
             if (call.Deadline - _router.Now > _router.Timeout - QuickRetriesFor && call.Admitted is not null && !Timers.IsTimerActive(nameof(RetrySoon)))
                 Timers.StartSingleTimer(nameof(RetrySoon), new RetrySoon(), QuickRetryInterval);
@@ -366,7 +373,8 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
             peer.HasEndedWrites = true;
         else if (notice.Status == StoreStatus.WatchesEnded && notice.Number >= 0 && notice.Number < _primaries.Length && _primaries[notice.Number] == peer)
             _watches.Renew((int)notice.Number);
-        else if (notice.Status is StoreStatus.WasPut or StoreStatus.WasRemoved or StoreStatus.HasExpired && _primaries[FleetPartitions.Of(notice.Key.Span, _primaries.Length)] == peer)
+        else if (notice.Status is StoreStatus.WasPut or StoreStatus.WasRemoved or StoreStatus.HasExpired
+            && _primaries[FleetPartitions.Of(notice.Key.Span, _primaries.Length)] == peer)
             _watches.Publish(notice);
     }
 
@@ -387,7 +395,11 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
                     SetPrimary(partition, row.Primary is { } primary ? _peers[primary] : null);
             }
 
-            Disconnect([.. _peers.Values.Where(peer => peer.Node != _router.Partitions.Node && !_named.Contains(peer.Node) && peer is { Calls.Count: 0, Dialing: null })]);
+            Disconnect(
+                [
+                    .. _peers.Values.Where(peer =>
+                        peer.Node != _router.Partitions.Node && !_named.Contains(peer.Node) && peer is { Calls.Count: 0, Dialing: null }),
+                ]);
             DialNamed();
         }
 
@@ -413,7 +425,9 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
     private void SetReachable(StorePeer peer, bool isReachable)
     {
         var unreachable = _router.Partitions.Unreachable;
-        _router.Partitions.Unreachable = isReachable ? unreachable.Remove(peer.Node) : unreachable.SetItem(peer.Node, unreachable.GetValueOrDefault(peer.Node, _router.Now));
+        _router.Partitions.Unreachable = isReachable
+            ? unreachable.Remove(peer.Node)
+            : unreachable.SetItem(peer.Node, unreachable.GetValueOrDefault(peer.Node, _router.Now));
     }
 
     private void SetPrimary(int partition, StorePeer? peer)

@@ -41,7 +41,10 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
         else if (isByKey)
             Start(request, message.Kind);
         else if (request.Operation == DataOperation.List)
-            _ = ListAsync(Defer(request, message.Kind, new StoreRequest(0, StoreOperation.ListKeys, 0, request.Prefix.ToArray()) { Value = request.After.ToArray(), Number = request.Limit }));
+            _ = ListAsync(Defer(
+                request,
+                message.Kind,
+                new StoreRequest(0, StoreOperation.ListKeys, 0, request.Prefix.ToArray()) { Value = request.After.ToArray(), Number = request.Limit }));
         else if (request.Operation == DataOperation.Watch)
             Watch(request, message.Kind);
         else
@@ -78,7 +81,12 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
         if (!_watches!.TryGetValue(name, out var kind) || !ReservedPrefixOf(change.Key.Span).IsEmpty)
             return;
         var isText = kind == MessageKind.Text && DataReplyWriter.IsText(change.Value.Span);
-        var what = change.Status switch { StoreStatus.WasPut => DataChangeKind.Put, StoreStatus.WasRemoved => DataChangeKind.Remove, _ => DataChangeKind.Expire };
+        var what = change.Status switch
+        {
+            StoreStatus.WasPut => DataChangeKind.Put,
+            StoreStatus.WasRemoved => DataChangeKind.Remove,
+            _ => DataChangeKind.Expire,
+        };
         var push = ReplyBuffer.Rent();
         DataReplyWriter.WriteChange(push, what, change.Key.Span, change.Version!.Value, change.Value.Span, isText);
         client.Send(isText ? MessageKind.Text : MessageKind.Binary, push.WrittenSpan);
@@ -99,7 +107,8 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
 
     private static DataFailure? ValidateRequest(in DataRequest request) =>
         request.Origin is not null ? new DataFailure(DataCode.BadRequest, "the fleet store has no origins; omit origin, or use a worker with handler data")
-        : !ReservedPrefixOf(request.Key).IsEmpty ? new DataFailure(DataCode.BadRequest, "keys that begin with $rooms/ or $aspnet/ are reserved; choose another key")
+        : !ReservedPrefixOf(request.Key).IsEmpty ?
+            new DataFailure(DataCode.BadRequest, "keys that begin with $rooms/ or $aspnet/ are reserved; choose another key")
         : null;
 
     /// <summary>
@@ -138,7 +147,12 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
         // Key and value have the same lifetime, so they share one array.
         byte[] memory = [.. request.Key, .. request.Value];
         var key = memory.AsMemory(0, request.Key.Length);
-        var operation = request.Operation switch { DataOperation.Get => StoreOperation.Get, DataOperation.Put => StoreOperation.Put, _ => StoreOperation.Remove };
+        var operation = request.Operation switch
+        {
+            DataOperation.Get => StoreOperation.Get,
+            DataOperation.Put => StoreOperation.Put,
+            _ => StoreOperation.Remove,
+        };
         var call = Defer(request, kind, new StoreRequest(0, operation, StoreRequest.AnyPartition, key)
         {
             Value = memory.AsMemory(key.Length),
@@ -213,7 +227,8 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
             Reply(request, kind, null);
     }
 
-    private async Task WatchAsync(WatchCall watch, ClientCall call) => call.Complete(await router.CallAsync(watch, CancellationToken.None).ConfigureAwait(false));
+    private async Task WatchAsync(WatchCall watch, ClientCall call) =>
+        call.Complete(await router.CallAsync(watch, CancellationToken.None).ConfigureAwait(false));
 
     private void Unwatch(in DataRequest request, MessageKind kind)
     {

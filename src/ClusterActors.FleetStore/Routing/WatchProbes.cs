@@ -61,7 +61,12 @@ internal sealed class WatchProbes(StoreRouter router, Action<StoreCall> route)
             // The next check would come too late.
             var isLost = now - pulse.LastConfirmedAt >= router.Timeout - (2 * Interval);
             if (isLost != pulse.IsLost)
-                changes.Add((partition, isLost ? $"{router.NameOf(partition)} is unavailable: {pulse.Pending?.LastFailureReason ?? pulse.Failure ?? (router.HasDatabase ? "it does not answer" : "its primary does not answer")}" : null));
+            {
+                var silence = router.HasDatabase ? "it does not answer" : "its primary does not answer";
+                var reason = pulse.Pending?.LastFailureReason ?? pulse.Failure ?? silence;
+                changes.Add((partition, isLost ? $"{router.NameOf(partition)} is unavailable: {reason}" : null));
+            }
+
             pulse.IsLost = isLost;
             if (pulse.Pending is null && now - pulse.LastConfirmedAt >= 2 * Interval)
                 route(pulse.Pending = new Probe(pulse, partition));

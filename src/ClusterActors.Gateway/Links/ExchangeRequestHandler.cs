@@ -74,7 +74,8 @@ internal sealed class ExchangeRequestHandler(IActorRef? exchange, Connection con
 
         var size = connection.Output.WriteExchange(new ExchangeAnswer(content.Kind == MessageKind.Text, content.Payload) { Seq = seq }, maxMessageBytes);
         if (size > maxMessageBytes)
-            connection.Output.WriteMessage(Reply.Failed(FailureCode.OutOfRange, $"the reply would have {size} bytes; the limit is {maxMessageBytes}") with { Seq = seq });
+            connection.Output.WriteMessage(
+                Reply.Failed(FailureCode.OutOfRange, $"the reply would have {size} bytes; the limit is {maxMessageBytes}") with { Seq = seq });
     }
 
     private Reply? GetRefusal() => exchange switch

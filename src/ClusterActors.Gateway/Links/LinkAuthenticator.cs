@@ -21,7 +21,14 @@ namespace ClusterActors.Gateway.Links;
 /// <param name="cshBBrainPeers">The networks of the fleet's CshBBrain servers, which cannot authenticate.</param>
 internal sealed class AccessPolicy(Func<SecuritySettings> security, IReadOnlyList<IPNetwork> cshBBrainPeers)
 {
-    private static readonly SecuritySettings NoSecrets = new() { Secret = null, OperatorSecret = null, ViewerSecret = null, AnonymousView = true, Insecure = true };
+    private static readonly SecuritySettings NoSecrets = new()
+    {
+        Secret = null,
+        OperatorSecret = null,
+        ViewerSecret = null,
+        AnonymousView = true,
+        Insecure = true,
+    };
 
     /// <summary>The policy of a fleet without a secret, which allows everything.</summary>
     public static AccessPolicy Open { get; } = new(() => NoSecrets, []);
@@ -50,7 +57,8 @@ internal sealed class AccessPolicy(Func<SecuritySettings> security, IReadOnlyLis
     /// <param name="proof">The proof to send as the first message, if any.</param>
     /// <param name="proven">What the peer has proven, if anything.</param>
     /// <returns>Why the peer is not trusted, or null if it is.</returns>
-    public string? VerifyPeer(HandshakeRequest sent, HandshakeResponse response, string node, Connection peer, out AuthenticateRequest? proof, out ProvenLink? proven)
+    public string? VerifyPeer(
+        HandshakeRequest sent, HandshakeResponse response, string node, Connection peer, out AuthenticateRequest? proof, out ProvenLink? proven)
     {
         (proof, proven) = (null, null);
         if (response.Challenge is { } challenge && sent.Auth == AccessScope.Node && KeyOf(node) is { } key)
@@ -63,7 +71,9 @@ internal sealed class AccessPolicy(Func<SecuritySettings> security, IReadOnlyLis
         }
 
         if (response.IsCshBBrain)
-            return Knows(peer.Remote.Address) ? null : "it is an existing CshBBrain server, which cannot prove that it belongs to the fleet; compat.peers must list its address";
+            return Knows(peer.Remote.Address)
+                ? null
+                : "it is an existing CshBBrain server, which cannot prove that it belongs to the fleet; compat.peers must list its address";
         return RequiresAuthentication ? "it does not prove that it belongs to the fleet; security.secretFile must contain the same secret on both" : null;
     }
 
@@ -148,7 +158,8 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
         if (_isCshBBrain && _policy.Knows(connection.Remote.Address))
             _scope = AccessScope.Node;
         else if (_isCshBBrain)
-            log.Warning("The CshBBrain server at {Remote} is not accepted as a member of this fleet: compat.peers does not list its address", connection.Remote);
+            log.Warning(
+                "The CshBBrain server at {Remote} is not accepted as a member of this fleet: compat.peers does not list its address", connection.Remote);
         if (_policy.SecretsOf(request.Auth) is not [var secret, ..] secrets)
             return;
         var nonce = AccessProof.CreateNonce();
@@ -186,12 +197,19 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
 
         // A CshBBrain server never reconnects (PROTOCOL.md section 5), so its link stays open.
         else if (isUnproven && needed == AccessScope.Node && !_isCshBBrain)
-            throttle.Log(log, LogLevel.InfoLevel, $"server {connection.Remote.Address}", "Refused the server at {Remote}: {Reason}", connection.Remote, closeReason = reason);
+            throttle.Log(
+                log,
+                LogLevel.InfoLevel,
+                $"server {connection.Remote.Address}",
+                "Refused the server at {Remote}: {Reason}",
+                connection.Remote,
+                closeReason = reason);
         return true;
     }
 
     private static bool IsOrder(Message message) =>
-        message is CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or InventoryRequest.RecordBackup or InventoryRequest.Retire
+        message is CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest
+            or InventoryRequest.RecordBackup or InventoryRequest.Retire
             or VoterChangeRequest or ReloadRequest or RoomsRequest { Deletes: true } or RoomsRequest { Resolve: not null };
 
     private static string DescribeMissingScope(AccessScope needed) => needed switch

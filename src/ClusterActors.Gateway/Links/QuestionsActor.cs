@@ -60,14 +60,18 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
                 Fail(replyTo, ask.Question, "no leader is known, or there is no link to it");
                 break;
             case AskLeader ask:
-                Send(Request(ask.Question), ask.Dial, new Question(reply => Answer(replyTo, ask.Question, reply), reason => Fail(replyTo, ask.Question, reason)));
+                Send(
+                    Request(ask.Question),
+                    ask.Dial,
+                    new Question(reply => Answer(replyTo, ask.Question, reply), reason => Fail(replyTo, ask.Question, reason)));
                 break;
             case AskCluster ask:
                 var round = ++_clusterRound;
                 foreach (var (manager, dial) in ask.Dials)
                     Send(new ClusterQuery(ask.Known), dial, new Question(reply => Answer(replyTo, manager, round == _clusterRound ? reply : null), _ => { }));
                 break;
-            case LinkEvents.Answered answered when long.TryParse(answered.Seq.AsSpan(SeqPrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var number):
+            case LinkEvents.Answered answered
+                when long.TryParse(answered.Seq.AsSpan(SeqPrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var number):
                 (_pending, var question) = _pending.Complete(number);
                 question?.Answer(answered.Reply);
                 break;

@@ -60,7 +60,9 @@ internal abstract class RequestActor : AcceptedActor
         // Other servers read the refusal and reconnect. A CshBBrain server does neither.
         if (late && _context.IsClusterPort)
         {
-            const string Line = "Refused a connection from {Remote} to port {Port}: {Reason}. If it is an existing CshBBrain (Java) server, restart it: it does not dial again by itself";
+            const string Line =
+                "Refused a connection from {Remote} to port {Port}: {Reason}. "
+                    + "If it is an existing CshBBrain (Java) server, restart it: it does not dial again by itself";
             LogThrottle.Of(Context.System).Log(Log, LogLevel.InfoLevel, $"{Connection.LocalPort} late", Line, Connection.Remote, Connection.LocalPort, reason);
         }
 
@@ -155,7 +157,9 @@ internal abstract class RequestActor : AcceptedActor
         if (request is BackupStreamRequest && _isUsed)
         {
             Connection.Output.WriteMessage(
-                Reply.Failed(FailureCode.NotAuthorized, "a link for backups cannot carry other messages; open a new link for the backup stream") with { Seq = request.Seq });
+                Reply.Failed(
+                    FailureCode.NotAuthorized,
+                    "a link for backups cannot carry other messages; open a new link for the backup stream") with { Seq = request.Seq });
             return;
         }
 

@@ -100,7 +100,11 @@ internal sealed class ProviderKeySource : ITokenKeySource, IConfigurationRetriev
             // Not an error: Entra's shared endpoints and providers with an internal name report another issuer.
             return issuer == _settings.Issuer
                 ? keys
-                : keys with { Problems = keys.Problems.Add($"the provider calls itself \"{issuer}\", but tokens.issuer is \"{_settings.Issuer}\"; tokens must match tokens.issuer exactly") };
+                : keys with
+                {
+                    Problems = keys.Problems.Add(
+                        $"the provider calls itself \"{issuer}\", but tokens.issuer is \"{_settings.Issuer}\"; tokens must match tokens.issuer exactly"),
+                };
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {

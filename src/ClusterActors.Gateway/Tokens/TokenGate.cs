@@ -73,7 +73,8 @@ internal sealed class TokenGate : IClientGate
             if (_keys.Current is var refreshed && !ReferenceEquals(refreshed, keys))
                 result = await ValidateAsync(token, refreshed).ConfigureAwait(false);
             if (result.Exception is SecurityTokenInvalidSignatureException && MayLackKey(token, refreshed, isRefreshed))
-                return ClientAdmission.Refuse("this server cannot get the keys of the identity provider; try again later", (int)HttpStatusCode.ServiceUnavailable);
+                return ClientAdmission.Refuse(
+                    "this server cannot get the keys of the identity provider; try again later", (int)HttpStatusCode.ServiceUnavailable);
         }
 
         return result.IsValid ? Accept(token) : Explain(result.Exception);
@@ -92,18 +93,19 @@ internal sealed class TokenGate : IClientGate
         }
     }
 
-    private Task<TokenValidationResult> ValidateAsync(JsonWebToken token, TokenKeyState keys) => _handler.ValidateTokenAsync(token, new TokenValidationParameters
-    {
-        // Keys of different types may share an id. If no id matches, all keys are tried, because PEM keys have none.
-        IssuerSigningKeyResolver = (_, _, id, _) => keys.Keys.Where(key => key.KeyId.Length > 0 && key.KeyId == id),
-        IssuerSigningKeys = keys.Keys,
-        TryAllIssuerSigningKeys = true,
-        ValidateIssuer = _settings.Issuer.Length > 0,
-        ValidIssuer = _settings.Issuer,
-        ValidateAudience = !_audiences.IsEmpty,
-        AudienceValidator = (_, _, _) => _audiences.IsEmpty || AudiencesOf(token).Any(IsAccepted),
-        ClockSkew = Skew,
-    });
+    private Task<TokenValidationResult> ValidateAsync(JsonWebToken token, TokenKeyState keys) =>
+        _handler.ValidateTokenAsync(token, new TokenValidationParameters
+        {
+            // Keys of different types may share an id. If no id matches, all keys are tried, because PEM keys have none.
+            IssuerSigningKeyResolver = (_, _, id, _) => keys.Keys.Where(key => key.KeyId.Length > 0 && key.KeyId == id),
+            IssuerSigningKeys = keys.Keys,
+            TryAllIssuerSigningKeys = true,
+            ValidateIssuer = _settings.Issuer.Length > 0,
+            ValidIssuer = _settings.Issuer,
+            ValidateAudience = !_audiences.IsEmpty,
+            AudienceValidator = (_, _, _) => _audiences.IsEmpty || AudiencesOf(token).Any(IsAccepted),
+            ClockSkew = Skew,
+        });
 
     // Access tokens of Amazon Cognito have client_id instead of aud.
     private static IEnumerable<string> AudiencesOf(JsonWebToken token) =>
@@ -125,7 +127,8 @@ internal sealed class TokenGate : IClientGate
     // Such a client must retry. Status 401 would make it discard a token that may be good.
     private bool MayLackKey(JsonWebToken token, TokenKeyState keys, bool isRefreshed) =>
         keys.Keys.IsEmpty
-        || (KeyLocation.IsUrl(_settings.Keys) && (keys.LastLoadFailed || !isRefreshed) && !string.IsNullOrEmpty(token.Kid) && keys.Keys.All(key => key.KeyId != token.Kid));
+        || (KeyLocation.IsUrl(_settings.Keys) && (keys.LastLoadFailed || !isRefreshed)
+            && !string.IsNullOrEmpty(token.Kid) && keys.Keys.All(key => key.KeyId != token.Kid));
 
     private ClientAdmission Accept(JsonWebToken token)
     {

@@ -36,10 +36,12 @@ internal static class CommandCompletion
             return CommandStep.Of(state);
         var step = CommandStep.Of(state with { Commands = state.Commands.Remove(closed.Link) }).End(
             queue.InFlight,
-            Reply.Failed(FailureCode.Unreachable, $"the link of {queue.InFlight.Node} was lost before it answered ({closed.Reason}); {MayBeDone(queue.InFlight)}"),
+            Reply.Failed(
+                FailureCode.Unreachable, $"the link of {queue.InFlight.Node} was lost before it answered ({closed.Reason}); {MayBeDone(queue.InFlight)}"),
             now);
         foreach (var command in queue.Waiting)
-            step = step.End(command, Reply.Failed(FailureCode.Unreachable, $"the link of {command.Node} was lost ({closed.Reason}); the command was not sent"), now);
+            step = step.End(
+                command, Reply.Failed(FailureCode.Unreachable, $"the link of {command.Node} was lost ({closed.Reason}); the command was not sent"), now);
         return step;
     }
 

@@ -120,7 +120,8 @@ internal sealed record FleetContact(bool IsWorker)
     private static bool IsLinked(LeadershipSnapshot newest, string address) =>
         address == newest.State.Self.Node || newest.Servers.GetValueOrDefault(address) is { IsLinked: true };
 
-    private static bool FollowsLeader(LeadershipSnapshot newest, TimeSpan now) => newest.State.HasLiveLeader(now) && IsLinked(newest, newest.State.Leader!.Node);
+    private static bool FollowsLeader(LeadershipSnapshot newest, TimeSpan now) =>
+        newest.State.HasLiveLeader(now) && IsLinked(newest, newest.State.Leader!.Node);
 
     private static string? WhyNoMajority(LeadershipSnapshot newest)
     {
@@ -128,7 +129,9 @@ internal sealed record FleetContact(bool IsWorker)
             return database.Problem;
         var voters = newest.State.Voters;
         var missing = voters.Voters.Where(voter => !IsLinked(newest, voter)).Select(newest.NodeOf).ToList();
-        return voters.Voters.Length - missing.Count >= voters.Majority ? null : $"this server cannot reach a majority of the voters; it has no link to {string.Join(", ", missing)}";
+        return voters.Voters.Length - missing.Count >= voters.Majority
+            ? null
+            : $"this server cannot reach a majority of the voters; it has no link to {string.Join(", ", missing)}";
     }
 
     /// <summary>Nodes before version 0.9 do not report their database, but a leader that replies has one.</summary>
@@ -149,7 +152,8 @@ internal sealed record FleetContact(bool IsWorker)
         Listing.Listed => HasJoined ? null : WhyNoVote(newest, now),
         _ when HasJoined && !IsOverdue(newest.State, now) => null,
         Listing.Missing => "the leader does not list this worker; see 'status', and check that no other node has the same id",
-        _ when !HasJoined || ExpectsLeader(newest.State, now) => WhyNoMajority(newest) ?? newest.State.Database?.LoopbackHint ?? "this worker has no contact with a leader",
+        _ when !HasJoined || ExpectsLeader(newest.State, now) =>
+            WhyNoMajority(newest) ?? newest.State.Database?.LoopbackHint ?? "this worker has no contact with a leader",
         _ => IsIsolated ? "this worker can reach neither a leader nor other workers" : null,
     };
 }

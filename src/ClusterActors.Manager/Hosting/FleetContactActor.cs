@@ -27,11 +27,13 @@ internal sealed class FleetContactActor : UntypedActor, IWithTimers
     private FleetContact _contact;
     private bool _isAsking;
 
-    public FleetContactActor(bool isWorker, LeadershipGate gate, IActorRef gateway) => (_contact, _gate, _gateway) = (new FleetContact(isWorker), gate, gateway);
+    public FleetContactActor(bool isWorker, LeadershipGate gate, IActorRef gateway) =>
+        (_contact, _gate, _gateway) = (new FleetContact(isWorker), gate, gateway);
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(bool isWorker, LeadershipGate gate, IActorRef gateway) => Akka.Actor.Props.Create(() => new FleetContactActor(isWorker, gate, gateway));
+    public static Props Props(bool isWorker, LeadershipGate gate, IActorRef gateway) =>
+        Akka.Actor.Props.Create(() => new FleetContactActor(isWorker, gate, gateway));
 
     protected override void PreStart() => Self.Tell(new Tick());
 

@@ -22,21 +22,31 @@ internal static class ManagerInstruments
     /// <summary>Registers a manager's instruments. They report nothing while the node is not a manager.</summary>
     public static void RegisterManager(Meter meter, ManagerStatistics manager)
     {
-        meter.CreateObservableUpDownCounter<long>("clusteractors.fleet.server.count", () => Servers(manager), "{server}", "Nodes in this manager's registry, by state.");
-        meter.CreateObservableUpDownCounter<long>("clusteractors.fleet.client.count", () => IfAny(manager.ClientCount), "{client}", "Clients of all workers that report to this manager.");
-        meter.CreateObservableUpDownCounter<long>("clusteractors.fleet.client.limit", () => IfAny(manager.ClientLimit), "{client}", "Total client capacity of the workers that are up.");
+        meter.CreateObservableUpDownCounter<long>(
+            "clusteractors.fleet.server.count", () => Servers(manager), "{server}", "Nodes in this manager's registry, by state.");
+        meter.CreateObservableUpDownCounter<long>(
+            "clusteractors.fleet.client.count", () => IfAny(manager.ClientCount), "{client}", "Clients of all workers that report to this manager.");
+        meter.CreateObservableUpDownCounter<long>(
+            "clusteractors.fleet.client.limit", () => IfAny(manager.ClientLimit), "{client}", "Total client capacity of the workers that are up.");
         meter.CreateObservableCounter<long>("clusteractors.manager.allocations", () => Allocations(manager), "{allocation}", "Allocation requests, by result.");
-        meter.CreateObservableCounter<long>("clusteractors.manager.unclaimed_leases", () => IfAny(manager.UnclaimedLeases), "{lease}", "Reserved connection slots that clients did not claim.");
+        meter.CreateObservableCounter<long>(
+            "clusteractors.manager.unclaimed_leases", () => IfAny(manager.UnclaimedLeases), "{lease}", "Reserved connection slots that clients did not claim.");
     }
 
     /// <summary>Registers a fleet member's leadership instruments.</summary>
     public static void RegisterLeadership(Meter meter, LeadershipGate gate, Readiness readiness)
     {
         meter.CreateObservableGauge("clusteractors.authority.held", () => gate.Epoch is null ? 0 : 1, unit: null, "1 while this node is the leader.");
-        meter.CreateObservableGauge("clusteractors.authority.epoch", () => Math.Max(gate.Leader?.Epoch ?? 0, gate.FenceEpoch), unit: null, "Newest leadership epoch known to this node.");
-        meter.CreateObservableGauge<long>("clusteractors.authority.can_vote", () => IfAny(CanVote(gate)), unit: null, "1 while this voter can vote. Other nodes report nothing.");
-        meter.CreateObservableGauge<long>("clusteractors.database.reachable", () => IfAny(ReachesDatabase(gate)), unit: null, "1 while this node's heartbeats reach PostgreSQL. Nodes with voters report nothing.");
-        meter.CreateObservableGauge("clusteractors.node.in_fleet", () => readiness.FleetProblem is null ? 1 : 0, unit: null, "1 while this node passes the fleet checks of /readyz.");
+        meter.CreateObservableGauge(
+            "clusteractors.authority.epoch",
+            () => Math.Max(gate.Leader?.Epoch ?? 0, gate.FenceEpoch), unit: null, "Newest leadership epoch known to this node.");
+        meter.CreateObservableGauge<long>(
+            "clusteractors.authority.can_vote", () => IfAny(CanVote(gate)), unit: null, "1 while this voter can vote. Other nodes report nothing.");
+        meter.CreateObservableGauge<long>(
+            "clusteractors.database.reachable",
+            () => IfAny(ReachesDatabase(gate)), unit: null, "1 while this node's heartbeats reach PostgreSQL. Nodes with voters report nothing.");
+        meter.CreateObservableGauge(
+            "clusteractors.node.in_fleet", () => readiness.FleetProblem is null ? 1 : 0, unit: null, "1 while this node passes the fleet checks of /readyz.");
     }
 
     private static long? ReachesDatabase(LeadershipGate gate) => gate.Newest?.State.Database is { } database ? database.ReachableSince is null ? 0 : 1 : null;

@@ -289,7 +289,9 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         catch (Exception failure)
         {
             return new LeadershipInput.DatabaseFailed(
-                timeout.IsCancellationRequested ? FormattableString.Invariant($"it did not reply within {limit.TotalSeconds:0.#} s") : failure.Message.TrimEnd('.'));
+                timeout.IsCancellationRequested
+                    ? FormattableString.Invariant($"it did not reply within {limit.TotalSeconds:0.#} s")
+                    : failure.Message.TrimEnd('.'));
         }
     }
 

@@ -87,8 +87,8 @@ internal static class NoLeader
         if (reached.Length < voters.Majority)
         {
             var missing = string.Join(", ", voters.Voters.Except(reached).Select(newest.NodeOf));
-            return Invariant(
-                $"{reached.Length} of {voters.Voters.Length} voters can be reached and {voters.Majority} are needed; {missing} cannot be reached (if they are permanently lost, use force-authority)");
+            return Invariant($"{reached.Length} of {voters.Voters.Length} voters can be reached and {voters.Majority} are needed; ")
+                + $"{missing} cannot be reached (if they are permanently lost, use force-authority)";
         }
 
         var outside = reached.Where(name => !IsAdmitted(newest, name)).Select(newest.NodeOf).ToArray();

@@ -21,7 +21,9 @@ internal static class LeadershipLoader
         var step = LeadershipDecisions.Start(Of(options, open, log), now);
         if (options.Manager.Current is not null && open.Rank is null && !step.State.Voters.IsFromChange)
         {
-            log.Warning("{Name} is not in clustersServer ({Voters}): this manager does not vote and becomes leader only by a handover. Add it with 'voters add', or check whether its clustersHost or host is spelled differently there",
+            log.Warning(
+                "{Name} is not in clustersServer ({Voters}): this manager does not vote and becomes leader only by a handover. "
+                    + "Add it with 'voters add', or check whether its clustersHost or host is spelled differently there",
                 open.Name, string.Join(", ", open.Voters));
         }
 
@@ -36,7 +38,9 @@ internal static class LeadershipLoader
         var ballot = options.Ballots.Load();
         if (ballot is Stored<Ballot>.Damaged damagedBallot)
         {
-            log.Error("The ballot {File} cannot be used: {Reason}. This server does not vote until you run 'readmit {Node}' (or force-authority, if there are fewer than two other voters). The damaged file is kept in the same directory.",
+            log.Error(
+                "The ballot {File} cannot be used: {Reason}. This server does not vote until you run 'readmit {Node}' (or force-authority, "
+                    + "if there are fewer than two other voters). The damaged file is kept in the same directory.",
                 options.Ballots.FilePath, damagedBallot.Reason, options.Node);
             if (!damagedBallot.IsUnreadable)
                 SetAside(options.Ballots, log);

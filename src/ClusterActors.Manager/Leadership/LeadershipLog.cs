@@ -30,14 +30,19 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
                 break;
             case LeadershipNotice.Expired lapsed:
                 log.Warning("{Node} is no longer the leader: it lost management authority at epoch {Epoch} because {Reason}",
-                    node, lapsed.Epoch, newest.State.Database is null ? "no majority of the voters acknowledged it in time" : "it could not renew its lease in the database");
+                    node,
+                    lapsed.Epoch,
+                    newest.State.Database is null ? "no majority of the voters acknowledged it in time" : "it could not renew its lease in the database");
                 break;
             case LeadershipNotice.Released released:
-                log.Info("{Node} hands leadership over to {Target} and sends no more commands at epoch {Epoch}", node, newest.NodeOf(released.Target), released.Epoch);
+                log.Info(
+                    "{Node} hands leadership over to {Target} and sends no more commands at epoch {Epoch}",
+                    node, newest.NodeOf(released.Target), released.Epoch);
                 break;
             case LeadershipNotice.Outnumbered smaller:
                 log.Warning(
-                    "{Node} gives way to {Target}, which cannot reach it and has {Others} nodes on its side against {Count}. Check the network between the nodes",
+                    "{Node} gives way to {Target}, which cannot reach it and has {Others} nodes on its side against {Count}. "
+                        + "Check the network between the nodes",
                     node, smaller.Target.Node, smaller.Target.Side, smaller.Side);
                 break;
             case LeadershipNotice.SuccessorMissing missing:
@@ -50,7 +55,9 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
                     newest.NodeOf(outdated.Node), outdated.Newer, outdated.Epoch, node);
                 break;
             case LeadershipNotice.ConfigurationOverruled overruled:
-                log.Warning("Using the voters from the ballot ({Used}) instead of the configured ones ({Configured}). Correct clustersServer and clustersWitness, or change the voters with 'voters add' and 'voters remove'",
+                log.Warning(
+                    "Using the voters from the ballot ({Used}) instead of the configured ones ({Configured}). "
+                        + "Correct clustersServer and clustersWitness, or change the voters with 'voters add' and 'voters remove'",
                     Name(overruled.Used), Name(overruled.Configured));
                 break;
             case LeadershipNotice.VotersChanged changed:
@@ -75,7 +82,9 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
     {
         if (IsDue($"{dialed} {name}", now))
         {
-            log.Error("The server dialed as {Address} calls itself {Name}, but a voter must have one address. In clustersServer and clustersWitness, use exactly that server's clustersHost (or host) and clustersPort",
+            log.Error(
+                "The server dialed as {Address} calls itself {Name}, but a voter must have one address. "
+                    + "In clustersServer and clustersWitness, use exactly that server's clustersHost (or host) and clustersPort",
                 dialed, name);
         }
     }
@@ -89,7 +98,9 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
         switch (notice)
         {
             case LeadershipNotice.OtherVoters other:
-                log.Error("{Informant} is configured with different voters or a different lease than {Node}. clustersServer, clustersWitness and authority.lease must be the same on every server",
+                log.Error(
+                    "{Informant} is configured with different voters or a different lease than {Node}. "
+                        + "clustersServer, clustersWitness and authority.lease must be the same on every server",
                     newest.NodeOf(other.Node), node);
                 break;
             case LeadershipNotice.NeedsReadmission needs:
@@ -100,7 +111,8 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
                 log.Error("The ballot cannot be written, so {Node} does not vote{Readable}", node, ballot.Readable ? " on this request" : " at all");
                 break;
             case LeadershipNotice.FenceNotWritten fence:
-                log.Error("The fence cannot be written, so {Node} rejects commands from a new leader{Readable}", node, fence.Readable ? "" : " and from the old one");
+                log.Error(
+                    "The fence cannot be written, so {Node} rejects commands from a new leader{Readable}", node, fence.Readable ? "" : " and from the old one");
                 break;
             case LeadershipNotice.FenceRestored found:
                 log.Info("This worker's fence is set to epoch {Epoch}, the highest that a majority of the voters reported", found.Epoch);

@@ -160,7 +160,9 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
     {
         if (newest.State.Voter?.Pending is null && operation.Outcome(newest, now) is { } done)
             return done;
-        return now < operation.Until ? null : Reply.Failed(FailureCode.Timeout, "the ballot has not been written yet; check the voters with status before you try again");
+        return now < operation.Until
+            ? null
+            : Reply.Failed(FailureCode.Timeout, "the ballot has not been written yet; check the voters with status before you try again");
     }
 
     // The state machine may still refuse the release.
@@ -217,7 +219,9 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
             { Readmission.AdmittedAt: { } at } when now - since >= OperationTimeout => Reply.Failed(
                 FailureCode.Timeout, $"the other voters have replied; {newest.Node} can vote in {Milliseconds(at - now)} ms"),
             _ when now - since >= OperationTimeout => Reply.Failed(
-                FailureCode.Timeout, $"{newest.Node} keeps trying and will be readmitted once a majority of the voters, not counting itself, has replied: {NoLeader.Why(after, now)}"),
+                FailureCode.Timeout,
+                $"{newest.Node} keeps trying and will be readmitted once a majority of the voters, not counting itself, "
+                    + $"has replied: {NoLeader.Why(after, now)}"),
             _ => null,
         });
 
@@ -279,7 +283,8 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         const int shown = 5;
         var known = newest.Servers.Values.Where(server => server.IsLinked).Select(server => server.Status.Node).Order(StringComparer.Ordinal).ToArray();
         var list = known.Length == 0 ? "no other server is connected" : $"connected servers: {string.Join(", ", known.Take(shown))}";
-        return $"no server '{node}' that could become leader is connected to this one; {list}" + (known.Length > shown ? $" and {known.Length - shown} more" : "");
+        return $"no server '{node}' that could become leader is connected to this one; {list}"
+            + (known.Length > shown ? $" and {known.Length - shown} more" : "");
     }
 
     private static Reply NotElected(LeadershipSnapshot newest, TimeSpan now) =>

@@ -58,7 +58,8 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : UntypedActor, IWit
 
     /// <summary>Returns the stored set if it follows the present one, because an earlier change was interrupted.</summary>
     private static VoterSet? Unfinished(string? stored, VoterSet voters) =>
-        stored?.Split('\n') is [_, .. var names] && VoterSet.Validate([.. names]) is null && voters.Next(names) is var next && next.Follows(voters) && Write(next) == stored
+        stored?.Split('\n') is [_, .. var names] && VoterSet.Validate([.. names]) is null
+            && voters.Next(names) is var next && next.Follows(voters) && Write(next) == stored
             ? next
             : null;
 
@@ -79,7 +80,9 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : UntypedActor, IWit
             return;
         }
 
-        _log.Info("audit: {Change} the voter {Node} by {By} from {From}", request.Adds ? "add" : "remove", Wording.Name(request.Node), Wording.Name(request.By ?? "anonymous"), query.From);
+        _log.Info(
+            "audit: {Change} the voter {Node} by {By} from {From}",
+            request.Adds ? "add" : "remove", Wording.Name(request.Node), Wording.Name(request.By ?? "anonymous"), query.From);
         if (_change is not null)
         {
             Answer(Sender, Reply.Failed(FailureCode.Internal, "another change of the voters is in progress; wait for its result"));
@@ -114,7 +117,8 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : UntypedActor, IWit
                 break;
             case VoterChangeStep.Propose proposal when gate.Now - change.Since < Limit:
                 (_writing, _change) = (proposal.Next, change with { HasProposed = true });
-                Context.Parent.Tell(new LeadershipQueries.Register(new RegisterRequest(RegisterName) { Revision = stored?.Revision ?? 0, Value = Write(proposal.Next) }));
+                Context.Parent.Tell(
+                    new LeadershipQueries.Register(new RegisterRequest(RegisterName) { Revision = stored?.Revision ?? 0, Value = Write(proposal.Next) }));
                 break;
             case var step when gate.Now - change.Since >= Limit:
                 var reason = (step as VoterChangeStep.Wait)?.Reason ?? "too few voters are responding";

@@ -41,7 +41,8 @@ internal static class VoterChanges
         FailureCode.UnknownNode,
         request.Adds
             ? $"no server {Wording.Quote(request.Node)} is connected to the leader; start it with the present voters in clustersServer"
-            : $"{Wording.Quote(request.Node)} is not a voter; the voters are {string.Join(", ", newest.State.Voters.Voters.Select(name => Describe(name, newest)))}");
+            : $"{Wording.Quote(request.Node)} is not a voter; "
+                + $"the voters are {string.Join(", ", newest.State.Voters.Voters.Select(name => Describe(name, newest)))}");
 
     /// <summary>Returns the next step of a leader that may act.</summary>
     public static VoterChangeStep Plan(string address, bool adds, LeadershipSnapshot newest)
@@ -52,7 +53,9 @@ internal static class VoterChanges
             return new VoterChangeStep.Wait("the new voters have not elected the leader yet");
         if (voters.Contains(address) != adds)
             return adds ? PlanToAdd(address, newest) : PlanToRemove(address, newest);
-        return !adds || IsReady(address, newest) ? new VoterChangeStep.Done() : new VoterChangeStep.Wait($"{node} is a voter but cannot vote yet; check it with status");
+        return !adds || IsReady(address, newest)
+            ? new VoterChangeStep.Done()
+            : new VoterChangeStep.Wait($"{node} is a voter but cannot vote yet; check it with status");
     }
 
     private static VoterChangeStep PlanToAdd(string address, LeadershipSnapshot newest)
@@ -87,14 +90,16 @@ internal static class VoterChanges
         var ready = rest.Count(voter => IsReady(voter, newest));
         return ready >= next.Majority
             ? new VoterChangeStep.Propose(next)
-            : new VoterChangeStep.Wait($"only {ready} of the {rest.Length} remaining voters can vote, and {next.Majority} are needed; start or remove the others first");
+            : new VoterChangeStep.Wait(
+                $"only {ready} of the {rest.Length} remaining voters can vote, and {next.Majority} are needed; start or remove the others first");
     }
 
     private static bool IsReady(string voter, LeadershipSnapshot newest) => voter == newest.State.Self.Node
         ? newest.State.Voter is { Ballot.Admitted: true }
         : newest.Servers.GetValueOrDefault(voter) is { IsLinked: true, Status: { Voter.Admitted: true } status } && status.Set == newest.State.Voters.Id;
 
-    private static bool IsLinked(string name, LeadershipSnapshot newest) => name == newest.State.Self.Node || newest.Servers.GetValueOrDefault(name) is { IsLinked: true };
+    private static bool IsLinked(string name, LeadershipSnapshot newest) =>
+        name == newest.State.Self.Node || newest.Servers.GetValueOrDefault(name) is { IsLinked: true };
 
     private static string Describe(string name, LeadershipSnapshot newest) => newest.NodeOf(name) is var node && node != name ? $"{node} ({name})" : name;
 }

@@ -137,7 +137,12 @@ internal sealed class AdmittedCommands(IActorRef? executor, ILoggingAdapter log,
         foreach (var (seq, open) in _open.Where(open => !waiting.Contains(open.Key)).ToArray())
         {
             _open.Remove(seq);
-            Answer(open.Received, open.Link, Reply.Failed(FailureCode.Internal, "the command was not executed: the newest epoch could not be written to disk, or too many commands are waiting for that write"));
+            Answer(
+                open.Received,
+                open.Link,
+                Reply.Failed(
+                    FailureCode.Internal,
+                    "the command was not executed: the newest epoch could not be written to disk, or too many commands are waiting for that write"));
         }
     }
 

@@ -161,7 +161,9 @@ internal sealed class DialedLinkActor : DialedActor
         if (_toCshBBrain && report.Port == 0)
         {
             if (!_isHeldBack)
-                _log.Info("Not reporting to the existing CshBBrain (Java) manager at {Remote} until a client port is open, because it would send clients to port 0", Connection.Remote);
+                _log.Info(
+                    "Not reporting to the existing CshBBrain (Java) manager at {Remote} until a client port is open, because it would send clients to port 0",
+                    Connection.Remote);
             _isHeldBack = true;
             return;
         }
@@ -180,7 +182,8 @@ internal sealed class DialedLinkActor : DialedActor
         else if (_toCshBBrain)
         {
             // A CshBBrain server does not reply to unknown actions (PROTOCOL.md section 5).
-            ask.ReplyTo.Tell(new LinkEvents.Answered(ask.Request.Seq!, Reply.Failed(FailureCode.UnknownAction, "an existing CshBBrain server does not support this request")));
+            ask.ReplyTo.Tell(new LinkEvents.Answered(
+                ask.Request.Seq!, Reply.Failed(FailureCode.UnknownAction, "an existing CshBBrain server does not support this request")));
         }
         else
         {
@@ -207,7 +210,9 @@ internal sealed class DialedLinkActor : DialedActor
         else if (message is Reply { Code: FailureCode.DuplicateNode } duplicate)
             _log.Warning("The manager at {Remote} reports: {Reason}", Connection.Remote, Wording.Quote(duplicate.Msg ?? "", Wording.SentenceCharacters));
         else if (message is Reply { IsDone: false } failed)
-            WarnThrottled("The manager at {Remote} refused a report: {Code} {Reason}", Connection.Remote, failed.Code!, Wording.Quote(failed.Msg ?? "", Wording.SentenceCharacters));
+            WarnThrottled(
+                "The manager at {Remote} refused a report: {Code} {Reason}",
+                Connection.Remote, failed.Code!, Wording.Quote(failed.Msg ?? "", Wording.SentenceCharacters));
         else if (message is not Reply)
             HandleRequest(message);
     }

@@ -31,7 +31,8 @@ internal sealed class LeadershipCodec(IActorRef? authority, Connection connectio
     {
         Message? outgoing = message switch
         {
-            PeerNotices.Notify { Message: RegisterReplicaRequest or RegisterReplicaReply } notify => LeadershipMessageWriter.Write(notify.Message) with { Seq = NotificationSeq },
+            PeerNotices.Notify { Message: RegisterReplicaRequest or RegisterReplicaReply } notify =>
+                LeadershipMessageWriter.Write(notify.Message) with { Seq = NotificationSeq },
             PeerNotices.Notify notify => LeadershipMessageWriter.Write(notify.Message),
             PeerNotices.Introduce introduce => LeadershipMessageWriter.Write(introduce.OwnPeerStatus),
             PeerNotices.Announce announce => Move(announce),

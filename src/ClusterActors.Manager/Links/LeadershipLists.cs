@@ -19,7 +19,10 @@ internal static class LeadershipLists
 
     /// <summary>Writes a table. An empty table is an empty string.</summary>
     public static string Write(IncarnationTable table) =>
-        string.Join(',', table.Entries.Select(entry => $"{ListItems.Encode(entry.Key)}={entry.Value.Number.ToString(CultureInfo.InvariantCulture)}:{ListItems.Encode(entry.Value.Id)}"));
+        string.Join(
+            ',',
+            table.Entries.Select(entry =>
+                $"{ListItems.Encode(entry.Key)}={entry.Value.Number.ToString(CultureInfo.InvariantCulture)}:{ListItems.Encode(entry.Value.Id)}"));
 
     public static string Write(ImmutableArray<string> voters) => string.Join(',', voters.Select(ListItems.Encode));
 

@@ -31,7 +31,10 @@ internal static class LeadershipMessageWriter
         IncarnationMessage.Readmitted readmitted => Write(readmitted),
         VoterSetMessage.Ask ask => OfVoters(LeadershipKeywords.Ask, ask),
         VoterSetMessage.Announcement announcement => OfVoters(
-            LeadershipKeywords.Announced, announcement, Text("voters", LeadershipLists.Write(announcement.Voters.Voters)), Time("lease", announcement.Voters.Lease)),
+            LeadershipKeywords.Announced,
+            announcement,
+            Text("voters", LeadershipLists.Write(announcement.Voters.Voters)),
+            Time("lease", announcement.Voters.Lease)),
         RegisterReplicaRequest.Read read => OfRegisters(
             LeadershipKeywords.Read, read, Number("n", read.Seq), Number("epoch", read.Epoch), read.After is { } after ? Text("after", after) : null),
         RegisterReplicaRequest.Write write => OfRegisters(

@@ -166,7 +166,10 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
         var (options, leadership, protocol, name) = (_options, _leadership, _protocol, _address.ToString());
         _dialedAt = options.Time.GetTimestamp();
         Context.ActorOf(DialActor.Props(
-            _address, (connection, dialer) => DialedLinkActor.Props(connection, options.Settings, protocol, dialer, leadership, name), options, firstAddress: _firstAddress));
+            _address,
+            (connection, dialer) => DialedLinkActor.Props(connection, options.Settings, protocol, dialer, leadership, name),
+            options,
+            firstAddress: _firstAddress));
         Become(Dialing);
     }
 

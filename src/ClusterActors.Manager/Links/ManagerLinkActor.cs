@@ -131,7 +131,9 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
         if (_server is null)
             return;
         if (_server.Kind == PeerKind.CshBBrain && (_linkNotified || _relay is { HasReported: true }))
-            Log.Warning("Lost the CshBBrain server at {Remote}: {End} {Reason}; it does not dial again by itself, restart it", Connection.Remote, disconnected.End, EndReason);
+            Log.Warning(
+                "Lost the CshBBrain server at {Remote}: {End} {Reason}; it does not dial again by itself, restart it",
+                Connection.Remote, disconnected.End, EndReason);
         else
             Log.Debug("Link {Link} from {Remote} ended: {End} {Reason}", _server.Link, Connection.Remote, disconnected.End, EndReason);
     }
@@ -354,7 +356,12 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
         }
 
         LogThrottle.Of(Context.System).Log(
-            Log, LogLevel.WarningLevel, $"report {Connection.Remote.Address} {refused.Code}", "A report on link {Link} was refused: {Reason}", refused.Link, refused.Reason);
+            Log,
+            LogLevel.WarningLevel,
+            $"report {Connection.Remote.Address} {refused.Code}",
+            "A report on link {Link} was refused: {Reason}",
+            refused.Link,
+            refused.Reason);
         CloseWith(refused.Code == FailureCode.NoCapacity ? CloseCode.TryAgainLater : CloseCode.PolicyViolation, refused.Reason);
     }
 }

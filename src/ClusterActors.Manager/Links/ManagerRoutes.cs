@@ -83,7 +83,8 @@ internal sealed class ManagerRoutes(ManagerLinks links, GatewaySettings settings
     {
         _ when !settings.CshBBrainAllocationReplies => null,
         ManagerQueries.AllocationGranted granted when links.Gate.MayAct(granted.Epoch) => (granted.Ip, granted.Port),
-        GatewayEvents.AllocationAnswered { Reply: { } reply } when AllocationReply.TryRead(reply, out var allocation, out _) => (allocation!.Ip, allocation.Port),
+        GatewayEvents.AllocationAnswered { Reply: { } reply } when AllocationReply.TryRead(reply, out var allocation, out _) =>
+            (allocation!.Ip, allocation.Port),
         _ => null,
     };
 
@@ -117,7 +118,9 @@ internal static class ManagerReplies
             GatewayEvents.AllocationAnswered answered => answered.Reply ?? LeadershipReplies.NotAuthority(gate),
             ManagerQueries.AllocationGranted granted => Write(granted, request),
             ManagerQueries.AllocationRefused refused => Write(refused, request),
-            ManagerQueries.Workers workers => WorkerLists.Write(workers.Settled, workers.Living.Select(one => new LivingWorker(one.Key, one.Value) { IsLeaving = workers.Leaving.Contains(one.Key) })),
+            ManagerQueries.Workers workers =>
+                WorkerLists.Write(
+                    workers.Settled, workers.Living.Select(one => new LivingWorker(one.Key, one.Value) { IsLeaving = workers.Leaving.Contains(one.Key) })),
             ManagerQueries.FleetView view => Of(view).ToReply(),
             ManagerQueries.CommandAnswer command => command.Reply,
             _ => null,

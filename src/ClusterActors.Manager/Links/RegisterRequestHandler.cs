@@ -44,8 +44,10 @@ internal sealed class RegisterRequestHandler(IActorRef? authority, LeadershipGat
     {
         _ when authority is null => Reply.Failed(FailureCode.NotAuthorized, LinkAuthenticator.NoRegisters),
         { Seq: null } => Reply.Failed(FailureCode.BadRequest, "action 48 needs seq: its replies come in any order"),
-        { Value: not null } when IsSecond => Reply.Failed(FailureCode.DuplicateNode, "another server already uses this name (node), so this server cannot take over its data"),
-        _ when _open >= MaxPending => Reply.Failed(FailureCode.NoCapacity, $"{MaxPending} register requests of this link are already pending; wait for their replies"),
+        { Value: not null } when IsSecond =>
+            Reply.Failed(FailureCode.DuplicateNode, "another server already uses this name (node), so this server cannot take over its data"),
+        _ when _open >= MaxPending =>
+            Reply.Failed(FailureCode.NoCapacity, $"{MaxPending} register requests of this link are already pending; wait for their replies"),
         _ => null,
     };
 }

@@ -56,7 +56,9 @@ internal static class AllocationExplanation
         if (choice.Reason == ChoiceReason.Origin)
             return server.Node == choice.Chosen.Node ? ExplainChoice(choice, settings) : "does not serve the requested data";
         if (server.Node == choice.Chosen.Node)
-            return key is null || choice.Reason is ChoiceReason.Trial or ChoiceReason.LastResort ? ExplainChoice(choice, settings) : ExplainKeyChoice(server, state, key, now);
+            return key is null || choice.Reason is ChoiceReason.Trial or ChoiceReason.LastResort
+                ? ExplainChoice(choice, settings)
+                : ExplainKeyChoice(server, state, key, now);
         if (key is not null)
             return "further down in the order of this key";
         if (server.Node != choice.Other?.Node)

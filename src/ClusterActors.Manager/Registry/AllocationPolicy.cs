@@ -44,7 +44,8 @@ internal static class AllocationPolicy
         // A doubtful or avoided worker is better than none, because the fault may be in the client's network.
         Choice? choice = null;
         var either = avoided.AddRange(impossible);
-        foreach (var (isDoubtful, without) in (ReadOnlySpan<(bool, ImmutableArray<string>)>)[(false, either), (true, either), (false, impossible), (true, impossible)])
+        foreach (var (isDoubtful, without) in (ReadOnlySpan<(bool, ImmutableArray<string>)>)
+            [(false, either), (true, either), (false, impossible), (true, impossible)])
         {
             (state, choice) = key is null ? Draw(state, isDoubtful, without, now, random) : Prefer(state, isDoubtful, Rendezvous.Hash(key), without, now);
             if (choice is not null)
@@ -60,8 +61,11 @@ internal static class AllocationPolicy
     {
         if (state.Registry.CountOf(Eligibility.Draining) == 0)
             return null;
-        var workers = state.Registry.Servers.Where(server => server.Report.LastResort && !impossible.Contains(server.Node) && server.HasCapacityDespiteDraining(state.Settings, now));
-        var chosen = key is null ? workers.MinBy(server => server.Load(state.Settings)) : workers.MaxBy(server => Rendezvous.Score(Rendezvous.Hash(key), server.Hash));
+        var workers = state.Registry.Servers.Where(server =>
+            server.Report.LastResort && !impossible.Contains(server.Node) && server.HasCapacityDespiteDraining(state.Settings, now));
+        var chosen = key is null
+            ? workers.MinBy(server => server.Load(state.Settings))
+            : workers.MaxBy(server => Rendezvous.Score(Rendezvous.Hash(key), server.Hash));
         return chosen is null ? null : new Choice(chosen, null, ChoiceReason.LastResort);
     }
 
@@ -200,7 +204,9 @@ internal static class Allocation
             request.Explain ? AllocationExplanation.Of(next, key, choice, now) : [];
         if (choice is not { Chosen: var worker })
         {
-            var why = !impossible.IsEmpty ? NoTls(impossible) : request.Origin is null ? ExplainNoWorker(next.Registry) : StorePrimaries.ExplainNoPrimary(next, request.Origin, now);
+            var why = !impossible.IsEmpty
+                ? NoTls(impossible)
+                : request.Origin is null ? ExplainNoWorker(next.Registry) : StorePrimaries.ExplainNoPrimary(next, request.Origin, now);
             return new(next, new AllocationRefused("no-capacity", why, explain), null);
         }
 
@@ -212,11 +218,13 @@ internal static class Allocation
 
     private static IEnumerable<string> WithoutTls(ServerRegistry registry) =>
         from server in registry.Servers
-        where !server.IsSecure && (server.Eligibility is Eligibility.Eligible or Eligibility.Suspect || server is { Eligibility: Eligibility.Draining, Report.LastResort: true })
+        where !server.IsSecure
+            && (server.Eligibility is Eligibility.Eligible or Eligibility.Suspect || server is { Eligibility: Eligibility.Draining, Report.LastResort: true })
         select server.Node;
 
     private static string NoTls(ImmutableArray<string> without) =>
-        $"no worker can accept a client that requires TLS: {without[0]}{(without.Length > 1 ? " and others have" : " has")} no TLS port (set tls or publicAddress on the worker)";
+        "no worker can accept a client that requires TLS: "
+            + $"{without[0]}{(without.Length > 1 ? " and others have" : " has")} no TLS port (set tls or publicAddress on the worker)";
 
     /// <summary>Uses the registry's counts per standing, so it does not scan the servers.</summary>
     private static string ExplainNoWorker(ServerRegistry registry)

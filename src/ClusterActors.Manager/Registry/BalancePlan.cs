@@ -66,7 +66,8 @@ internal sealed record SlowRebalance(TimeSpan QuietSince)
     /// <param name="registry">The servers.</param>
     /// <param name="view">Builds the view. Called at most once per <see cref="Quiet"/>.</param>
     /// <param name="now">The manager's clock.</param>
-    public (SlowRebalance Next, ImmutableArray<CommandRequest> Commands) Tick(bool isLeader, ServerRegistry registry, Func<IEnumerable<ServerView>> view, TimeSpan now)
+    public (SlowRebalance Next, ImmutableArray<CommandRequest> Commands) Tick(
+        bool isLeader, ServerRegistry registry, Func<IEnumerable<ServerView>> view, TimeSpan now)
     {
         if (!isLeader || registry.MovingCount > 0 || registry.CountOf(Eligibility.Late) + registry.CountOf(Eligibility.Unreachable) > 0)
             return (new SlowRebalance(now), []);

@@ -126,7 +126,10 @@ internal sealed record ClaimWatch
 
     private static ManagerState Miss(ManagerState state, ServerEntry worker, AwaitedClaim claim, TimeSpan now)
     {
-        state = state with { Claims = state.Claims.Remember(claim.From, claim.Skipped.Add(worker.Node), now) with { UnclaimedCount = state.Claims.UnclaimedCount + 1 } };
+        state = state with
+        {
+            Claims = state.Claims.Remember(claim.From, claim.Skipped.Add(worker.Node), now) with { UnclaimedCount = state.Claims.UnclaimedCount + 1 },
+        };
         var since = worker.UnclaimedSince ?? claim.GivenAt;
         var others = state.Claims.LastReachedAt is { } sign && sign > since;
         var next = worker with { UnclaimedSince = since, Unclaimed = worker.Unclaimed + (others ? 1 : 0) };
@@ -161,5 +164,6 @@ internal sealed record ClaimWatch
     };
 
     private static bool IsElsewhere(ServerEntry? known, ServerEntry entry) =>
-        known is not { Presence: Presence.Linked } || known.Server.Ip != entry.Server.Ip || !known.Report.Ports.SequenceEqual(entry.Report.Ports) || known.Report.Port != entry.Report.Port;
+        known is not { Presence: Presence.Linked } || known.Server.Ip != entry.Server.Ip
+            || !known.Report.Ports.SequenceEqual(entry.Report.Ports) || known.Report.Port != entry.Report.Port;
 }

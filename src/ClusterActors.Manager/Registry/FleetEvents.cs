@@ -34,7 +34,8 @@ internal sealed record FleetEvents
 
     private static FleetEvent? EventOf(ManagerNotice notice, long time) => notice switch
     {
-        ManagerNotice.StateChanged { From: null } added => new FleetEvent(time, FleetEventKind.Came, added.Node, $"{added.Node} reports to this manager: {added.Reason}"),
+        ManagerNotice.StateChanged { From: null } added =>
+            new FleetEvent(time, FleetEventKind.Came, added.Node, $"{added.Node} reports to this manager: {added.Reason}"),
         ManagerNotice.StateChanged changed => new FleetEvent(time, KindOf(changed.State), changed.Node, Sentence(changed)),
         ManagerNotice.EventOccurred happened => new FleetEvent(time, happened.Kind, happened.Node, happened.Text) { By = happened.By },
         _ => null,
@@ -90,11 +91,13 @@ internal static class ReportedEvents
         return (before?.State, data.State) switch
         {
             var (old, now) when old == now => null,
-            (OriginState.Serving, OriginState.Degraded) => new(FleetEventKind.Degraded, node, $"The data of {origin} has fewer replicas than configured{ReasonSuffix(data)}"),
+            (OriginState.Serving, OriginState.Degraded) =>
+                new(FleetEventKind.Degraded, node, $"The data of {origin} has fewer replicas than configured{ReasonSuffix(data)}"),
             (OriginState.Degraded, OriginState.Serving) => new(FleetEventKind.Serving, node, $"The data of {origin} has all its replicas"),
             (_, OriginState.Broken) => new(FleetEventKind.Broken, node, $"The data of {origin} is damaged and not served{ReasonSuffix(data)}"),
             (OriginState.Elsewhere, OriginState.Serving or OriginState.Degraded) => new(FleetEventKind.Adopted, node, $"{node} serves its own data again"),
-            (_, OriginState.Serving or OriginState.Degraded) when data.Origin != node => new(FleetEventKind.Adopted, node, $"{node} serves the data of {origin} now"),
+            (_, OriginState.Serving or OriginState.Degraded) when data.Origin != node =>
+                new(FleetEventKind.Adopted, node, $"{node} serves the data of {origin} now"),
             _ => null,
         };
     }

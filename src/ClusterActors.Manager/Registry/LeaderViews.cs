@@ -131,7 +131,8 @@ internal static class StorePrimaries
         var reported when Serves(reported) =>
             $"{reported.Server.Node} has the data of {origin} but accepts no clients now: {EligibilityReason.Of(reported.Server, state.Settings, now)}"
             + (IsSilent(reported.Server, state.Settings, now) ? $"; 'backup adopt {origin} --by NODE' moves it to another worker" : ""),
-        var reported => $"the data of {origin} is {reported.Data.State.ToWord()} at {reported.Server.Node}{(reported.Data.Why is { } why ? $": {why}" : "")}; see 'backup status {origin}'",
+        var reported => $"the data of {origin} is {reported.Data.State.ToWord()} at "
+            + $"{reported.Server.Node}{(reported.Data.Why is { } why ? $": {why}" : "")}; see 'backup status {origin}'",
     };
 
     /// <summary>Lists the reports on a store: reachable servers that have it first, then by best state, then newest.</summary>
@@ -158,7 +159,8 @@ internal static class StorePrimaries
 
     // A primary that rejects writes still serves reads.
     private static bool Serves(StoreReport reported) =>
-        reported.Data.State is OriginState.Serving or OriginState.Degraded || (reported.Data.State == OriginState.Waiting && reported.Data.Owner == reported.Server.Node);
+        reported.Data.State is OriginState.Serving or OriginState.Degraded
+            || (reported.Data.State == OriginState.Waiting && reported.Data.Owner == reported.Server.Node);
 }
 
 /// <summary>Lists the live workers, from which a primary chooses its replicas (PROTOCOL.md section 4.9).</summary>

@@ -145,7 +145,11 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
     {
         Holder = view.Holder with
         {
-            Voters = [.. view.Holder.Voters.Select(voter => voter.Node == view.Manager ? voter with { Release = RunningProgram.Release, Uptime = RunningProgram.UptimeMs } : voter)],
+            Voters =
+            [
+                .. view.Holder.Voters.Select(voter =>
+                    voter.Node == view.Manager ? voter with { Release = RunningProgram.Release, Uptime = RunningProgram.UptimeMs } : voter),
+            ],
         },
     };
 

@@ -34,7 +34,8 @@ internal static class ManagerLog
                 break;
             case ManagerNotice.UnreachableByClients unreached:
                 log.Warning(
-                    "clients do not seem to reach server {Node} at {Address}: none of its last leases was claimed, while others were. It gets only a few clients until one connects; "
+                    "clients do not seem to reach server {Node} at {Address}: none of its last leases was claimed, while others were. "
+                        + "It gets only a few clients until one connects; "
                     + "check its host and port, firewalls and published ports",
                     unreached.Node, EligibilityReason.Address(unreached.Ip, unreached.Port));
                 break;
@@ -43,7 +44,8 @@ internal static class ManagerLog
                 break;
             case ManagerNotice.Duplicate two:
                 log.Warning(
-                    "two servers use the node id {Node}, at {First} and at {Second}: the second gets no clients and no commands until you give it another id (node)",
+                    "two servers use the node id {Node}, at {First} and at {Second}: "
+                        + "the second gets no clients and no commands until you give it another id (node)",
                     two.Node, DuplicateServers.AddressOf(two.First), DuplicateServers.AddressOf(two.Second));
                 break;
             case ManagerNotice.Dropped dropped:
@@ -60,12 +62,16 @@ internal static class ManagerLog
                 break;
             case ManagerNotice.CannotFollow stays:
                 log.Warning(
-                    "{Node} on link {Link} is a CshBBrain (Java) server and reports only to this manager, which is not the leader: it gets no clients and no commands. "
+                    "{Node} on link {Link} is a CshBBrain (Java) server and reports only to this manager, which is not the leader: "
+                        + "it gets no clients and no commands. "
                     + "Configure the address of the leader, {Holder}, as its manager and restart it",
                     stays.Node, stays.Link, stays.Leader ?? "not known yet");
                 break;
             case ManagerNotice.SilentLinked silent:
-                log.Info("a CshBBrain (Java) server at {Ip} connected on link {Link}; it gets clients after its first report, which takes a minute", silent.Server.Ip, silent.Server.Link);
+                log.Info(
+                    "a CshBBrain (Java) server at {Ip} connected on link {Link}; it gets clients after its first report, which takes a minute",
+                    silent.Server.Ip,
+                    silent.Server.Link);
                 break;
             case ManagerNotice.ReplyDropped dropped:
                 log.Debug("a reply on link {Link} with seq {Seq} matches no command in flight", dropped.Link, Uri.EscapeDataString(dropped.Seq ?? ""));

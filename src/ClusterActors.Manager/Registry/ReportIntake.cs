@@ -22,7 +22,8 @@ internal static class ReportIntake
     /// <summary>The minimum interval between repeats of a warning.</summary>
     public static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
-    private static readonly SearchValues<char> ControlCharacters = SearchValues.Create([.. Enumerable.Range(0, 0x100).Select(code => (char)code).Where(char.IsControl)]);
+    private static readonly SearchValues<char> ControlCharacters = SearchValues.Create(
+        [.. Enumerable.Range(0, 0x100).Select(code => (char)code).Where(char.IsControl)]);
 
     /// <summary>Returns the next state and a receipt, or the same state and a refusal.</summary>
     public static (ManagerState State, IReportReceipt Receipt) Take(ManagerState state, ServerReported message, TimeSpan now)

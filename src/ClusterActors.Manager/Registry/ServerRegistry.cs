@@ -189,11 +189,13 @@ internal static class DuplicateServers
         if (namesake.LoggedAt is { } loggedAt && now - loggedAt < ReportIntake.WarningInterval)
             return (state.Put(known with { DuplicateServer = namesake }, now), new ReportTaken(message.Server.Link) { IsSecond = true });
         return (
-            state.Put(known with { DuplicateServer = namesake with { LoggedAt = now } }, now).Note(new ManagerNotice.Duplicate(known.Node, known.Server, message.Server)),
+            state.Put(known with { DuplicateServer = namesake with { LoggedAt = now } }, now)
+                .Note(new ManagerNotice.Duplicate(known.Node, known.Server, message.Server)),
             new ReportTaken(message.Server.Link)
             {
                 IsSecond = true,
-                Warning = $"the server at {AddressOf(known.Server)} already uses the node id {known.Node}. This server gets no clients and no commands: give it another id (node)",
+                Warning = $"the server at {AddressOf(known.Server)} already uses the node id {known.Node}. "
+                    + "This server gets no clients and no commands: give it another id (node)",
             });
     }
 

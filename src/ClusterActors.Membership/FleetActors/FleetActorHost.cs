@@ -64,7 +64,8 @@ internal sealed class FleetActorHost(IServiceProvider services, IEnumerable<Flee
             user.GetService<IServiceProviderIsKeyedService>()?.IsKeyedService(serviceType, serviceKey) != false;
 
         private static bool IsOfAkka(Type type) =>
-            type == typeof(ActorSystem) || type.IsAssignableTo(typeof(IReadOnlyActorRegistry)) || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IRequiredActor<>));
+            type == typeof(ActorSystem) || type.IsAssignableTo(typeof(IReadOnlyActorRegistry))
+                || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IRequiredActor<>));
     }
 
     /// <summary>The Akka.Cluster role of the workers that have users' actors.</summary>
@@ -91,7 +92,8 @@ internal sealed class FleetActorHost(IServiceProvider services, IEnumerable<Flee
         }
 
         throw new TimeoutException(
-            $"This node has not become a member of the fleet's Akka.Cluster within {JoinTimeout.TotalSeconds} s. Check that it is a worker, that the fleet has a leader, and that akkaPort is open between all nodes.");
+            $"This node has not become a member of the fleet's Akka.Cluster within {JoinTimeout.TotalSeconds} s. "
+                + "Check that it is a worker, that the fleet has a leader, and that akkaPort is open between all nodes.");
     }
 
     // Managers and workers without these actors are members too, so everything is confined to one role.
@@ -152,7 +154,8 @@ internal sealed class FleetActor<TKey>(FleetActorHost host) : IFleetActor<TKey>
         ActorRegistry.For(await host.GetSystemAsync(cancellation).ConfigureAwait(false)).TryGet<TKey>(out var actor)
             ? actor
             : throw new InvalidOperationException(
-                $"No actor is registered with the key {typeof(TKey).Name}. Add one in AddFleetActors, for example with WithShardRegion<{typeof(TKey).Name}> or WithSingleton<{typeof(TKey).Name}>.");
+                $"No actor is registered with the key {typeof(TKey).Name}. "
+                    + $"Add one in AddFleetActors, for example with WithShardRegion<{typeof(TKey).Name}> or WithSingleton<{typeof(TKey).Name}>.");
 
     public async Task<TReply> AskAsync<TReply>(object message, CancellationToken cancellation = default)
     {

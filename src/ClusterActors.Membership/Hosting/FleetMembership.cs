@@ -49,7 +49,8 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
 
         async Task<ActorSystem> CreateAsync()
         {
-            var system = await member.CreateAsync(lease => MembershipActor.Props(gateway, manager, cluster, Leader, lease, node.Time), Leader, _workload).ConfigureAwait(false);
+            var system = await member.CreateAsync(
+                lease => MembershipActor.Props(gateway, manager, cluster, Leader, lease, node.Time), Leader, _workload).ConfigureAwait(false);
             if (_workload is not null && Volatile.Read(ref _hasJoined) == 0)
                 Akka.Cluster.Cluster.Get(system).RegisterOnMemberUp(() => _ = BecomeReadyAsync(MemberLease.Of(system)));
 

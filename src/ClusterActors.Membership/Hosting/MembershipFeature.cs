@@ -31,7 +31,8 @@ internal sealed class MembershipFeature : INodeFeature
                 break;
             case StartStage.Prepare when FleetActorsOf(node) is not null:
                 throw new StartupException(
-                    "AddFleetActors needs the fleet's Akka.Cluster. Set clustersSwitch = 1 and akkaMember = on. If host or clustersHost is a network address, also set security.secretFile.");
+                    "AddFleetActors needs the fleet's Akka.Cluster. Set clustersSwitch = 1 and akkaMember = on. "
+                        + "If host or clustersHost is a network address, also set security.secretFile.");
             case StartStage.Services:
                 RouteQueries(node.Get<RequestRoutes>(), _cluster, node.GetActor<GatewayActor>());
                 if (_system is not null)
@@ -45,7 +46,8 @@ internal sealed class MembershipFeature : INodeFeature
 
     /// <summary>Lets every accepted link answer queries for the live cluster.</summary>
     public static void RouteQueries(RequestRoutes routes, LivingCluster cluster, IActorRef gateway) => routes.AddHandler(
-        (connection, port) => new ClusterQueryHandler(cluster, gateway, new LinkId(connection.Id.Value), reply => connection.Output.WriteMessage(reply), port.Time));
+        (connection, port) => new ClusterQueryHandler(
+            cluster, gateway, new LinkId(connection.Id.Value), reply => connection.Output.WriteMessage(reply), port.Time));
 
     private static FleetActorHost? FleetActorsOf(NodeContext node)
     {

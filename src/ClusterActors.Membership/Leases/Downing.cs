@@ -74,11 +74,13 @@ internal sealed record Downing(string Self)
             return (RevokeOne(lease, now), []);
 
         // Without a reachable host the rooms have nowhere to go. It is then more likely that this node is the one cut off.
-        var hasHost = Members.Any(member => member.Value.IsHost && !lost.Contains(member.Key) && (member.Key == Self || HasRecentGrant(member.Value, lease, now)));
+        var hasHost = Members.Any(member =>
+            member.Value.IsHost && !lost.Contains(member.Key) && (member.Key == Self || HasRecentGrant(member.Value, lease, now)));
         return hasHost ? (this with { Members = Members.RemoveRange(lost) }, lost) : (this, []);
 
         // A member that never asks for a lease runs an older version. It gets the same time from when it became unreachable.
-        bool IsLost(WatchedMember member) => (member.IsRevoked || member.UnreachableSince is not null) && now - (member.GrantedAt ?? member.UnreachableSince) >= lease;
+        bool IsLost(WatchedMember member) =>
+            (member.IsRevoked || member.UnreachableSince is not null) && now - (member.GrantedAt ?? member.UnreachableSince) >= lease;
     }
 
     private static bool HasRecentGrant(WatchedMember member, TimeSpan lease, TimeSpan now) => now - member.GrantedAt < lease / 2;
@@ -93,7 +95,8 @@ internal sealed record Downing(string Self)
         if (now - RevokedAt < limit || !Members.Values.Any(member => now - member.UnreachableSince >= limit))
             return this;
         var involved = Members
-            .Where(member => member.Key != Self && HasRecentGrant(member.Value, lease, now) && (member.Value.Suspects > 0 || member.Value.UnreachableSince is not null))
+            .Where(member => member.Key != Self && HasRecentGrant(member.Value, lease, now)
+                && (member.Value.Suspects > 0 || member.Value.UnreachableSince is not null))
             .OrderByDescending(member => member.Value.Suspects)
             .ThenByDescending(member => member.Value.Order)
             .Select(member => member.Key);

@@ -258,7 +258,8 @@ internal sealed class LeaseActor : UntypedActor, IWithTimers
         {
             _warnAt = null;
             _log.Warning(
-                "This node has no lease yet, so it runs no rooms or actors. The fleet needs a leader that runs version 0.7 or later with akkaMember = on, and whose akkaPort is reachable");
+                "This node has no lease yet, so it runs no rooms or actors. "
+                    + "The fleet needs a leader that runs version 0.7 or later with akkaMember = on, and whose akkaPort is reachable");
         }
     }
 

@@ -85,7 +85,8 @@ internal sealed class DevFront(DevLayout layout, DevOptions options, OperatorCon
     private async Task ForwardAsync(HttpContext http)
     {
         // The balancer sets the port. The empty transformer keeps the Host header, so that redirects lead back to this address.
-        var error = await http.RequestServices.GetRequiredService<IHttpForwarder>().SendAsync(http, $"http://{DevLayout.Host}/", _balancer, Forwarding, HttpTransformer.Empty);
+        var error = await http.RequestServices.GetRequiredService<IHttpForwarder>()
+            .SendAsync(http, $"http://{DevLayout.Host}/", _balancer, Forwarding, HttpTransformer.Empty);
         if (error == ForwarderError.Request && !http.Response.HasStarted)
             await http.Response.WriteAsync($"No instance of the application replied: {http.GetForwarderErrorFeature()?.Exception?.Message}");
     }

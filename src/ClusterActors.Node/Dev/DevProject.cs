@@ -23,7 +23,8 @@ internal sealed record DevProject(string Folder, string Assembly)
 
         // Without a target, MSBuild only evaluates the properties. Build servers would outlive this command.
         string[] verb = builds ? ["build", "--disable-build-servers", "-target:Build", "-verbosity:quiet"] : ["msbuild"];
-        using var build = Start(new ProcessStartInfo("dotnet", [.. verb, file, "-nologo", "-getProperty:TargetPath,OutputType", $"-getResultOutputFile:{result}"])
+        using var build = Start(new ProcessStartInfo(
+            "dotnet", [.. verb, file, "-nologo", "-getProperty:TargetPath,OutputType", $"-getResultOutputFile:{result}"])
         {
             // The project's global.json selects the SDK.
             WorkingDirectory = Path.GetDirectoryName(file),
@@ -49,7 +50,8 @@ internal sealed record DevProject(string Folder, string Assembly)
         return Array.FindAll(files, file => Path.GetExtension(file) is ".csproj" or ".fsproj" or ".vbproj") switch
         {
             [var only] => Path.GetFullPath(only),
-            [] => throw new DevException(ExitCodes.Configuration, $"--project '{path}' is not a project. Give a project file, or the directory that contains it."),
+            [] => throw new DevException(
+                ExitCodes.Configuration, $"--project '{path}' is not a project. Give a project file, or the directory that contains it."),
             _ => throw new DevException(ExitCodes.Configuration, $"--project '{path}' contains several projects. Give the file of one."),
         };
     }
@@ -97,7 +99,9 @@ internal sealed partial record DevInstance(DevProject Project, int Port)
 
     public ProcessStartInfo StartInfo(IEnumerable<string> sets)
     {
-        var start = CanStop ? new ProcessStartInfo("/bin/sh", ["-c", StopOnInput, "sh", "dotnet", Project.Assembly]) : new ProcessStartInfo("dotnet", [Project.Assembly]);
+        var start = CanStop
+            ? new ProcessStartInfo("/bin/sh", ["-c", StopOnInput, "sh", "dotnet", Project.Assembly])
+            : new ProcessStartInfo("dotnet", [Project.Assembly]);
         start.WorkingDirectory = Project.Folder;
         foreach (var (key, value) in Configuration(sets, "__"))
             start.Environment[key] = value;

@@ -149,5 +149,6 @@ internal static class ReadmitCommand
 
     private static string DescribeUnknownVoter(IReadOnlyList<VoterView> voters, string name) => voters.Count == 0
         ? "The manager reports no voters."
-        : $"Unknown voter {name}. The voters are {string.Join(", ", voters.Select(voter => voter.Node is { } node ? $"{node} ({voter.Address})" : voter.Address))}.";
+        : $"Unknown voter {name}. "
+            + $"The voters are {string.Join(", ", voters.Select(voter => voter.Node is { } node ? $"{node} ({voter.Address})" : voter.Address))}.";
 }

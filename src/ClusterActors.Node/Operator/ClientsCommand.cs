@@ -38,7 +38,13 @@ internal static class ClientsCommand
             await using var client = options.Client(parsed, console);
             var which = new ClientFilter { Address = parsed.GetValue(filter.Address), User = parsed.GetValue(filter.User) };
             return await ShowAsync(
-                client, console, parsed.GetValue(node)!, new ServerCommand.ListClients(which, parsed.GetValue(before), parsed.GetValue(count)), "", parsed.GetValue(options.Json), cancellation);
+                client,
+                console,
+                parsed.GetValue(node)!,
+                new ServerCommand.ListClients(which, parsed.GetValue(before), parsed.GetValue(count)),
+                "",
+                parsed.GetValue(options.Json),
+                cancellation);
         });
         return command;
     }
@@ -77,7 +83,8 @@ internal static class ClientsCommand
             var which = new ClientFilter { Id = parsed.GetValue(id), Address = parsed.GetValue(filter.Address), User = parsed.GetValue(filter.User) };
             return parsed.GetValue(dryRun)
                 ? await ShowAsync(client, console, name, new ServerCommand.ListClients(which), " would be disconnected", json, cancellation)
-                : await CommandCommand.RunOneAsync(client, console, name, new ServerCommand.Disconnect(which, parsed.GetValue(reason)), null, json, cancellation);
+                : await CommandCommand.RunOneAsync(
+                    client, console, name, new ServerCommand.Disconnect(which, parsed.GetValue(reason)), null, json, cancellation);
         });
         return command;
     }
@@ -158,7 +165,8 @@ internal static class ClientTable
         if (page.HasMore)
         {
             var again = new ServerCommand.ListClients(which).ToWords().Split(' ', 2) is [_, var filter] ? $" {filter}" : "";
-            parts.Add(PlainText.Show(string.Create(CultureInfo.InvariantCulture, $"Next page: clusteractors clients {node}{again} --before {page.Clients[^1].Id}")));
+            parts.Add(
+                PlainText.Show(string.Create(CultureInfo.InvariantCulture, $"Next page: clusteractors clients {node}{again} --before {page.Clients[^1].Id}")));
         }
 
         return new Rows(parts);

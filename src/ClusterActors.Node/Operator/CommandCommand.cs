@@ -121,9 +121,12 @@ internal static class CommandVerbs
     public static IEnumerable<Command> Create(Func<ServerCommand, ParseResult, CancellationToken, Task<int>> run)
     {
         yield return Counted("add-workers", "Add worker threads.", count => new ServerCommand.AddThreads(count), run);
-        yield return Counted("remove-workers", "Remove worker threads. Each thread finishes its queued work first.", count => new ServerCommand.RemoveThreads(count), run);
+        yield return Counted(
+            "remove-workers", "Remove worker threads. Each thread finishes its queued work first.", count => new ServerCommand.RemoveThreads(count), run);
         yield return Counted("add-reader-writers", "Add event loops (reader-writers).", count => new ServerCommand.AddReaderWriters(count), run);
-        yield return Counted("remove-reader-writers", "Remove event loops. Their connections move to the remaining loops.", count => new ServerCommand.RemoveReaderWriters(count), run);
+        yield return Counted(
+            "remove-reader-writers",
+            "Remove event loops. Their connections move to the remaining loops.", count => new ServerCommand.RemoveReaderWriters(count), run);
         yield return OpenPort(run);
         yield return ClosePort(run);
         yield return LogLevel(run);

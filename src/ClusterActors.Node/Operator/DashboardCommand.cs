@@ -32,7 +32,8 @@ internal static class DashboardCommand
             var page = new StandaloneDashboard(parsed.GetValue(options.Managers)!, options.Settings(parsed), console.By, console.Time);
             await page.RunAsync(
                 parsed.GetValue(port),
-                address => console.WriteLine(parsed.GetValue(options.Json) ? $"{{\"url\":\"{address}\"}}" : $"Open {address} in a browser. Press Ctrl-C to stop."),
+                address => console.WriteLine(
+                    parsed.GetValue(options.Json) ? $"{{\"url\":\"{address}\"}}" : $"Open {address} in a browser. Press Ctrl-C to stop."),
                 console.WriteError,
                 cancellation);
             return ExitCodes.Success;

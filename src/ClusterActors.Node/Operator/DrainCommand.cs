@@ -13,10 +13,14 @@ internal static class DrainCommand
     {
         var options = new OperatorOptions();
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne);
-        var wait = new Option<bool>("--wait", "-w") { Description = "Wait until the worker has no clients and no outstanding leases. After Ctrl-C, it stays drained." };
+        var wait = new Option<bool>("--wait", "-w")
+        {
+            Description = "Wait until the worker has no clients and no outstanding leases. After Ctrl-C, it stays drained.",
+        };
         var timeout = DurationOption.Create("--timeout", "Maximum time for --wait, such as 60s, 5m or 1h. Default: no limit.");
         var pace = new MoveOptions("the connected clients", hasDefault: false);
-        var command = new Command("drain", "Stop sending new clients to a worker. Its current clients stay, unless you give --over or --rate.") { node, wait, timeout };
+        var command = new Command(
+            "drain", "Stop sending new clients to a worker. Its current clients stay, unless you give --over or --rate.") { node, wait, timeout };
         pace.AddTo(command);
         options.AddTo(command, withTimeout: false);
         command.Validators.Add(result =>
@@ -55,7 +59,8 @@ internal static class DrainCommand
         return command;
     }
 
-    private static async Task<int> MoveAsync(ManagerClient client, OperatorConsole console, string node, MovePace pace, bool json, CancellationToken cancellation)
+    private static async Task<int> MoveAsync(
+        ManagerClient client, OperatorConsole console, string node, MovePace pace, bool json, CancellationToken cancellation)
     {
         var undo = $"it stays drained (undo with 'clusteractors undrain {node}')";
         if (WorkerMoves.ExplainMissingCapacity(await client.ViewAsync(cancellation), node) is { } reason)
@@ -73,7 +78,8 @@ internal static class DrainCommand
             console.WriteLine(json ? JsonLines.Of(node, progress) : CommandLines.Line(node, progress.Words, 0));
             if (progress.IsEmpty)
                 return ExitCodes.Success;
-            console.WriteError(progress.Ended is { } end ? $"{node} {end}." : $"{node} is not empty. Clients may be connecting to it without asking a manager; {undo}.");
+            console.WriteError(
+                progress.Ended is { } end ? $"{node} {end}." : $"{node} is not empty. Clients may be connecting to it without asking a manager; {undo}.");
         }
         catch (RequestRefusedException refusal) when (WorkerMoves.IsTooOld(refusal))
         {
@@ -220,7 +226,8 @@ internal static class Tally
             .AddColumn(new TableColumn("") { NoWrap = true, Padding = new Padding(0, 0, 2, 0), Alignment = Justify.Right })
             .AddColumn(new TableColumn("") { NoWrap = true, Padding = new Padding(0), Alignment = Justify.Right });
         foreach (var group in counts)
-            _ = table.AddRow(PlainText.Show(group.Key), PlainText.Show(HumanUnits.Count(group.Count())), PlainText.Show(HumanUnits.Percent(100.0 * group.Count() / all)));
+            _ = table.AddRow(
+                PlainText.Show(group.Key), PlainText.Show(HumanUnits.Count(group.Count())), PlainText.Show(HumanUnits.Percent(100.0 * group.Count() / all)));
         console.Out.Write(table);
     }
 }

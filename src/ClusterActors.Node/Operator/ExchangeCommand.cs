@@ -124,7 +124,8 @@ internal sealed class EntryRun(ManagerClient client, OperatorConsole console, bo
     {
         (false, _) => $"sent {CommandLines.Counted(done, "entry")} to {to}, transfer complete",
         (_, > 0 and var count) =>
-            $"{Bar.Of(done, count, console.Out.Profile.Capabilities.Unicode)}  {BackupNotes.Percent(done, count)} %  {HumanUnits.Count(done)} of {HumanUnits.Count(count)} entries to {to}",
+            $"{Bar.Of(done, count, console.Out.Profile.Capabilities.Unicode)}  {BackupNotes.Percent(done, count)} %  "
+                + $"{HumanUnits.Count(done)} of {HumanUnits.Count(count)} entries to {to}",
         _ => $"{HumanUnits.Count(done)} entries sent to {to}",
     };
 }

@@ -21,7 +21,8 @@ internal static class ForceAuthorityCommand
         var yes = new Option<bool>("--yes", "-y") { Description = "Skip the prompt. You confirm that all other voters are stopped." };
         var command = new Command(
             "force-authority",
-            "Replace the voters of the server given by --manager. This is a last resort after a majority of the voters is permanently lost. Stop all other voters first.")
+            "Replace the voters of the server given by --manager. This is a last resort after a majority of the voters is permanently lost. "
+                + "Stop all other voters first.")
         {
             voters,
             yes,

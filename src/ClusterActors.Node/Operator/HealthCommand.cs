@@ -88,7 +88,8 @@ internal static class HealthCommand
         using var reply = await client.GetAsync(new UriBuilder(http.Tls is null ? "http" : "https", host.ToString(), http.Port, path).Uri, cancellation);
         return reply.StatusCode == HttpStatusCode.OK
             ? null
-            : $"The node is not ready (status {(int)reply.StatusCode}): {(await reply.Content.ReadAsStringAsync(cancellation)).Trim().ReplaceLineEndings("; ")}";
+            : $"The node is not ready (status {(int)reply.StatusCode}): "
+                + $"{(await reply.Content.ReadAsStringAsync(cancellation)).Trim().ReplaceLineEndings("; ")}";
     }
 
     // The certificate names the public host, and the request stays on this machine and carries no secret.

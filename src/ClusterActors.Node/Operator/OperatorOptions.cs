@@ -38,7 +38,8 @@ internal sealed class OperatorOptions
         Description = $"File with the secret that authenticates you as an operator. Default: the file named by {SecretVariable}.",
         HelpName = "FILE",
         CustomParser = result => ReadSecret(result.Tokens[0].Value, "--secret-file", result),
-        DefaultValueFactory = result => Environment.GetEnvironmentVariable(SecretVariable) is { Length: > 0 } file ? ReadSecret(file, SecretVariable, result) : null,
+        DefaultValueFactory = result =>
+            Environment.GetEnvironmentVariable(SecretVariable) is { Length: > 0 } file ? ReadSecret(file, SecretVariable, result) : null,
     };
 
     public Option<bool> Viewer { get; } = new("--viewer") { Description = "Authenticate with a viewer secret, which gives read-only access." };

@@ -9,7 +9,11 @@ internal sealed record ProgramRow(string Node, string Role, string Release, stri
     public static IReadOnlyList<ProgramRow> Of(ViewReply view)
     {
         var workers = view.Nodes.Where(server => server.State != ServerState.Gone).Select(server => Of(
-            server.Node, server.Role, server.Report.Release, server.Report.HandlerVersion, server.State == ServerState.Unreachable ? null : server.Report.Uptime + server.LastReport));
+            server.Node,
+            server.Role,
+            server.Report.Release,
+            server.Report.HandlerVersion,
+            server.State == ServerState.Unreachable ? null : server.Report.Uptime + server.LastReport));
         var voters = view.Voters.Where(voter => voter.Node is not null && view.Nodes.All(server => server.Node != voter.Node))
             .Select(voter => Of(voter.Node!, voter.Node == view.Manager ? ServerRole.Manager : voter.Role, voter.Release, null, voter.Uptime));
         var rows = workers.Concat(voters).OrderBy(row => row.Node, StringComparer.Ordinal).ToList();

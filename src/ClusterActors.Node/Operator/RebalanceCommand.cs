@@ -24,7 +24,8 @@ internal static class RebalanceCommand
             CustomParser = result =>
             {
                 var text = result.Tokens[0].Value;
-                if (!double.TryParse(text.TrimEnd('%'), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var percent) || percent is not (>= 1 and <= 100))
+                if (!double.TryParse(text.TrimEnd('%'), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var percent)
+                    || percent is not (>= 1 and <= 100))
                     result.AddError($"--within '{text}' must be a percentage from 1% to 100%.");
                 return percent / 100;
             },
@@ -65,7 +66,13 @@ internal static class RebalanceCommand
 
     /// <summary>Executes a plan, and returns the balance afterwards. Stops the moves if it is interrupted.</summary>
     public static async Task<BalancePlan> RunAsync(
-        ManagerClient client, OperatorConsole console, BalancePlan plan, double tolerance, MovePace pace, Action<string, string> show, CancellationToken cancellation)
+        ManagerClient client,
+        OperatorConsole console,
+        BalancePlan plan,
+        double tolerance,
+        MovePace pace,
+        Action<string, string> show,
+        CancellationToken cancellation)
     {
         var moves = new WorkerMoves(client, console, show);
         try
@@ -74,7 +81,8 @@ internal static class RebalanceCommand
             foreach (var worker in plan.Workers.Where(worker => worker.Move > 0))
                 moving += await moves.StartAsync(worker.Node, new ServerCommand.MoveClients(worker.Move, milliseconds, All: false), cancellation);
             var last = await moves.FollowAsync(
-                view => BalancePlan.Of(view.Nodes, tolerance) is { Moves: 0 } now && now.Clients >= plan.Clients - (moving * (1 - ReturningShare)), cancellation);
+                view => BalancePlan.Of(view.Nodes, tolerance) is { Moves: 0 } now && now.Clients >= plan.Clients - (moving * (1 - ReturningShare)),
+                cancellation);
             return BalancePlan.Of(last.Nodes, tolerance);
         }
         catch (Exception failure) when (failure is OperationCanceledException or FleetException or OutputClosedException)
@@ -121,7 +129,10 @@ internal static class RebalanceCommand
                     writer.WriteNumber("move", move);
                     writer.WriteBoolean("final", isResult);
                 })
-                : CommandLines.Line(worker.Node, $"{CommandLines.Clients(worker.Clients)}, share {HumanUnits.Count(share)}{(move > 0 ? $", move {HumanUnits.Count(move)}" : "")}", width));
+                : CommandLines.Line(
+                    worker.Node,
+                    $"{CommandLines.Clients(worker.Clients)}, share {HumanUnits.Count(share)}{(move > 0 ? $", move {HumanUnits.Count(move)}" : "")}",
+                    width));
         }
 
         if (!json && plan is { IsBalanced: true, Workers.IsEmpty: false })

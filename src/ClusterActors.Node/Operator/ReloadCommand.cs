@@ -24,7 +24,11 @@ internal static class ReloadCommand
 
     public static Command Create(OperatorConsole console)
     {
-        var nodes = new Argument<string[]>("NODE") { Description = "Node ids, or host:port of cluster ports. Default: all nodes.", Arity = ArgumentArity.ZeroOrMore };
+        var nodes = new Argument<string[]>("NODE")
+        {
+            Description = "Node ids, or host:port of cluster ports. Default: all nodes.",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
         var dryRun = new Option<bool>("--dry-run") { Description = "Only show what would change, and which secrets each node accepts." };
         var command = new Command("reload", "Apply changed settings to running nodes, and list the changes that need a restart.") { nodes, dryRun };
         var options = new OperatorOptions();
@@ -55,10 +59,14 @@ internal static class ReloadCommand
     /// <summary>Returns the nodes to reload; <see langword="null"/> after it has reported an unknown name.</summary>
     private static async Task<Target[]?> FindAsync(ManagerClient manager, string[] names, OperatorConsole console, CancellationToken cancellation)
     {
-        var known = names.Length > 0 && names.All(name => AtAddress(name) is not null) ? [] : NodesOf(await manager.ViewAsync(0, cancellation), manager.Managers);
+        var known = names.Length > 0 && names.All(name => AtAddress(name) is not null)
+            ? []
+            : NodesOf(await manager.ViewAsync(0, cancellation), manager.Managers);
         if (names.Length == 0)
             return known;
-        var found = names.Distinct(StringComparer.Ordinal).Select(name => (Name: name, Target: Array.Find(known, node => node.Name == name) ?? AtAddress(name))).ToArray();
+        var found = names.Distinct(StringComparer.Ordinal)
+            .Select(name => (Name: name, Target: Array.Find(known, node => node.Name == name) ?? AtAddress(name)))
+            .ToArray();
         foreach (var (name, _) in found.Where(node => node.Target is null))
             console.WriteError($"The fleet has no running node named '{name}'. Its nodes are: {string.Join(", ", known.Select(node => node.Name))}.");
         return found.Any(node => node.Target is null) ? null : [.. found.Select(node => node.Target!)];
@@ -73,15 +81,19 @@ internal static class ReloadCommand
         var workers = view.Nodes
             .Where(server => server is { State: not ServerState.Gone, ClustersPort: > 0, Report.Version: not null })
             .Select(server => new Target(server.Node, new ServerAddress(server.Ip, server.ClustersPort)));
-        var voters = view.Voters.SelectMany(voter => ServerAddress.TryParse(voter.Address, out var address, out _) ? [new Target(voter.Node ?? voter.Address, address)] : Array.Empty<Target>());
-        Target[] all = [.. workers.Concat(voters).DistinctBy(node => node.Name).DistinctBy(node => node.Address).OrderBy(node => node.Name, StringComparer.Ordinal)];
+        var voters = view.Voters.SelectMany(voter =>
+            ServerAddress.TryParse(voter.Address, out var address, out _) ? [new Target(voter.Node ?? voter.Address, address)] : Array.Empty<Target>());
+        Target[] all =
+            [.. workers.Concat(voters).DistinctBy(node => node.Name).DistinctBy(node => node.Address).OrderBy(node => node.Name, StringComparer.Ordinal)];
         return all.Length > 0 ? all : [.. managers.Select(address => new Target(address.ToString(), address))];
     }
 
-    private static async Task<Target[]> AskAsync(Target[] targets, ReloadRequest request, ClientSettings settings, TimeProvider time, CancellationToken cancellation)
+    private static async Task<Target[]> AskAsync(
+        Target[] targets, ReloadRequest request, ClientSettings settings, TimeProvider time, CancellationToken cancellation)
     {
         var asked = new Target[targets.Length];
-        await Parallel.ForAsync(0, targets.Length, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrent, CancellationToken = cancellation }, async (index, stop) =>
+        await Parallel.ForAsync(0, targets.Length, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrent, CancellationToken = cancellation }, async (
+            index, stop) =>
             asked[index] = targets[index].Failure is null ? await AskAsync(targets[index], request, settings, time, stop) : targets[index]);
 
         // One node can have several addresses.

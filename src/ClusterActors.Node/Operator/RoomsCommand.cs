@@ -89,7 +89,8 @@ internal static class RoomsCommand
 
     private static int List(OperatorConsole console, RoomsRequest request, RoomsView view, bool json)
     {
-        var rows = view.Workers.SelectMany(worker => worker.Types, (worker, figures) => (worker.Node, Figures: figures)).OrderBy(row => row.Figures.Type, StringComparer.Ordinal).ToList();
+        var rows = view.Workers.SelectMany(worker => worker.Types, (worker, figures) => (worker.Node, Figures: figures))
+            .OrderBy(row => row.Figures.Type, StringComparer.Ordinal).ToList();
         if (request.Type is not null && rows.Count == 0)
             return ReportUnknownType(console, request);
         if (json)
@@ -105,7 +106,9 @@ internal static class RoomsCommand
         }
 
         var live = rows.Sum(row => row.Figures.Live);
-        console.WriteLine($"running rooms: {HumanUnits.Count(live)}  overdue alarms: {HumanUnits.Count(view.Workers.Sum(worker => worker.OverdueAlarms))}  coordinator: {view.Coordinator}");
+        console.WriteLine(
+            $"running rooms: {HumanUnits.Count(live)}  overdue alarms: {HumanUnits.Count(view.Workers.Sum(worker => worker.OverdueAlarms))}  coordinator: "
+                + $"{view.Coordinator}");
         foreach (var worker in view.Workers.Where(worker => !worker.HasLease))
             console.WriteLine($"{worker.Node} has no lease from the leader and runs no rooms.");
         foreach (var worker in view.Workers.Where(worker => worker.Problem is not null))
@@ -140,7 +143,15 @@ internal static class RoomsCommand
         if (json)
         {
             var due = new JsonObject(alarms.Select(alarm => KeyValuePair.Create(alarm.Key, (JsonNode?)alarm.Value)));
-            var room = new JsonObject { ["type"] = request.Type, ["id"] = request.Id, ["node"] = worker, ["state"] = state, ["alarms"] = due, ["problem"] = view.Stored?.Problem };
+            var room = new JsonObject
+            {
+                ["type"] = request.Type,
+                ["id"] = request.Id,
+                ["node"] = worker,
+                ["state"] = state,
+                ["alarms"] = due,
+                ["problem"] = view.Stored?.Problem,
+            };
             (room["subscriberCount"], room["subscribers"]) = (view.Subscribers?.Count, JsonSerializer.SerializeToNode(view.Subscribers?.First ?? [], Web));
             (room["waitingCount"], room["waiting"]) = (calls.WaitingCount, JsonSerializer.SerializeToNode(calls.Waiting, Web));
             (room["setAsideCount"], room["setAside"]) = (calls.SetAsideCount, JsonSerializer.SerializeToNode(calls.SetAside, Web));
@@ -148,12 +159,14 @@ internal static class RoomsCommand
         }
         else
         {
-            console.WriteLine($"{request.Type}/{request.Id}  {(worker is null ? "not running (it starts with its next call or alarm)" : $"running on {worker}")}");
+            console.WriteLine(
+                $"{request.Type}/{request.Id}  {(worker is null ? "not running (it starts with its next call or alarm)" : $"running on {worker}")}");
             foreach (var (name, due) in alarms)
                 console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"alarm {name} is due at {due.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC"));
             foreach (var line in Describe(view.Subscribers).Concat(Describe(calls)))
                 console.WriteLine(line);
-            foreach (var line in (state?.ToJsonString(Indented) ?? (view.Stored?.Problem is null ? "no saved state" : "")).Split('\n', StringSplitOptions.RemoveEmptyEntries))
+            foreach (var line in (state?.ToJsonString(Indented) ?? (view.Stored?.Problem is null ? "no saved state" : "")).Split(
+                '\n', StringSplitOptions.RemoveEmptyEntries))
                 console.WriteLine(line.TrimEnd('\r'));
         }
 

@@ -63,7 +63,8 @@ internal sealed class SendCommand(OperatorConsole console)
         (_, _, null) when parsed.GetValue(_hub) is null => "Specify the text to send.",
 
         // A mistyped option would otherwise be sent to the clients.
-        (_, _, ['-', '-', ..] text) when parsed.Tokens.All(token => token.Value != "--") => $"'{text}' is not an option. To send it as a text, write -- before it.",
+        (_, _, ['-', '-', ..] text) when parsed.Tokens.All(token => token.Value != "--") =>
+            $"'{text}' is not an option. To send it as a text, write -- before it.",
         _ => null,
     };
 
@@ -88,7 +89,8 @@ internal sealed class SendCommand(OperatorConsole console)
     {
         console.WriteLine(json ? Encoding.UTF8.GetString(PushJson.Write(result)) : request.Action == PushAction.Send ? "Sent." : "Disconnected.");
         if (!result.IsConfirmed)
-            console.WriteError($"These workers have not confirmed, so their clients may be affected later or not at all: {string.Join(", ", result.Unconfirmed)}.");
+            console.WriteError(
+                $"These workers have not confirmed, so their clients may be affected later or not at all: {string.Join(", ", result.Unconfirmed)}.");
     }
 
     private void Show(Presence presence, bool json)

@@ -85,7 +85,8 @@ internal sealed record ServerRow
         Age = HumanUnits.Unknown,
     };
 
-    private static string WordOf(ServerView server) => server is { State: ServerState.Draining, Report.NotReady: true } ? "not ready" : server.State.ToString().ToLowerInvariant();
+    private static string WordOf(ServerView server) =>
+        server is { State: ServerState.Draining, Report.NotReady: true } ? "not ready" : server.State.ToString().ToLowerInvariant();
 
     private static ServerRow Of(ServerView server, bool unicode)
     {
@@ -144,7 +145,10 @@ internal sealed record ServerRow
         };
         var ip = PlainText.Of(server.Ip);
         var host = ip.Contains(':', StringComparison.Ordinal) ? $"[{ip}]:" : $"{ip}:";
-        return host + (ports.Count == 0 ? HumanUnits.Unknown : string.Join($",\n{new string(' ', host.Length)}", Ranges(ports).Chunk(PartsPerLine).Select(parts => string.Join(',', parts))));
+        return host
+            + (ports.Count == 0
+                ? HumanUnits.Unknown
+                : string.Join($",\n{new string(' ', host.Length)}", Ranges(ports).Chunk(PartsPerLine).Select(parts => string.Join(',', parts))));
     }
 
     /// <summary>Formats ports in order, with three or more consecutive ones as <c>9090-9094</c>.</summary>

@@ -68,7 +68,8 @@ internal static class StatusCommand
         var view = status.View;
         List<IRenderable> parts = [StatusTable.Of(view, console.Out.Profile.Width, console.Out.Profile.Capabilities.Unicode)];
         if (status.Unserved is { Count: > 0 } unserved)
-            parts.AddRange([Text.Empty, .. StoreNotes.Of(unserved, StoreNotes.WhyUnserved).Select(note => PlainText.Show($"NOT SERVED {note}", new Style(Color.Red)))]);
+            parts.AddRange(
+                [Text.Empty, .. StoreNotes.Of(unserved, StoreNotes.WhyUnserved).Select(note => PlainText.Show($"NOT SERVED {note}", new Style(Color.Red)))]);
 
         // The headline already says that there is no leader.
         if (status.DataWarning is { } warning && !string.IsNullOrEmpty(view.Authority))

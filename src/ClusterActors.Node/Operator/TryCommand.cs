@@ -12,7 +12,11 @@ internal static class TryCommand
     {
         var options = new OperatorOptions();
         var request = new RequestOptions();
-        var line = new Argument<string>("LINE") { Description = "Text to send. The default asks the built-in handler 'store' or 'data' for a few keys.", DefaultValueFactory = _ => "op=list&limit=3" };
+        var line = new Argument<string>("LINE")
+        {
+            Description = "Text to send. The default asks the built-in handler 'store' or 'data' for a few keys.",
+            DefaultValueFactory = _ => "op=list&limit=3",
+        };
         var token = new Option<string>("--token") { Description = "Token to authenticate with, if the worker requires one (tokens.keys).", HelpName = "TOKEN" };
         token.Validators.Add(result =>
         {
@@ -103,7 +107,9 @@ internal sealed class WorkerTrial(FleetClient fleet, TimeSpan timeout, TimeProvi
         {
             throw new WorkerUnreachableException(
                 worker.Allocation.Worker,
-                string.Create(CultureInfo.InvariantCulture, $"accepted the message but did not reply within {timeout.TotalSeconds:0.##} s (its handler may not reply to this message)"));
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"accepted the message but did not reply within {timeout.TotalSeconds:0.##} s (its handler may not reply to this message)"));
         }
         finally
         {

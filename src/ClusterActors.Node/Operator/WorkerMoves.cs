@@ -85,7 +85,8 @@ internal sealed class WorkerMoves(ManagerClient client, OperatorConsole console,
             {
                 // A report that is older than the command says nothing about it.
                 var view = await client.ViewAsync(cancellation);
-                var workers = view.Nodes.Where(server => _started.Contains(server.Node) && server.State is not (ServerState.Gone or ServerState.Unreachable)).ToList();
+                var workers = view.Nodes.Where(server => _started.Contains(server.Node) && server.State is not (ServerState.Gone or ServerState.Unreachable))
+                    .ToList();
                 var moving = workers.Where(server => server.Report.Moving > 0).ToList();
                 var isFresh = workers.TrueForAll(server => server.LastReport <= asked.TotalMilliseconds);
                 if (moving.Count == 0 && ((isFresh && isSettled(view)) || asked - movingAt >= SettleTimeout))

@@ -44,7 +44,9 @@ internal static class Banner
     internal static bool IsOnPath(string program, string searchPath)
     {
         var name = OperatingSystem.IsWindows() ? $"{ProgramName}.exe" : ProgramName;
-        var found = searchPath.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries).Select(folder => new FileInfo(Path.Combine(folder, name))).FirstOrDefault(file => file.Exists);
+        var found = searchPath.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
+            .Select(folder => new FileInfo(Path.Combine(folder, name)))
+            .FirstOrDefault(file => file.Exists);
         return found is not null && (found.LinkTarget is { } target ? Path.GetFullPath(target, found.DirectoryName!) : found.FullName) == program;
     }
 

@@ -113,7 +113,8 @@ internal static class NodeLifecycle
         if (settings.RunsWorker && !BusinessHandlers.IsBuiltIn(settings.Worker.Handler) && !Cultures.AreAvailable)
         {
             system.Log.Info(
-                "The handler has only the invariant culture, because ICU is not installed or DOTNET_SYSTEM_GLOBALIZATION_INVARIANT is set. Some libraries need cultures, such as the SQL Server driver.");
+                "The handler has only the invariant culture, because ICU is not installed or DOTNET_SYSTEM_GLOBALIZATION_INVARIANT is set. "
+                    + "Some libraries need cultures, such as the SQL Server driver.");
         }
 
         if (isFirst && !settings.Log.IsJson)

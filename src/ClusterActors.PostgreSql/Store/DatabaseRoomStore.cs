@@ -15,10 +15,12 @@ internal sealed class DatabaseRoomStore(FleetDatabase database, StorePoller poll
 {
     private readonly RoomTables _tables = new(database.Schema);
 
-    public Task ProbeAsync(int number, CancellationToken cancellation) => poller.Problem is { } problem ? Task.FromException(Unavailable(problem)) : Task.CompletedTask;
+    public Task ProbeAsync(int number, CancellationToken cancellation) =>
+        poller.Problem is { } problem ? Task.FromException(Unavailable(problem)) : Task.CompletedTask;
 
     /// <remarks>It can miss an entry that was added in the last second. The scanners' passes overlap by more than that.</remarks>
-    public override Task<IReadOnlyList<AlarmEntry>> ListAlarmsAsync(int shard, (long Due, long Token) after, long until, int limit, CancellationToken cancellation) =>
+    public override Task<IReadOnlyList<AlarmEntry>> ListAlarmsAsync(
+        int shard, (long Due, long Token) after, long until, int limit, CancellationToken cancellation) =>
         poller.FirstAlarmOf(shard) > until ? Task.FromResult<IReadOnlyList<AlarmEntry>>([]) : base.ListAlarmsAsync(shard, after, until, limit, cancellation);
 
     /// <summary>Serves a get or a put of <c>backup import</c> for a key with which an export file names a room or an alarm.</summary>
@@ -29,7 +31,8 @@ internal sealed class DatabaseRoomStore(FleetDatabase database, StorePoller poll
             return null;
         var key = Encoding.UTF8.GetString(request.Key.Span);
         return FleetRoomStore.RoomOf(key) is { } room ? ImportAsync(request, room)
-            : FleetRoomStore.AlarmOf(key, request.Operation == StoreOperation.Put ? Encoding.UTF8.GetString(request.Value.Span) : "/") is { } alarm ? ImportAsync(request, alarm)
+            : FleetRoomStore.AlarmOf(key, request.Operation == StoreOperation.Put ? Encoding.UTF8.GetString(request.Value.Span) : "/") is { } alarm ?
+                ImportAsync(request, alarm)
             : null;
     }
 

@@ -65,7 +65,8 @@ internal sealed class DatabaseStore : IDatabaseStore
     {
         try
         {
-            await using var command = _database.Data.CreateCommand($"UPDATE {_database.Schema}.clusteractors_store_clock SET backed_up_at = now() WHERE id = 1");
+            await using var command = _database.Data.CreateCommand(
+                $"UPDATE {_database.Schema}.clusteractors_store_clock SET backed_up_at = now() WHERE id = 1");
             await command.ExecuteScalarAsync().ConfigureAwait(false);
             Poller.WakeUp();
             return null;

@@ -43,7 +43,8 @@ internal sealed class DatabaseStoreFeature : INodeFeature
     private static void Open(NodeContext node, FleetDatabase database)
     {
         using var logs = new NodeLoggerProvider(node.System, typeof(DatabaseRoomStore));
-        var store = new DatabaseStore(database, node.Get<StoreRouter>().Actor, PartLogger.Of(node.System, typeof(DatabaseStore)), logs.CreateLogger(nameof(DatabaseRoomStore)));
+        var store = new DatabaseStore(
+            database, node.Get<StoreRouter>().Actor, PartLogger.Of(node.System, typeof(DatabaseStore)), logs.CreateLogger(nameof(DatabaseRoomStore)));
         node.Add<IDatabaseStore>(store);
         node.Add<IBuiltInRoomStore>(store.Rooms);
         node.System.RegisterOnTermination(store.Dispose);

@@ -61,7 +61,8 @@ internal sealed class ExportActor(FleetDatabase database, string node) : Untyped
                 received.Taken();
                 break;
             case Page page:
-                page.Link.Tell(page.Entries is { } entries ? new PeerLinkCommands.Send(entries) : new PeerLinkCommands.Close($"PostgreSQL: {Describe(page.Failure!)}"));
+                page.Link.Tell(
+                    page.Entries is { } entries ? new PeerLinkCommands.Send(entries) : new PeerLinkCommands.Close($"PostgreSQL: {Describe(page.Failure!)}"));
                 break;
             case Terminated:
                 End();
@@ -78,7 +79,8 @@ internal sealed class ExportActor(FleetDatabase database, string node) : Untyped
     {
         try
         {
-            return new Page(link, await pages.MoveNextAsync().ConfigureAwait(false) ? pages.Current : new(FetchKind.Entries, default, HasMore: false, default), null);
+            return new Page(
+                link, await pages.MoveNextAsync().ConfigureAwait(false) ? pages.Current : new(FetchKind.Entries, default, HasMore: false, default), null);
         }
         catch (Exception failure)
         {
@@ -119,6 +121,7 @@ internal sealed class ExportActor(FleetDatabase database, string node) : Untyped
 
         // An import gives every entry a new version.
         static void Write(ArrayBufferWriter<byte> page, byte[] key, byte[] value, long expiry) =>
-            RecordWriter.Write(page, new LogRecord { Point = new LogPoint(new LogTerm(1, 1), 1), Operation = RecordOperation.Put, Expiry = expiry, Key = key, Value = value });
+            RecordWriter.Write(
+                page, new LogRecord { Point = new LogPoint(new LogTerm(1, 1), 1), Operation = RecordOperation.Put, Expiry = expiry, Key = key, Value = value });
     }
 }

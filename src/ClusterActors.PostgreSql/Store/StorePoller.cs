@@ -154,7 +154,8 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
                 log.Info("PostgreSQL is available again");
             hasWarned = _problem is not null && hadFailed;
             polled(_problem);
-            ids.ForEach(id => respond(_problem is { } problem ? StoreResponse.Failed(id, StoreStatus.Retry, problem) : new StoreResponse(id, StoreStatus.Done)));
+            ids.ForEach(id => respond(
+                _problem is { } problem ? StoreResponse.Failed(id, StoreStatus.Retry, problem) : new StoreResponse(id, StoreStatus.Done)));
             await PauseAsync(pause).ConfigureAwait(false);
         }
     }
@@ -277,7 +278,12 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         while (await rows.ReadAsync().ConfigureAwait(false))
         {
             var status = rows.GetString(0) switch { "remove" => StoreStatus.WasRemoved, "expire" => StoreStatus.HasExpired, _ => StoreStatus.WasPut };
-            notices.Add(new StoreResponse(0, status) { Version = ToVersion(rows.GetInt64(1)), Key = rows.GetFieldValue<byte[]>(2), Value = rows.GetFieldValue<byte[]>(3) });
+            notices.Add(new StoreResponse(0, status)
+            {
+                Version = ToVersion(rows.GetInt64(1)),
+                Key = rows.GetFieldValue<byte[]>(2),
+                Value = rows.GetFieldValue<byte[]>(3),
+            });
         }
 
         return notices;

@@ -23,7 +23,9 @@ internal static class StoreRows
 
     /// <summary>Returns the column's value for a version, or -1 if no entry can have it.</summary>
     public static long ToColumn(EntryVersion version) =>
-        version is { Ownership: > 0 and < long.MaxValue / PerSecond, Start: 0, Sequence: >= 0 and < PerSecond } ? (version.Ownership * PerSecond) + version.Sequence : -1;
+        version is { Ownership: > 0 and < long.MaxValue / PerSecond, Start: 0, Sequence: >= 0 and < PerSecond }
+            ? (version.Ownership * PerSecond) + version.Sequence
+            : -1;
 
     public static NpgsqlParameter<T> Value<T>(T value) => new() { TypedValue = value };
 

@@ -23,7 +23,8 @@ internal sealed class StoreWriter : IDisposable
     // Beyond Npgsql's timeouts, unless the application has changed them.
     private static readonly TimeSpan AbandonAfter = TimeSpan.FromSeconds(30);
 
-    private readonly Channel<StoreRequest> _waiting = Channel.CreateBounded<StoreRequest>(new BoundedChannelOptions(StoreRouter.MaxCalls) { SingleReader = true });
+    private readonly Channel<StoreRequest> _waiting = Channel.CreateBounded<StoreRequest>(
+        new BoundedChannelOptions(StoreRouter.MaxCalls) { SingleReader = true });
     private readonly FleetDatabase _database;
     private readonly Action<StoreResponse> _respond;
     private readonly ILoggingAdapter _log;
@@ -82,7 +83,8 @@ internal sealed class StoreWriter : IDisposable
         "done" => new StoreResponse(write.Id, StoreStatus.Done) { Version = ToVersion(row.GetInt64(1)), Number = row.GetInt64(2) },
         "conflict" => new StoreResponse(write.Id, StoreStatus.Conflict) { Version = row.IsDBNull(1) ? null : ToVersion(row.GetInt64(1)) },
         "missing" => new StoreResponse(write.Id, StoreStatus.NotFound),
-        "overflow" => StoreResponse.Failed(write.Id, StoreStatus.Invalid, FormattableString.Invariant($"the sum of {row.GetInt64(2)} and {write.Number} is not a 64-bit integer")),
+        "overflow" => StoreResponse.Failed(
+            write.Id, StoreStatus.Invalid, FormattableString.Invariant($"the sum of {row.GetInt64(2)} and {write.Number} is not a 64-bit integer")),
         _ => StoreResponse.Failed(write.Id, StoreStatus.Invalid, "its value is not a 64-bit integer"),
     };
 

@@ -120,7 +120,8 @@ public sealed record AccessKey(SharedSecret Secret, AccessScope Scope, string No
         ArgumentNullException.ThrowIfNull(sent);
         ArgumentNullException.ThrowIfNull(challenge);
         proof = null;
-        var (own, listener) = (AccessProof.DialerText(Scope, sent.Key, challenge.Nonce, Node, binding), AccessProof.ListenerText(sent.Key, challenge.Nonce, binding));
+        var (own, listener) = (AccessProof.DialerText(Scope, sent.Key, challenge.Nonce, Node, binding), AccessProof.ListenerText(
+            sent.Key, challenge.Nonce, binding));
         string[] given = [challenge.Proof, challenge.SecondProof ?? ""];
         if (Secrets.FirstOrDefault(secret => given.Any(each => AccessProof.AreEqual(each, secret.Sign(listener)))) is not { } common)
             return null;

@@ -189,7 +189,8 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
                 continue;
             var id = BackupWireNames.ToName(value);
             if (id is null)
-                return (null, $"{(isOrigin ? "origin" : "node")} {Wording.Quote(value)} must be a node id: 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
+                return (null, $"{(isOrigin ? "origin" : "node")} {Wording.Quote(value)} must be a node id: "
+                    + $"1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
             (origin, node) = isOrigin ? (id, node) : (origin, id);
         }
 

@@ -21,7 +21,8 @@ public sealed class BackupMessageReader
     /// <param name="message">The message, if it is valid.</param>
     /// <param name="reason">The error otherwise. Close the link with <see cref="Frames.CloseCode.ProtocolError"/>.</param>
     /// <returns><see cref="ReadStatus.Done"/> or <see cref="ReadStatus.Violation"/>.</returns>
-    public ReadStatus Read(ReadOnlySpan<byte> payload, out BackupMessage? message, out string? reason) => Read(payload, isShared: false, out message, out _, out reason);
+    public ReadStatus Read(ReadOnlySpan<byte> payload, out BackupMessage? message, out string? reason) =>
+        Read(payload, isShared: false, out message, out _, out reason);
 
     /// <summary>Reads a message that begins with its channel if the link is a shared one.</summary>
     internal ReadStatus Read(ReadOnlySpan<byte> payload, bool isShared, out BackupMessage? message, out long channel, out string? reason)
@@ -48,7 +49,8 @@ public sealed class BackupMessageReader
         parameters = body = default;
         var end = payload[..Math.Min(payload.Length, BackupMessage.MaxLineBytes)].IndexOf((byte)'\n');
         if (end < CheckBytes || !payload[(end - CheckBytes)..end].StartsWith(Check))
-            return $"a backup message must begin with a line of parameters that ends in {System.Text.Encoding.ASCII.GetString(Check)[1..]}, not with {Wording.Quote(payload)}";
+            return $"a backup message must begin with a line of parameters that ends in {System.Text.Encoding.ASCII.GetString(Check)[1..]}, "
+                + $"not with {Wording.Quote(payload)}";
         parameters = payload[..(end - CheckBytes)];
         body = payload[(end + 1)..];
         var sum = Crc32C.Of(parameters, body);

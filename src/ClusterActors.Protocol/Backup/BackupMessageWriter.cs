@@ -38,7 +38,8 @@ public sealed class BackupMessageWriter
         if (_line.WrittenCount > BackupMessage.MaxLineBytes || body.Length > BackupMessage.MaxBodyBytes)
         {
             throw new ArgumentException(
-                $"A backup message may have at most {BackupMessage.MaxLineBytes} bytes of parameters and {BackupMessage.MaxBodyBytes} of records, not {_line.WrittenCount} and {body.Length}.",
+                $"A backup message may have at most {BackupMessage.MaxLineBytes} bytes of parameters and {BackupMessage.MaxBodyBytes} of records, "
+                    + $"not {_line.WrittenCount} and {body.Length}.",
                 nameof(message));
         }
 

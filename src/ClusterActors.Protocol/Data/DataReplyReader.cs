@@ -89,7 +89,8 @@ public static class DataReplyReader
         else if (!given.TryGetValue("key", out var key) || !TryReadVersion(given.GetValueOrDefault("version", ""), out var version))
             reason = "an event must have key and version";
         else
-            return new DataPush(kind, key, version, body ?? Encoding.UTF8.GetBytes(given.GetValueOrDefault("value", ""))) { Origin = given.GetValueOrDefault("origin") };
+            return new DataPush(
+                kind, key, version, body ?? Encoding.UTF8.GetBytes(given.GetValueOrDefault("value", ""))) { Origin = given.GetValueOrDefault("origin") };
         return null;
     }
 
@@ -97,7 +98,9 @@ public static class DataReplyReader
     {
         var isPrefix = !given.TryGetValue("key", out var name) && given.TryGetValue("prefix", out name);
         reason = name is null ? "a reset must have key or prefix" : null;
-        return name is null ? null : new DataPush(DataChangeKind.Reset, name, default, default) { IsPrefix = isPrefix, Interruption = given.GetValueOrDefault("interruption") };
+        return name is null
+            ? null
+            : new DataPush(DataChangeKind.Reset, name, default, default) { IsPrefix = isPrefix, Interruption = given.GetValueOrDefault("interruption") };
     }
 
     private static bool TryReadVersion(string text, out EntryVersion version) =>

@@ -127,7 +127,8 @@ public ref struct DataRequest
 
         Operation = DataWireNames.ToOperation(given.Op.Bytes);
         if (Operation == DataOperation.None)
-            Failure = new DataFailure(DataCode.UnknownAction, $"op {Wording.Quote(given.Op.Bytes)} is not known here; it must be one of {DataWireNames.Operations}");
+            Failure = new DataFailure(
+                DataCode.UnknownAction, $"op {Wording.Quote(given.Op.Bytes)} is not known here; it must be one of {DataWireNames.Operations}");
         else if (Operation != DataOperation.Put && !body.Bytes.IsEmpty)
             Fail($"{DataWireNames.Of(Operation)} takes no value, but {body.Bytes.Length} bytes follow the line feed");
         else

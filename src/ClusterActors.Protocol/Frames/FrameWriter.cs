@@ -98,7 +98,8 @@ public static class FrameWriter
     public static int WriteHeader(Span<byte> destination, in FrameHeader header)
     {
         if (header.IsControl && (!header.Fin || header.PayloadLength > 125))
-            throw new ArgumentException($"A {header.Opcode} frame must be unfragmented and have at most 125 bytes; this one has {header.PayloadLength}.", nameof(header));
+            throw new ArgumentException(
+                $"A {header.Opcode} frame must be unfragmented and have at most 125 bytes; this one has {header.PayloadLength}.", nameof(header));
 
         destination[0] = (byte)((header.Fin ? 0x80 : 0) | (int)header.Opcode);
         var mask = header.MaskingKey.HasValue ? 0x80 : 0;

@@ -12,7 +12,8 @@ public static class ReconnectHint
     private const uint MaxMilliseconds = 60_000;
 
     /// <summary>Returns a close reason that asks the client to reconnect at a random time within a period.</summary>
-    public static string Append(string reason, TimeSpan within) => string.Create(CultureInfo.InvariantCulture, $"{reason}{Mark}{(long)within.TotalMilliseconds}");
+    public static string Append(string reason, TimeSpan within) =>
+        string.Create(CultureInfo.InvariantCulture, $"{reason}{Mark}{(long)within.TotalMilliseconds}");
 
     /// <summary>Returns the period of a close frame, at most a minute, or <see langword="null"/> if it has none.</summary>
     public static TimeSpan? Read(int code, string? reason) =>

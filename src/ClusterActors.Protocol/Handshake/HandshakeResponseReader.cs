@@ -48,7 +48,9 @@ public static class HandshakeResponseReader
         {
             status = lines.ReadProtocol([sent.Protocol], out var isProtocol, out var protocol);
             if (isProtocol && status == ReadStatus.Done)
-                return accepted ? Complete(parsed with { Protocol = protocol! }, sent, out response) : lines.Refuse("there is no Accept line; it must precede Protocol");
+                return accepted
+                    ? Complete(parsed with { Protocol = protocol! }, sent, out response)
+                    : lines.Refuse("there is no Accept line; it must precede Protocol");
             if (isProtocol)
                 return status;
 

@@ -163,7 +163,8 @@ public static class Heartbeat
     public static bool TryRead(ReadOnlySpan<byte> payload, out TimeSpan spread)
     {
         spread = default;
-        if (!payload.StartsWith(Prefix) || !Utf8Parser.TryParse(payload[Prefix.Length..], out uint milliseconds, out var length) || length != payload.Length - Prefix.Length)
+        if (!payload.StartsWith(Prefix) || !Utf8Parser.TryParse(payload[Prefix.Length..], out uint milliseconds, out var length)
+            || length != payload.Length - Prefix.Length)
             return false;
         spread = TimeSpan.FromMilliseconds(Math.Min(milliseconds, MaxSpread.TotalMilliseconds));
         return true;

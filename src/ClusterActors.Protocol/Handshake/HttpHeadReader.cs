@@ -213,7 +213,8 @@ public sealed record PageOrigin(string Origin, string Host, bool IsForwarded)
     }
 
     /// <summary>Whether the page has the same host and port that the browser addressed.</summary>
-    public bool IsOfHost => Origin.IndexOf("://", StringComparison.Ordinal) is > 0 and var scheme && Origin[(scheme + 3)..].Equals(Host, StringComparison.OrdinalIgnoreCase);
+    public bool IsOfHost =>
+        Origin.IndexOf("://", StringComparison.Ordinal) is > 0 and var scheme && Origin[(scheme + 3)..].Equals(Host, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
     /// Whether the page has the host name that the browser addressed, on any port. Such a page has the same cookies (RFC 6265

@@ -158,7 +158,8 @@ public sealed record NegotiateRequest(string HubPath, string Query, string? Leas
     private static string? AccessTokenOf(UpgradeHeaders headers) => headers switch
     {
         { Authorization: null } => "",
-        { Origin: null, Authorization: var given } when $"{given} ".StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) => $"{given} "[Bearer.Length..].Trim(),
+        { Origin: null, Authorization: var given } when $"{given} ".StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) =>
+            $"{given} "[Bearer.Length..].Trim(),
         _ => null,
     };
 

@@ -39,9 +39,17 @@ public static class WebSocketClientHandshake
         if (request.Lease is not null && !LeaseToken.IsValid(request.Lease))
             throw new ArgumentException($"The lease must be {LeaseToken.Form}.", nameof(request));
         var lease = request.Lease is null ? "" : $"&lease={request.Lease}";
-        writer.WriteUtf8(string.Create(CultureInfo.InvariantCulture, $"GET {request.Target}{(request.Target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}heartbeat={request.HeartbeatSeconds}{lease} HTTP/1.1\r\n"));
+        writer.WriteUtf8(string.Create(
+            CultureInfo.InvariantCulture,
+            $"GET {request.Target}{(request.Target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}heartbeat={request.HeartbeatSeconds}{lease} "
+                + $"HTTP/1.1\r\n"));
         if (request.Token is { } token)
-            writer.WriteUtf8($"Authorization: Bearer {(token.Any(letter => letter is <= ' ' or >= (char)0x7f) ? throw new ArgumentException("The token must be ASCII without spaces.", nameof(request)) : token)}\r\n");
+        {
+            if (token.Any(letter => letter is <= ' ' or >= (char)0x7f))
+                throw new ArgumentException("The token must be ASCII without spaces.", nameof(request));
+            writer.WriteUtf8($"Authorization: Bearer {token}\r\n");
+        }
+
         writer.WriteUtf8(
             $"Host: {request.Host}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: {request.Key}\r\nSec-WebSocket-Version: 13\r\n\r\n");
     }

@@ -33,7 +33,9 @@ public static class WebSocketWriter
     public static void WriteFile(IBufferWriter<byte> writer, string contentType, ReadOnlySpan<byte> content, bool isHead = false)
     {
         ArgumentNullException.ThrowIfNull(writer);
-        writer.WriteUtf8($"HTTP/1.1 200 OK\r\nConnection: close\r\nCache-Control: no-cache\r\nX-Content-Type-Options: nosniff\r\nContent-Type: {contentType}\r\nContent-Length: ");
+        writer.WriteUtf8(
+            "HTTP/1.1 200 OK\r\nConnection: close\r\nCache-Control: no-cache\r\nX-Content-Type-Options: nosniff\r\nContent-Type: "
+                + $"{contentType}\r\nContent-Length: ");
         writer.WriteNumber(content.Length);
         writer.Write("\r\n\r\n"u8);
         if (!isHead)

@@ -168,7 +168,8 @@ internal ref struct ClientCommandReader
         _ when name.SequenceEqual("address"u8) => CommandReader.TakeName("address", value, ref _address) ?? Filter.WhyNot(),
         _ when name.SequenceEqual("user"u8) => CommandReader.TakeName("user", value, ref _user),
         _ when name.SequenceEqual("reason"u8) => TakeReason(value),
-        _ => CommandReader.TakeNumber("most", value, 1, ref _pageSize) ?? (_pageSize > ClientPage.MaxClients ? $"most {_pageSize} must be a whole number from 1 to {ClientPage.MaxClients}" : null),
+        _ => CommandReader.TakeNumber("most", value, 1, ref _pageSize)
+            ?? (_pageSize > ClientPage.MaxClients ? $"most {_pageSize} must be a whole number from 1 to {ClientPage.MaxClients}" : null),
     };
 
     /// <summary>Returns the command, or <see langword="null"/> if a parameter is missing.</summary>

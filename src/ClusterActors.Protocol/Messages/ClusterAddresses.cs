@@ -42,7 +42,8 @@ internal static class ClusterAddresses
         foreach (var part in parts)
         {
             if (part.Length is 0 or > ClusterQuery.MaxAddressLength || part.Any(IsNoAddressCharacter))
-                return $"cluster {Wording.Quote(part[..Math.Min(part.Length, ClusterQuery.MaxAddressLength)])} must be addresses like akka.tcp://name@host:port, comma-separated";
+                return $"cluster {Wording.Quote(part[..Math.Min(part.Length, ClusterQuery.MaxAddressLength)])} must be addresses "
+                    + "like akka.tcp://name@host:port, comma-separated";
         }
 
         addresses = parts;

@@ -65,7 +65,8 @@ internal ref struct CommandReader
         7 when _port is { } port => new ServerCommand.OpenPort(port),
         8 when _port is { } port => new ServerCommand.ClosePort(port, _drain),
         10 when _on is { } on => new ServerCommand.Drain(on) { IsPaced = _paced ?? false },
-        11 when _what is { } what && (what is BackupOrder.Scrub or BackupOrder.Restore || _origin is not null) => new ServerCommand.Backup(what, _origin, _force ?? false),
+        11 when _what is { } what && (what is BackupOrder.Scrub or BackupOrder.Restore || _origin is not null) =>
+            new ServerCommand.Backup(what, _origin, _force ?? false),
         12 or 13 => _clients.Build(action),
         14 when _part is { } part && _level is { } level => new ServerCommand.SetLogLevel(part, level),
         32 => _exchange.Build(),

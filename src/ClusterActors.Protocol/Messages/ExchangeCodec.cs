@@ -61,7 +61,9 @@ public static class ExchangeCodec
         if (end is < 0 or > MaxOverhead || !(payload.StartsWith("action=31&"u8) || payload.StartsWith("action=1000&"u8)))
         {
             message = null;
-            refusal = Reply.Failed(FailureCode.BadRequest, "requests and reports must be text messages, not binary ones; only action 31 may carry content after a line of parameters");
+            refusal = Reply.Failed(
+                FailureCode.BadRequest,
+                "requests and reports must be text messages, not binary ones; only action 31 may carry content after a line of parameters");
             return false;
         }
 
@@ -71,7 +73,9 @@ public static class ExchangeCodec
         var isText = IsText(payload[..end]);
         if (isText && !Utf8.IsValid(content))
         {
-            refusal = message is Reply ? null : Reply.Failed(FailureCode.BadRequest, "the content is not UTF-8, but text=1 declares it as text") with { Seq = message!.Seq };
+            refusal = message is Reply
+                ? null
+                : Reply.Failed(FailureCode.BadRequest, "the content is not UTF-8, but text=1 declares it as text") with { Seq = message!.Seq };
             message = null;
             return false;
         }

@@ -57,7 +57,8 @@ public static class MessageReader
                 VoterChangeRequest.Action => VoterChangeRequest.Read(payload),
                 Rooms.RoomsRequest.Action => Rooms.RoomsRequest.Read(payload),
                 1000 or 2000 => ReadReply(payload, envelope.Action == 2000),
-                <= int.MaxValue and var action when featureActions?.Contains((int)action) == true => ReadParameters(payload, values => new FeatureRequest((int)action, values)),
+                <= int.MaxValue and var action when featureActions?.Contains((int)action) == true =>
+                    ReadParameters(payload, values => new FeatureRequest((int)action, values)),
                 _ => (null, null),
             };
             if (message is null && reason is null)
@@ -134,7 +135,8 @@ public static class MessageReader
             {
                 origin = BackupWireNames.ToName(value);
                 if (origin is null)
-                    return (null, $"origin {Wording.Quote(value)} must be a node id: 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
+                    return (null, $"origin {Wording.Quote(value)} must be a node id: "
+                        + $"1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
             }
             else if (name.SequenceEqual("avoid"u8))
             {

@@ -133,7 +133,10 @@ public static class MessageWriter
     private static void WriteNote(IBufferWriter<byte> writer, AuthorityNote note)
     {
         if (!AuthorityNote.Knows(note.Action))
-            throw new ArgumentException($"An AuthorityNote must have action {AuthorityNote.RegisterAction} or one from {AuthorityNote.FirstAction} to {AuthorityNote.LastAction}, not {note.Action}.", nameof(note));
+            throw new ArgumentException(
+                $"An AuthorityNote must have action {AuthorityNote.RegisterAction} or one from {AuthorityNote.FirstAction} to {AuthorityNote.LastAction}, "
+                    + $"not {note.Action}.",
+                nameof(note));
         WriteValues(Begin(writer, note.Action, note.Seq), note.Values);
     }
 

@@ -42,7 +42,9 @@ public sealed record RegisterReply(long Revision, string? Value, bool IsConflict
     {
         var revision = new Parameter("revision", Revision.ToString(System.Globalization.CultureInfo.InvariantCulture));
         Parameter[] values = Value is null ? [revision] : [revision, new Parameter("value", Value)];
-        return (IsConflict ? Reply.Failed(FailureCode.Conflict, "the register is at another revision; nothing was changed", values) : Reply.Done(values)) with { Seq = seq };
+        return (IsConflict
+            ? Reply.Failed(FailureCode.Conflict, "the register is at another revision; nothing was changed", values)
+            : Reply.Done(values)) with { Seq = seq };
     }
 
     /// <summary>Parses a reply to action 48.</summary>

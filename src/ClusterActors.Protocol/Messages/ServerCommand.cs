@@ -179,7 +179,8 @@ public static class ServerCommandWords
             ServerCommand.Decommission(var on) => on ? "decommission" : "decommission --undo",
             ServerCommand.MoveClients { Count: 0 } => "stop moving clients",
             ServerCommand.MoveClients(var count, var milliseconds, _) =>
-                string.Create(CultureInfo.InvariantCulture, $"move {(count == int.MaxValue ? "all" : (object)count)} clients over {milliseconds / 1000.0:0.#} s"),
+                string.Create(
+                    CultureInfo.InvariantCulture, $"move {(count == int.MaxValue ? "all" : (object)count)} clients over {milliseconds / 1000.0:0.#} s"),
             ServerCommand.SetLogLevel(var part, var level) => $"log-level {Wording.Name(part)} {level.ToWord()}",
             ServerCommand.Backup(var what, var origin, var force) =>
                 $"backup {what.ToWord()}{(origin is null ? "" : $" {origin}")}{(force ? " --force" : "")}",

@@ -95,7 +95,8 @@ public static class StoreCodec
         var requests = new List<StoreRequest>();
         while (reader.HasMore)
         {
-            requests.Add(new StoreRequest(reader.Number(), (StoreOperation)reader.Number(byte.MaxValue), reader.Number(FleetPartitions.MaxCount) - 1, reader.Bytes())
+            requests.Add(new StoreRequest(
+                reader.Number(), (StoreOperation)reader.Number(byte.MaxValue), reader.Number(FleetPartitions.MaxCount) - 1, reader.Bytes())
             {
                 Value = reader.Bytes(),
                 Condition = reader.Condition(),

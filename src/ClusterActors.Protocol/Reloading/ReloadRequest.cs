@@ -60,7 +60,11 @@ public sealed record ReloadRequest : Message
 /// <param name="Secrets">The fingerprints of the secrets that the server accepts now, by setting.</param>
 [EditorBrowsable(Never)]
 public sealed record ReloadResult(
-    string Node, IReadOnlyList<SettingChange> Applied, IReadOnlyList<SettingChange> NeedRestart, IReadOnlyList<string> Errors, IReadOnlyDictionary<string, string> Secrets)
+    string Node,
+    IReadOnlyList<SettingChange> Applied,
+    IReadOnlyList<SettingChange> NeedRestart,
+    IReadOnlyList<string> Errors,
+    IReadOnlyDictionary<string, string> Secrets)
 {
     /// <summary>Reads the result from a reply; <see langword="null"/> if it is missing or malformed.</summary>
     public static ReloadResult? Read(Reply reply)
@@ -95,6 +99,7 @@ public sealed record SettingChange(string Key, string Before, string After)
     public override string ToString() => $"{Key}: {Before} -> {After}";
 }
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(ReloadResult))]
 internal sealed partial class ReloadJsonContext : JsonSerializerContext;

@@ -7,7 +7,9 @@ using ClusterActors.Store.Log;
 
 namespace ClusterActors.Replication.Disk;
 
-/// <summary>A directory that holds one store: <c>origin.json</c>, a log and a RocksDB. Local stores are kept like this, and so were partitions in 0.7.</summary>
+/// <summary>
+/// A directory that holds one store: <c>origin.json</c>, a log and a RocksDB. Local stores are kept like this, and so were partitions in 0.7.
+/// </summary>
 internal sealed record DirectoryPlace(string Directory, long SegmentBytes, long MemoryBytes) : StorePlace(Directory, SegmentBytes, MemoryBytes)
 {
     private sealed class Incoming(DirectoryPlace place, string unfinished) : IncomingStore(EntryStore.Create(EntriesIn(unfinished), place.Entries))

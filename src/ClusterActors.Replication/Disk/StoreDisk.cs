@@ -102,7 +102,8 @@ internal abstract class StoreDisk(StorePlace place, StoreMetadata file, IStoreLo
     /// <inheritdoc cref="ApplyThrough"/>
     public void BeginToApply(long committed)
     {
-        if (Applier.IsBusy || Entries.Applied.Sequence >= committed || Log.ReadFrom(Entries.Applied.Sequence + 1, ApplyBytes)?.Through(committed) is not { } batch)
+        if (Applier.IsBusy || Entries.Applied.Sequence >= committed
+            || Log.ReadFrom(Entries.Applied.Sequence + 1, ApplyBytes)?.Through(committed) is not { } batch)
             return;
         Applier.Begin(() => Entries.Apply(batch));
         Evict(batch.Last.Sequence);

@@ -49,7 +49,8 @@ internal sealed class LogTrimmer(SharedLog log, SharedEntries entries, Backgroun
         var old = log.SegmentCount > KeptSegments ? log.StartOfNewest(KeptSegments) : 0;
         if (old > 0)
             TryDrop(stores, old);
-        if (mayFlush && (!_deleted.IsEmpty || stores.Any(store => store.Entries.Applied.Sequence > store.Flushed && store.Log.FrameOf(store.Flushed + 1) < old)))
+        if (mayFlush
+            && (!_deleted.IsEmpty || stores.Any(store => store.Entries.Applied.Sequence > store.Flushed && store.Log.FrameOf(store.Flushed + 1) < old)))
             BeginFlush(stores);
     }
 

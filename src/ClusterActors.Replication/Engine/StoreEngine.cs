@@ -283,7 +283,10 @@ internal sealed class StoreEngine : IDisposable
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or EntriesDamagedException or StoreBrokenException)
         {
-            _logger.Error("Cannot write the store that was set aside to {Directory}. It stays in the engine, and the next start tries again: {Reason}", target.Directory, failure.Message);
+            _logger.Error(
+                "Cannot write the store that was set aside to {Directory}. It stays in the engine, and the next start tries again: {Reason}",
+                target.Directory,
+                failure.Message);
         }
     }
 }

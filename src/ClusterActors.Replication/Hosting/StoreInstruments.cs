@@ -21,17 +21,25 @@ internal static class StoreInstruments
     /// <summary>Registers the instruments of a worker's stores and replicas.</summary>
     public static void RegisterData(Meter meter, OriginStatusTable origins)
     {
-        meter.CreateObservableUpDownCounter<long>("clusteractors.data.origin.count", () => Origins(origins), "{origin}", "Stores that this worker is the primary of or that originated here, by state.");
-        meter.CreateObservableUpDownCounter<long>("clusteractors.data.replica.count", () => Replicas(origins), "{replica}", "Replicas of the stores that this worker is the primary of, by state.");
-        meter.CreateObservableUpDownCounter("clusteractors.data.replica.desired", () => Primaries(origins).Sum(origin => (long)origin.Wanted), "{replica}", "Desired number of replicas (backup.copies).");
+        meter.CreateObservableUpDownCounter<long>(
+            "clusteractors.data.origin.count",
+            () => Origins(origins), "{origin}", "Stores that this worker is the primary of or that originated here, by state.");
+        meter.CreateObservableUpDownCounter<long>(
+            "clusteractors.data.replica.count", () => Replicas(origins), "{replica}", "Replicas of the stores that this worker is the primary of, by state.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.data.replica.desired",
+            () => Primaries(origins).Sum(origin => (long)origin.Wanted), "{replica}", "Desired number of replicas (backup.copies).");
         meter.CreateObservableGauge("clusteractors.data.replica.lag", () => Lag(origins), "s", "Replication lag of the slowest replica.");
     }
 
     /// <summary>Registers the instruments of a worker's data disk.</summary>
     public static void RegisterDisk(Meter meter, OriginStatusTable origins, Func<long> freeBytes)
     {
-        meter.CreateObservableUpDownCounter("clusteractors.data.filesystem.available", () => Free(() => origins.Disk.FreeBytes ?? freeBytes()), "By", "Free space on the data disk.");
-        meter.CreateObservableGauge("clusteractors.data.disk.stalled", () => origins.Disk.Stall is null ? 0 : 1, unit: null, "1 while the data disk does not respond: store.stallTimeout.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.data.filesystem.available", () => Free(() => origins.Disk.FreeBytes ?? freeBytes()), "By", "Free space on the data disk.");
+        meter.CreateObservableGauge(
+            "clusteractors.data.disk.stalled",
+            () => origins.Disk.Stall is null ? 0 : 1, unit: null, "1 while the data disk does not respond: store.stallTimeout.");
     }
 
     private static IEnumerable<Measurement<long>> Origins(OriginStatusTable origins)

@@ -126,7 +126,8 @@ internal static class Placement
         var rules = state.Rules;
         if (rules.IsPlaced)
             return state with { Wanted = [.. known.Nodes.Take(rules.Replicas)] };
-        var missing = state.Wanted.Where(node => !known.Nodes.Contains(node)).ToImmutableDictionary(node => node, node => state.Missing.GetValueOrDefault(node, now));
+        var missing = state.Wanted.Where(node => !known.Nodes.Contains(node))
+            .ToImmutableDictionary(node => node, node => state.Missing.GetValueOrDefault(node, now));
         var kept = state.Wanted.Where(node => !known.IsSettled || (missing.TryGetValue(node, out var since) && now < since + rules.ReplaceAfter));
         var wanted = kept.Concat(known.Nodes.Where(node => !IsLost(state, node, now))).Distinct().Take(rules.Replicas).ToImmutableArray();
         return state with { Missing = missing, Wanted = wanted };

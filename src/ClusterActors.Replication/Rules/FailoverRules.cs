@@ -18,7 +18,8 @@ internal static class FailoverRules
         (FailoverPhase.Finished, _) => FailoverStep.Of(state),
         (_, FailoverInput.RegisterAnswered answered) => HandleRegisterAnswer(state, answered.Answer, now),
         (FailoverPhase.Reading or FailoverPhase.Checking or FailoverPhase.Fencing, FailoverInput.Forced) when !state.IsForced => Force(state, now),
-        (FailoverPhase.Checking or FailoverPhase.Surveying, FailoverInput.Replied replied) => Decide(state.With(replied.Node, replied.Store).WithObservedPromise(replied.Store, now), now),
+        (FailoverPhase.Checking or FailoverPhase.Surveying, FailoverInput.Replied replied) =>
+            Decide(state.With(replied.Node, replied.Store).WithObservedPromise(replied.Store, now), now),
         (FailoverPhase.Fencing, FailoverInput.Replied replied) when replied.Store is null || replied.Store.Promised == new LogTerm(state.Ownership, 0) =>
             Decide(state.With(replied.Node, replied.Store), now),
         (FailoverPhase.Fencing, FailoverInput.Replied replied) when replied.Store!.Promised.Ownership >= state.Ownership =>
@@ -26,7 +27,8 @@ internal static class FailoverRules
         (FailoverPhase.Surveying, FailoverInput.WorkersListed listed) when state.Surveyed is null => RestartRules.HandleWorkers(state, listed, now),
         (FailoverPhase.Preparing, FailoverInput.NotFetched failed) when state is { Succession.IsPlanned: true, Own: null } =>
             GiveUp(state, $"the move was abandoned: {failed.Reason}", state.Register.Active),
-        (FailoverPhase.Preparing, FailoverInput.Fetched or FailoverInput.NotFetched) => Pass(FailoverStep.Of(state with { Phase = FailoverPhase.Reading, DueAt = now }), now),
+        (FailoverPhase.Preparing, FailoverInput.Fetched or FailoverInput.NotFetched) =>
+            Pass(FailoverStep.Of(state with { Phase = FailoverPhase.Reading, DueAt = now }), now),
         (FailoverPhase.Fetching, FailoverInput.Fetched) => BecomePrimary(FailoverStep.Of(state), FailoverSource.Fetched),
         (FailoverPhase.Fetching, FailoverInput.NotFetched) => Retry(state, now),
         (FailoverPhase.Promoting, FailoverInput.Fetched) => BecomePrimary(FailoverStep.Of(state), FailoverSource.Promoted),
@@ -105,14 +107,17 @@ internal static class FailoverRules
         {
             (FailoverPhase.Reading, RegisterAnswer.Found found) => Begin(state with { Register = state.Restore(found.Value) }, found, now),
             (FailoverPhase.Reading, _) => RestartRules.CheckWithoutLeader(state, now) ?? Retry(state, now),
-            (FailoverPhase.Checking, RegisterAnswer.Found found) when state.IsLeaderless || state.Restore(found.Value) != state.Register => Retry(state, now, TimeSpan.Zero),
+            (FailoverPhase.Checking, RegisterAnswer.Found found) when state.IsLeaderless || state.Restore(found.Value) != state.Register =>
+                Retry(state, now, TimeSpan.Zero),
             (FailoverPhase.Leaving, RegisterAnswer.Found) => GiveUp(state, GetTakeoverRefusal(state, state.Register.Active!)!, state.Register.Active),
-            (FailoverPhase.Issuing, RegisterAnswer.Found found) => Fence(state with { Register = state.Restore(found.Value), Ownership = found.Value.Issued }, now),
+            (FailoverPhase.Issuing, RegisterAnswer.Found found) =>
+                Fence(state with { Register = state.Restore(found.Value), Ownership = found.Value.Issued }, now),
             (FailoverPhase.Fencing, RegisterAnswer.Found found) when found.Value.Issued > state.Ownership => Yield(state with { Register = found.Value }, now),
 
             // The register has gone back, or was restored meanwhile.
             (FailoverPhase.Fencing, RegisterAnswer.Found found) when state.Restore(found.Value) != state.Register => Retry(state, now),
-            (FailoverPhase.Fencing, RegisterAnswer.Found) when state.Seen >= state.Ownership => Retry(state with { ForgottenAfter = state.ForgottenAfter ?? state.Ownership - 1 }, now),
+            (FailoverPhase.Fencing, RegisterAnswer.Found) when state.Seen >= state.Ownership =>
+                Retry(state with { ForgottenAfter = state.ForgottenAfter ?? state.Ownership - 1 }, now),
             (FailoverPhase.Issuing or FailoverPhase.Leaving, _) => Retry(state, now), // A number that may have been issued is never used.
             _ => FailoverStep.Of(state),
         };
@@ -155,7 +160,8 @@ internal static class FailoverRules
     {
         if (state.Register.Active is not { } active)
             return BecomePrimary(FailoverStep.Of(state), state.Own is null ? FailoverSource.Nothing : FailoverSource.Kept);
-        var step = Choose(FailoverStep.Of(state with { Phase = FailoverPhase.Fencing, FirstRequestAt = now, DueAt = now + state.Rules.RegisterPollInterval }), now);
+        var step = Choose(
+            FailoverStep.Of(state with { Phase = FailoverPhase.Fencing, FirstRequestAt = now, DueAt = now + state.Rules.RegisterPollInterval }), now);
         var asked = active.Members.Where(member => member.Node != state.Node || member != active.Primary || state.HasDemotedStore).ToImmutableArray();
         return step.State.Phase == FailoverPhase.Fencing ? step.Then(new FailoverEffect.Fence(state.Ownership, asked, state.IsForced)) : step;
     }
@@ -174,7 +180,9 @@ internal static class FailoverRules
             var stores = witnesses.Stores.Concat(state.Accepted.Where(store => store.Last.Term.Ownership > state.ForgottenAfter));
             var primary = state.ForgottenAfter is null ? witnesses.Stores.FirstOrDefault(store => store.Id == active.Primary && store.IsConfirmed) : null;
             var source = primary ?? Witnesses.Newest(stores, active.Primary);
-            return witnesses.Stores.FirstOrDefault(store => store.Id == state.Promotable) is { } local ? Promote(step, local, source) : Use(step, source, mayLack: false);
+            return witnesses.Stores.FirstOrDefault(store => store.Id == state.Promotable) is { } local
+                ? Promote(step, local, source)
+                : Use(step, source, mayLack: false);
         }
 
         if (state is { IsSurveyed: true, IsForced: false } && !witnesses.Awaited.Any())
@@ -206,7 +214,10 @@ internal static class FailoverRules
 
     private static FailoverStep BecomePrimary(FailoverStep step, FailoverSource source) => step
         .With(step.State with { Phase = FailoverPhase.Finished })
-        .Then(new FailoverEffect.BecomePrimary(step.State.Ownership, source, step.State.MayLackWrites) { KeepsId = step.State is { HasPrimaryStore: true, MayLackWrites: false } });
+        .Then(new FailoverEffect.BecomePrimary(step.State.Ownership, source, step.State.MayLackWrites)
+        {
+            KeepsId = step.State is { HasPrimaryStore: true, MayLackWrites: false },
+        });
 
     private static FailoverStep GiveUp(FailoverState state, string reason, Ownership? owner) =>
         FailoverStep.Of(state with { Phase = FailoverPhase.Finished }).Then(new FailoverEffect.GiveUp(reason, owner));
@@ -227,6 +238,7 @@ internal static class FailoverRules
             return null;
         return state.HasPrimaryStore
             ? $"its writes were confirmed only by the disk of {state.Node}, which is now older than it was. Using it, or a replica, requires --force"
-            : $"its writes were confirmed only by the disk of {state.Node}, and that store is gone. A replica may lack the last writes, so using one requires --force. If another server is also named {state.Node}, rename this one (node)";
+            : $"its writes were confirmed only by the disk of {state.Node}, and that store is gone. "
+                + $"A replica may lack the last writes, so using one requires --force. If another server is also named {state.Node}, rename this one (node)";
     }
 }

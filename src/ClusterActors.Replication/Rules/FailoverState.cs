@@ -108,7 +108,8 @@ internal sealed record FailoverState
 
     /// <summary>The replica on this worker, if it is to become the primary in place (rule B16).</summary>
     public ReplicaId? Promotable =>
-        this is { MayPromote: true, IsForced: false, Own: null, LocalReplica: { } store, Register.Active: { } active } && active.Members.Contains(new ReplicaId(Node, store))
+        this is { MayPromote: true, IsForced: false, Own: null, LocalReplica: { } store, Register.Active: { } active }
+            && active.Members.Contains(new ReplicaId(Node, store))
             ? new ReplicaId(Node, store)
             : null;
 
@@ -136,7 +137,8 @@ internal sealed record FailoverState
     public FailoverState With(string node, Witness? store) =>
         store is null && Replies.ContainsKey(node) ? this : this with { Replies = Replies.SetItem(node, store) };
 
-    public FailoverState WithObservedPromise(Witness? store, TimeSpan now) => store?.Promised.Ownership > Seen ? this with { Seen = store.Promised.Ownership, SeenAt = now } : this;
+    public FailoverState WithObservedPromise(Witness? store, TimeSpan now) =>
+        store?.Promised.Ownership > Seen ? this with { Seen = store.Promised.Ownership, SeenAt = now } : this;
 
     /// <summary>Returns the register with what this worker knows and the voters have lost (rule B14).</summary>
     public OriginRegister Restore(OriginRegister register) => Own is { File.Set: not null } own

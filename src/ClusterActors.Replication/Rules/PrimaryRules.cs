@@ -62,7 +62,8 @@ internal static class PrimaryRules
             case PrimaryInput.WorkersKnown known:
                 return Pass(PrimaryStep.Of(Placement.Choose(state, known, now)), now);
             case PrimaryInput.Fenced fenced when fenced.Ownership > Math.Max(state.Promised, state.Term.Ownership):
-                return PrimaryStep.Of(state).Save(state with { Promised = fenced.Ownership, Outbid = Math.Max(state.Outbid, fenced.Ownership), ContestedSince = now });
+                return PrimaryStep.Of(state)
+                    .Save(state with { Promised = fenced.Ownership, Outbid = Math.Max(state.Outbid, fenced.Ownership), ContestedSince = now });
             default:
                 return Pass(PrimaryStep.Of(state), now);
         }

@@ -53,7 +53,8 @@ internal sealed record PrimaryState
     public long NextFrom { get; init; }
 
     /// <summary>The streams to current and future replicas, by node id.</summary>
-    public ImmutableSortedDictionary<string, ReplicaStream> Streams { get; init; } = ImmutableSortedDictionary.Create<string, ReplicaStream>(StringComparer.Ordinal);
+    public ImmutableSortedDictionary<string, ReplicaStream> Streams { get; init; } = ImmutableSortedDictionary.Create<string, ReplicaStream>(
+        StringComparer.Ordinal);
 
     /// <summary>The workers chosen as replicas, best first.</summary>
     public ImmutableArray<string> Wanted { get; init; } = [];

@@ -114,7 +114,9 @@ internal static class ReplicaRules
     /// it after <see cref="Share"/>, and only for the primary's newest link.
     /// </summary>
     public static ReplicaState Confirm(ReplicaState state, LogIndex log, long commit) =>
-        !state.IsConfirmed && state.Shared.Sequence >= commit && log.TermAt(state.Shared.Sequence) == state.Promised ? state with { IsConfirmed = true } : state;
+        !state.IsConfirmed && state.Shared.Sequence >= commit && log.TermAt(state.Shared.Sequence) == state.Promised
+            ? state with { IsConfirmed = true }
+            : state;
 }
 
 /// <summary>A replica's reply to an append or a snapshot part (PROTOCOL.md, action 42).</summary>

@@ -32,7 +32,8 @@ internal sealed record ReplicaSet(long Version, int Needed, ImmutableArray<Repli
     public int FencesNeeded => Replicas.Length - Needed + 1;
 
     /// <inheritdoc/>
-    public bool Equals(ReplicaSet? other) => other is not null && Version == other.Version && Needed == other.Needed && Replicas.AsSpan().SequenceEqual(other.Replicas.AsSpan());
+    public bool Equals(ReplicaSet? other) =>
+        other is not null && Version == other.Version && Needed == other.Needed && Replicas.AsSpan().SequenceEqual(other.Replicas.AsSpan());
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Version, Needed, Replicas.Length);

@@ -33,10 +33,14 @@ internal static class RestartRules
         var witnesses = state.Witnesses;
         if (state.IsBehind || state.Seen > state.Register.Issued || witnesses.Stores.Any(store => store.Last.Term > own.Last.Term))
             return FailoverRules.Retry(state with { MayResume = false }, now, TimeSpan.Zero);
-        if (!(state.IsLeaderless ? witnesses.Stores.Length > witnesses.Active.Set.Replicas.Length : witnesses.AreSufficient(now >= state.FirstRequestAt + state.Rules.WitnessTimeout)))
+        if (!(state.IsLeaderless
+            ? witnesses.Stores.Length > witnesses.Active.Set.Replicas.Length
+            : witnesses.AreSufficient(now >= state.FirstRequestAt + state.Rules.WitnessTimeout)))
             return step;
         var newest = Witnesses.Newest(witnesses.Stores, own.Id);
-        return newest.Id == own.Id ? Resume(step) : step.With(state with { Phase = FailoverPhase.Extending }).Then(new FailoverEffect.Extend(newest.Id, own.Last));
+        return newest.Id == own.Id
+            ? Resume(step)
+            : step.With(state with { Phase = FailoverPhase.Extending }).Then(new FailoverEffect.Extend(newest.Id, own.Last));
     }
 
     public static FailoverStep Resume(FailoverStep step) => step.With(step.State with { Phase = FailoverPhase.Finished }).Then(FailoverEffect.Resume.Instance);
@@ -46,7 +50,8 @@ internal static class RestartRules
     /// done so before it orders a new partition.
     /// </summary>
     public static FailoverStep? Survey(FailoverState state, TimeSpan now) =>
-        state is { Own: null or { File.Set: null }, Found: null, Register.Active: null } && (state.IsForced || state is { Rules.IsPlaced: false, Register.IsRetired: false })
+        state is { Own: null or { File.Set: null }, Found: null, Register.Active: null }
+            && (state.IsForced || state is { Rules.IsPlaced: false, Register.IsRetired: false })
             ? Ask(state, FailoverPhase.Surveying, now).Then(FailoverEffect.ListWorkers.Instance)
             : null;
 
@@ -67,7 +72,9 @@ internal static class RestartRules
         Witness[] stores = [.. state.Replies.Values.OfType<Witness>().Where(store => store.Last != LogPoint.Beginning).Take(ReplicaSet.MaxReplicas)];
         var found = stores.Length == 0
             ? OriginRegister.Empty
-            : new OriginRegister(state.Seen, new Ownership(Math.Max(1, state.Seen), new ReplicaId(state.Node, LostStore), new ReplicaSet(0, 1, [.. stores.Select(store => store.Id)])));
+            : new OriginRegister(
+                state.Seen,
+                new Ownership(Math.Max(1, state.Seen), new ReplicaId(state.Node, LostStore), new ReplicaSet(0, 1, [.. stores.Select(store => store.Id)])));
         return FailoverRules.Retry(state with { Found = found }, now, TimeSpan.Zero);
     }
 

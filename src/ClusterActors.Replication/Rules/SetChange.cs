@@ -31,7 +31,8 @@ internal static class SetChange
         state = state with
         {
             ConfirmedAt = isPrimary ? now : state.ConfirmedAt,
-            ContestedSince = Math.Max(value.Issued, state.Outbid) > state.Term.Ownership || (value.Active is { } other && other.Number == state.Term.Ownership && !isPrimary)
+            ContestedSince = Math.Max(value.Issued, state.Outbid) > state.Term.Ownership
+                || (value.Active is { } other && other.Number == state.Term.Ownership && !isPrimary)
                 ? state.ContestedSince ?? now : null,
         };
         if (!isPrimary || state.Next is not { } next || value.Active!.Set.Version < next.Version)
@@ -51,7 +52,8 @@ internal static class SetChange
         if (state is { IsQueryInFlight: false, Register: { } stored } && state.Outbid <= state.Term.Ownership
             && stored.Value.RestoredFrom(state.Self, state.File) is var restored && restored != stored.Value)
         {
-            return step.With(state with { IsQueryInFlight = true, Register = null }).Then(new PrimaryEffect.Change(stored.Revision, restored) { Restores = true });
+            return step.With(state with { IsQueryInFlight = true, Register = null })
+                .Then(new PrimaryEffect.Change(stored.Revision, restored) { Restores = true });
         }
 
         if (state.Next is null || state.Set is null)
@@ -94,7 +96,9 @@ internal static class SetChange
         if (rules.KeepsReplica && replicas.IsEmpty && state.Set is not { Replicas.IsEmpty: true })
             return null;
         if (state.Set is { } set)
-            return rules.HasEnoughReplicas(replicas.Length) && !set.IsEquivalentTo(new ReplicaSet(0, rules.Needed(replicas.Length), replicas)) ? replicas : null;
+            return rules.HasEnoughReplicas(replicas.Length) && !set.IsEquivalentTo(new ReplicaSet(0, rules.Needed(replicas.Length), replicas))
+                ? replicas
+                : null;
 
         // The first primary of a local store may not know the other workers yet. Any other waits briefly for its replicas.
         var isFirst = state.Register!.Value.Active is null && !rules.IsPlaced;

@@ -30,7 +30,8 @@ public abstract class Room
     protected IRoomTimers Timers => Turn;
 
     /// <summary>The subscribed clients, oldest first. It includes the one that is arriving, and not the one that is leaving.</summary>
-    /// <exception cref="InvalidOperationException">The room overrides neither <see cref="OnSubscribedAsync"/> nor <see cref="OnUnsubscribedAsync"/>.</exception>
+    /// <exception cref="InvalidOperationException">The room overrides neither <see cref="OnSubscribedAsync"/> nor
+    /// <see cref="OnUnsubscribedAsync"/>.</exception>
     protected IReadOnlyList<Subscriber> Subscribers => Turn.Subscribers;
 
     /// <summary>The services of a scope that ends with the current call, alarm, timer or start. Get a <c>DbContext</c> from here.</summary>
@@ -85,7 +86,9 @@ public abstract class Room
     /// <exception cref="ArgumentException">The message is too long for a group.</exception>
     protected void Publish(MessageKind kind, ReadOnlySpan<byte> payload) => Turn.Publish(kind, payload.ToArray());
 
-    /// <summary>Like <see cref="Publish{T}(T)"/>, and in order with it, for one of the <see cref="Subscribers"/>. It has no effect if that one has left.</summary>
+    /// <summary>
+    /// Like <see cref="Publish{T}(T)"/>, and in order with it, for one of the <see cref="Subscribers"/>. It has no effect if that one has left.
+    /// </summary>
     /// <remarks>A string is sent as by <see cref="Publish(string)"/>. For the client of a hub, use <see cref="PublishTextTo"/>.</remarks>
     /// <exception cref="ArgumentException">The message is too long for a group.</exception>
     protected void PublishTo<T>(Subscriber subscriber, T value)

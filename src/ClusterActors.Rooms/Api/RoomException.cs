@@ -27,7 +27,8 @@ public sealed class RoomException(RoomError error, string message) : Exception(m
         get;
         init => field = value is null || RoomClass.IsName(value)
             ? value
-            : throw new ArgumentException($"The code {Wording.Quote(value)} must have 1-64 ASCII letters, digits, dots, hyphens or underscores.", nameof(value));
+            : throw new ArgumentException(
+                $"The code {Wording.Quote(value)} must have 1-64 ASCII letters, digits, dots, hyphens or underscores.", nameof(value));
     }
 }
 

@@ -62,7 +62,8 @@ internal sealed class RoomsFeature : INodeFeature
             _surveys = system.ActorOf(RoomSurveysActor.Props(), "room-surveys");
             system.RegisterOnTermination(() => _surveys = null);
         };
-        node.Get<RequestRoutes>().Add<RoomsRequest>((request, _) => _surveys is { } surveys ? new Route(surveys, request) : Route.Refuse(RoomSurveysActor.NotAMember));
+        node.Get<RequestRoutes>()
+            .Add<RoomsRequest>((request, _) => _surveys is { } surveys ? new Route(surveys, request) : Route.Refuse(RoomSurveysActor.NotAMember));
         if (Find(node) is { } runtime)
             Run(node, runtime, membership);
     }
@@ -83,7 +84,8 @@ internal sealed class RoomsFeature : INodeFeature
         runtime.Start(membership is null ? StartLocalParent(node.System, runtime) : StartShards(node, runtime, membership));
         var keeper = node.System.ActorOf(RoomKeeperActor.Props(runtime), "room-keeper");
         host.Stopping.Register(() => node.System.Stop(keeper));
-        node.Get<WorkerAdditions>().BeforeFlush.Insert(0, () => Task.WhenAny(runtime.Subscriptions.RemoveDisconnectedAsync(), Task.Delay(FarewellTimeout, TimeProvider.System)));
+        node.Get<WorkerAdditions>().BeforeFlush.Insert(
+            0, () => Task.WhenAny(runtime.Subscriptions.RemoveDisconnectedAsync(), Task.Delay(FarewellTimeout, TimeProvider.System)));
         WatchStore(node, runtime, isAlone: membership is null);
         if (membership is null)
             ReportReadiness(node.System, runtime);
@@ -124,13 +126,15 @@ internal sealed class RoomsFeature : INodeFeature
     {
         { RunsWorker: false } => "This node has no worker. Use rooms on a node with clustersRole 1 or 3.",
         _ when isMember || IsAlone(settings) => null,
-        { AkkaMember: false } => "In a fleet, rooms need Akka.Cluster so that each room runs only once. Set akkaMember = on, or clustersSwitch = 0 for a single node.",
+        { AkkaMember: false } =>
+            "In a fleet, rooms need Akka.Cluster so that each room runs only once. Set akkaMember = on, or clustersSwitch = 0 for a single node.",
         _ => "In a fleet, rooms need Akka.Cluster so that each room runs only once. This node stays out of it, because clustersHost is a network "
             + "address and its cluster ports listen on loopback only. Configure the section security, or set clustersSwitch = 0 for a single node.",
     };
 
     // No other node can be configured to join a node whose cluster port is chosen at random, as that of a test worker is.
-    private static bool IsAlone(NodeSettings settings) => !settings.ClustersSwitch || settings is { ClustersPort: 0, ClustersServer.Count: 0, AkkaMember: false };
+    private static bool IsAlone(NodeSettings settings) =>
+        !settings.ClustersSwitch || settings is { ClustersPort: 0, ClustersServer.Count: 0, AkkaMember: false };
 
     private static LocalRoomsActor.Router StartLocalParent(ActorSystem system, RoomRuntime runtime)
     {
@@ -156,7 +160,8 @@ internal sealed class RoomsFeature : INodeFeature
             if (!moved.IsCompleted)
             {
                 node.System.Log.Warning(
-                    "Not all rooms have moved within {Seconds:0.#} s (half of fleetStore.handOverTimeout). The rest move together, so their calls wait longer", limit.TotalSeconds);
+                    "Not all rooms have moved within {Seconds:0.#} s (half of fleetStore.handOverTimeout). The rest move together, so their calls wait longer",
+                    limit.TotalSeconds);
             }
         });
         return rooms;

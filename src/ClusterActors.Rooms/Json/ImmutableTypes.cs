@@ -81,7 +81,8 @@ internal sealed class ImmutableTypes(JsonSerializerOptions configured, JsonSeria
             var argument = parameter.Position + 1;
             byte[] load = argument < 4 ? [(byte)(OpCodes.Ldarg_0.Value + argument)] : [(byte)OpCodes.Ldarg_S.Value, (byte)argument];
             var property = contract.Properties.FirstOrDefault(each => each.AssociatedParameter?.Position == parameter.Position);
-            if (property is null || Take(ref code, [.. load, (byte)OpCodes.Stfld.Value], contract.Type) is not { } field || !field.HasSameMetadataDefinitionAs(FieldOf(property)!))
+            if (property is null || Take(ref code, [.. load, (byte)OpCodes.Stfld.Value], contract.Type) is not { } field
+                || !field.HasSameMetadataDefinitionAs(FieldOf(property)!))
                 return false;
         }
 
@@ -101,7 +102,15 @@ internal sealed class ImmutableTypes(JsonSerializerOptions configured, JsonSeria
     }
 
     private static bool IsPlainRecord(JsonTypeInfo contract) =>
-        contract is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null, OnSerializing: null, OnSerialized: null, OnDeserializing: null, OnDeserialized: null }
+        contract is
+        {
+            Kind: JsonTypeInfoKind.Object,
+            PolymorphismOptions: null,
+            OnSerializing: null,
+            OnSerialized: null,
+            OnDeserializing: null,
+            OnDeserialized: null,
+        }
         && contract.Properties.All(property => FieldOf(property) is not null)
         && contract.Properties.Count == contract.Type.GetFields(RoomContracts.Declared).Length
         && (contract.ConstructorAttributeProvider is ConstructorInfo constructor ? OnlyStoresArguments(constructor, contract) : contract.Type.IsValueType);

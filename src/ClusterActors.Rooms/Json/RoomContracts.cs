@@ -116,7 +116,8 @@ internal sealed class RoomContracts(IReadOnlyCollection<Assembly> assemblies)
     {
         var type = contract.Type;
         if (contract.Kind == JsonTypeInfoKind.Enumerable && type.IsGenericType && type.GetGenericTypeDefinition() == typeof(Stack<>))
-            contract.OnDeserialized ??= typeof(RoomContracts).GetMethod(nameof(Reverse))!.MakeGenericMethod(type.GenericTypeArguments).CreateDelegate<Action<object>>();
+            contract.OnDeserialized ??= typeof(RoomContracts).GetMethod(nameof(Reverse))!.MakeGenericMethod(type.GenericTypeArguments)
+                .CreateDelegate<Action<object>>();
         if (contract.Kind != JsonTypeInfoKind.Object || IsFramework(type))
             return;
         foreach (var property in contract.Properties)

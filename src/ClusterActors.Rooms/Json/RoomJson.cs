@@ -109,7 +109,9 @@ internal sealed class JsonCarrier
             throw new RefusedException(RoomStatus.Failed, $"The {_role} {Contract.Type.Name} cannot be written as JSON and read again: {failure.Message}");
         }
 
-        return difference is null ? bytes : throw new RefusedException(RoomStatus.Failed, $"The {_role} {Contract.Type.Name}{difference.Path} {difference.Problem}.");
+        return difference is null
+            ? bytes
+            : throw new RefusedException(RoomStatus.Failed, $"The {_role} {Contract.Type.Name}{difference.Path} {difference.Problem}.");
     }
 
     /// <summary>Reads a value.</summary>

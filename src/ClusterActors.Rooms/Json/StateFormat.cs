@@ -89,7 +89,8 @@ internal sealed class StateFormat(RoomClass room, RoomJson json)
     private byte[] Migrate(byte[] stored, int version)
     {
         if (version > Version)
-            throw new JsonException($"The state has version {version}, and {room.Type.Name} reads up to version {Version}. Deploy the release that saved it, or a later one.");
+            throw new JsonException(
+                $"The state has version {version}, and {room.Type.Name} reads up to version {Version}. Deploy the release that saved it, or a later one.");
         if (version == Version)
             return stored;
         JsonNode state = NotNull(RoomJson.Parse(stored));

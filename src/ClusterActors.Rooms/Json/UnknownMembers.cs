@@ -19,7 +19,8 @@ internal static class UnknownMembers
 
     /// <summary>Lists the unknown members at any depth.</summary>
     public static IEnumerable<(string Path, JsonNode? Value)> Find(JsonNode? json, JsonTypeInfo contract) =>
-        ChildrenOf(json, contract).SelectMany(child => child.Contract is null ? [(child.Value?.GetPath() ?? child.Name, child.Value)] : Find(child.Value, child.Contract));
+        ChildrenOf(json, contract)
+            .SelectMany(child => child.Contract is null ? [(child.Value?.GetPath() ?? child.Name, child.Value)] : Find(child.Value, child.Contract));
 
     /// <summary>Adds the unknown members of a stored value to the value that replaces it.</summary>
     /// <exception cref="RefusedException">It is unclear to which item of a list some of them belong.</exception>
@@ -95,7 +96,8 @@ internal static class UnknownMembers
     private static IEnumerable<Child> ChildrenOf(JsonNode? json, JsonTypeInfo contract) => (json, contract.Kind) switch
     {
         (JsonArray items, JsonTypeInfoKind.Enumerable) => items.Select(item => new Child("", item, ContractOf(contract.ElementType!, contract))),
-        (JsonObject entries, JsonTypeInfoKind.Dictionary) => entries.Select(entry => new Child(entry.Key, entry.Value, ContractOf(contract.ElementType!, contract))),
+        (JsonObject entries, JsonTypeInfoKind.Dictionary) =>
+            entries.Select(entry => new Child(entry.Key, entry.Value, ContractOf(contract.ElementType!, contract))),
         (JsonObject members, JsonTypeInfoKind.Object) => MembersOf(members, contract),
         _ => [],
     };

@@ -38,7 +38,8 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
 
     private const int TrailDepth = 16;
 
-    private static readonly Difference Lost = new("", "would come back with another value. Make it public or add [JsonInclude] to carry it, or add [JsonIgnore] to drop it");
+    private static readonly Difference Lost = new(
+        "", "would come back with another value. Make it public or add [JsonInclude] to carry it, or add [JsonIgnore] to drop it");
     private static readonly Type[] Lists = [typeof(List<>), typeof(ImmutableList<>), typeof(ImmutableArray<>)];
 
     private readonly ConcurrentDictionary<Type, Shape> _shapes = new();
@@ -64,7 +65,8 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
                 .Select(RoomContracts.FieldOf));
 
             // Delegates are the subscribers of events, which are not data.
-            fields.AddRange(owner.GetFields(RoomContracts.Declared).Where(field => !excluded.Contains(field) && !field.FieldType.IsSubclassOf(typeof(Delegate))));
+            fields.AddRange(
+                owner.GetFields(RoomContracts.Declared).Where(field => !excluded.Contains(field) && !field.FieldType.IsSubclassOf(typeof(Delegate))));
         }
 
         return [.. fields];
@@ -101,8 +103,11 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
         // A constructor may change its arguments, unless it is that of a record.
         var isRecord = type.GetMethod("PrintMembers", RoomContracts.Declared) is not null;
         var carried = contract.Properties
-            .Where(property => property is { Get: not null, ShouldSerialize: null } && (property.AssociatedParameter is null ? property.Set is not null : isRecord))
-            .Select(property => property.AttributeProvider is MemberInfo member && RoomContracts.FieldOf(member) is { } field && NameOf(field) == member.Name ? field : null)
+            .Where(property => property is { Get: not null, ShouldSerialize: null }
+                && (property.AssociatedParameter is null ? property.Set is not null : isRecord))
+            .Select(property => property.AttributeProvider is MemberInfo member && RoomContracts.FieldOf(member) is { } field && NameOf(field) == member.Name
+                ? field
+                : null)
             .ToHashSet();
         return (isRoot || type.IsSealed) && ShapeOf(type).Fields.All(field => carried.Contains(field) && IsPlain(field.FieldType, seen));
     }
@@ -136,7 +141,9 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
             case (IConvertible and ValueType, _) when value.Equals(copy):
                 return null;
             case (string text, string other):
-                return text == other ? null : other.Contains('\uFFFD', StringComparison.Ordinal) ? new("", "has half of a surrogate pair, which JSON cannot hold") : Lost;
+                return text == other
+                    ? null
+                    : other.Contains('\uFFFD', StringComparison.Ordinal) ? new("", "has half of a surrogate pair, which JSON cannot hold") : Lost;
             case (JsonNode node, JsonNode other):
                 return JsonNode.DeepEquals(node, other) ? null : Lost;
         }
@@ -144,7 +151,9 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
         var (type, shape) = (value.GetType(), ShapeOf(value.GetType()));
         var isCollection = shape.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary;
         if (type != copy.GetType() && !(IsExchangeable(type) && value is IEnumerable and not string && copy is IEnumerable))
-            return new("", $"is a {type.Name} and would come back as a {copy.GetType().Name}. Declare it with its own type, or add [JsonDerivedType] to its base type");
+            return new(
+                "",
+                $"is a {type.Name} and would come back as a {copy.GetType().Name}. Declare it with its own type, or add [JsonDerivedType] to its base type");
         if (shape.Kind != JsonTypeInfoKind.Object && (!isCollection || type.IsValueType) && value.Equals(copy))
             return null;
 
@@ -179,7 +188,9 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
         if (comparer is not null && shape.Comparer is not null && shape.Comparer.GetValue(value) != comparer.GetValue(copy)
             && CustomComparer(value, shape.Comparer)?.GetType() != CustomComparer(copy, comparer)?.GetType())
         {
-            return new("", "would come back with another comparer. Use the default comparer, or set yours in the initializer of a mutable collection or in the setter");
+            return new(
+                "",
+                "would come back with another comparer. Use the default comparer, or set yours in the initializer of a mutable collection or in the setter");
         }
 
         if (value is IDictionary entries && copy is IDictionary others && entries.Count == others.Count && entries.Keys.Cast<object>().All(others.Contains))

@@ -107,7 +107,9 @@ internal sealed class StoppingHosts
     public RoomHosts HostsOf(Cluster cluster)
     {
         var state = cluster.State;
-        var up = state.Members.Where(member => member.Status == MemberStatus.Up && member.HasRole(ShardedRooms.Role)).Select(member => member.Address).ToImmutableHashSet();
+        var up = state.Members.Where(member => member.Status == MemberStatus.Up && member.HasRole(ShardedRooms.Role))
+            .Select(member => member.Address)
+            .ToImmutableHashSet();
         var stopping = up.Where(worker => _announcedAt.TryGetValue(worker, out var at) && IsRecent(at)).ToImmutableHashSet();
         return new RoomHosts(cluster.SelfAddress, up.Except(stopping), stopping, !state.Unreachable.Any(member => member.HasRole(ShardedRooms.Role)));
     }

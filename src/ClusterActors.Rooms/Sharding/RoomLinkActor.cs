@@ -128,7 +128,8 @@ internal sealed class RoomLinkActor : UntypedActor
                 break;
             case ClusterEvent.IMemberEvent changed:
                 Change(changed.Member, peer => peer.IsUp = changed.Member.Status == MemberStatus.Up);
-                if (changed is ClusterEvent.MemberRemoved removed && _peers.Remove(removed.Member.Address, out var gone) && (!gone.IsReachable || removed.PreviousStatus == MemberStatus.Down))
+                if (changed is ClusterEvent.MemberRemoved removed && _peers.Remove(removed.Member.Address, out var gone)
+                    && (!gone.IsReachable || removed.PreviousStatus == MemberStatus.Down))
                     _onWorkerLost();
                 break;
             case ClusterEvent.ReachabilityEvent changed:

@@ -104,7 +104,9 @@ internal static class RoomReports
             .Take(request.Count);
         return new RoomsView([worker], [], [.. running.Select(room => new RunningRoom(room.Type, room.Id, node))])
         {
-            Saved = readsStore && request.Prefix is { } prefix ? await ListAsync(runtime, new(request.Type!, prefix, request.After, PageSize)).ConfigureAwait(false) : null,
+            Saved = readsStore && request.Prefix is { } prefix
+                ? await ListAsync(runtime, new(request.Type!, prefix, request.After, PageSize)).ConfigureAwait(false)
+                : null,
         };
     }
 
@@ -148,7 +150,12 @@ internal static class RoomReports
         try
         {
             var (rooms, next) = await listing.ReadAsync(runtime, room => !room.IsEmpty, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
-            return new() { Ids = [.. rooms.Select(room => room.Id)], Unreadable = [.. rooms.Where(room => room.Problem is not null).Select(room => room.Id)], Next = next };
+            return new()
+            {
+                Ids = [.. rooms.Select(room => room.Id)],
+                Unreadable = [.. rooms.Where(room => room.Problem is not null).Select(room => room.Id)],
+                Next = next,
+            };
         }
         catch (Exception failure)
         {

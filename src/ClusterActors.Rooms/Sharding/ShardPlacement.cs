@@ -28,13 +28,16 @@ internal sealed class ShardPlacement(IShardAllocationStrategy balancer, Func<Roo
     {
         var current = hosts();
         var staying = Staying(currentShardAllocations, current);
-        var shards = currentShardAllocations.Where(region => current.Stopping.Contains(current.AddressOf(region.Key))).SelectMany(region => region.Value).Take(MaxMoves).ToImmutableHashSet();
+        var shards = currentShardAllocations.Where(region => current.Stopping.Contains(current.AddressOf(region.Key)))
+            .SelectMany(region => region.Value)
+            .Take(MaxMoves).ToImmutableHashSet();
         return shards.IsEmpty
             ? balancer.Rebalance(staying, rebalanceInProgress)
             : Task.FromResult<IImmutableSet<string>>(staying.Count > 0 && current.AreReachable && rebalanceInProgress.Count == 0 ? shards : []);
     }
 
-    private static Regions Staying(Regions regions, RoomHosts hosts) => regions.RemoveRange(regions.Keys.Where(region => !hosts.Staying.Contains(hosts.AddressOf(region))));
+    private static Regions Staying(Regions regions, RoomHosts hosts) =>
+        regions.RemoveRange(regions.Keys.Where(region => !hosts.Staying.Contains(hosts.AddressOf(region))));
 }
 
 /// <summary>The workers with rooms, as one of them sees them.</summary>

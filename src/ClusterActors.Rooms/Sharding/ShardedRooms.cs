@@ -57,7 +57,10 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
         if (Volatile.Read(ref _running) is { Lease.IsHeld: true } running)
             running.Link.Tell(request, ActorRefs.NoSender);
         else
-            request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Retry, "this worker has no lease from the fleet's leader; check that there is a leader and that akkaPort is open between all nodes"));
+            request.ReplyTo?.OnReply(RoomReply.Of(
+                request,
+                RoomStatus.Retry,
+                "this worker has no lease from the fleet's leader; check that there is a leader and that akkaPort is open between all nodes"));
     }
 
     /// <summary>Has this worker's shards moved to the workers that stay. Completes when they have moved, or cannot.</summary>
@@ -94,10 +97,12 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
         var (stopping, cluster) = (new StoppingHosts(), Akka.Cluster.Cluster.Get(system));
         var departure = system.ActorOf(RoomDepartureActor.Props(stopping), RoomDepartureActor.Name);
         system.ActorOf(StoreAgreementActor.Props(runtime.Hosting, stopping), StoreAgreementActor.Name);
-        var placement = new ShardPlacement(ShardAllocationStrategy.LeastShardAllocationStrategy(ShardPlacement.MaxMoves, relativeLimit: 1), () => stopping.HostsOf(cluster));
+        var placement = new ShardPlacement(
+            ShardAllocationStrategy.LeastShardAllocationStrategy(ShardPlacement.MaxMoves, relativeLimit: 1), () => stopping.HostsOf(cluster));
         var sharding = ClusterSharding.Get(system);
         var (own, all) = (ConfigurationFactory.ParseString(Region), system.Settings.Config);
-        var settings = ClusterShardingSettings.Create(own.WithFallback(all.GetConfig("akka.cluster.sharding")), own.WithFallback(all.GetConfig("akka.cluster.singleton")));
+        var settings = ClusterShardingSettings.Create(
+            own.WithFallback(all.GetConfig("akka.cluster.sharding")), own.WithFallback(all.GetConfig("akka.cluster.singleton")));
         var region = await sharding
             .StartAsync(TypeName, runtime.EntityProps(new Parent(lease, runtime.Hosting)), settings, new RoomShards(link), placement, StopRoom.Instance)
             .ConfigureAwait(false);

@@ -16,7 +16,9 @@ internal static class AlarmIndex
 
     /// <summary>Returns the shard of a scanner; <see langword="null"/> if the address is not that of a scanner.</summary>
     public static int? ShardOf(RoomKey scanner) =>
-        int.TryParse(scanner.Id, NumberStyles.None, CultureInfo.InvariantCulture, out var shard) && shard < Shards && scanner == ScannerOf(shard) ? shard : null;
+        int.TryParse(scanner.Id, NumberStyles.None, CultureInfo.InvariantCulture, out var shard) && shard < Shards && scanner == ScannerOf(shard)
+            ? shard
+            : null;
 
     /// <summary>Returns the entry at a position. The random token chooses the shard.</summary>
     public static AlarmEntry EntryOf(RoomKey room, IndexPosition position) => new((int)(position.Token & (Shards - 1)), position.Due, position.Token, room);

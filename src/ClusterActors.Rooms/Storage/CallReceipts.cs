@@ -15,7 +15,8 @@ internal readonly record struct Receipt(RoomReply Reply, long SentAt, long Resen
     /// <summary>An upper bound of the size in the record, with the reply. JSON may need six bytes for a character.</summary>
     public int Bytes => HasReply ? 128 + Reply.Json.Length + (6 * ((Reply.Error?.Length ?? 0) + (Reply.ErrorType?.Length ?? 0))) : 0;
 
-    public static RoomReply DroppedReply(RoomCallId id) => new(id, RoomStatus.Forgotten, []) { Error = "The call has run, and the room no longer has its reply." };
+    public static RoomReply DroppedReply(RoomCallId id) =>
+        new(id, RoomStatus.Forgotten, []) { Error = "The call has run, and the room no longer has its reply." };
 }
 
 /// <summary>

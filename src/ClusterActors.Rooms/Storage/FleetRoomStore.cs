@@ -27,7 +27,8 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
     private const int TokenDigits = 16;
 
     /// <summary>Returns the room whose record has a key; null for any other key.</summary>
-    public static RoomKey? RoomOf(string key) => key.Split('/', 4) is ["$rooms", "state", var type, var id] ? new RoomKey(type, Uri.UnescapeDataString(id)) : null;
+    public static RoomKey? RoomOf(string key) =>
+        key.Split('/', 4) is ["$rooms", "state", var type, var id] ? new RoomKey(type, Uri.UnescapeDataString(id)) : null;
 
     /// <summary>Returns the entry of the alarm index that has a key and a value; null if there can be none.</summary>
     public static AlarmEntry? AlarmOf(string key, string value) =>
@@ -40,7 +41,8 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
             : null;
 
     // Each probe reads another key, so that one partition that is down does not count.
-    public Task ProbeAsync(int number, CancellationToken cancellation) => ReadAsync(new RoomKey("$store", number.ToString(CultureInfo.InvariantCulture)), cancellation);
+    public Task ProbeAsync(int number, CancellationToken cancellation) =>
+        ReadAsync(new RoomKey("$store", number.ToString(CultureInfo.InvariantCulture)), cancellation);
 
     public async Task<StoredRoom?> ReadAsync(RoomKey room, CancellationToken cancellation) =>
         await store.GetAsync(KeyOf(room), cancellation).ConfigureAwait(false) is { } entry ? new StoredRoom(entry.Value, entry.Version.ToString()) : null;
@@ -52,13 +54,15 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
     {
         var idStart = KeyOf(new RoomKey(type, "")).Length;
         return store.ListAsync(KeyOf(new RoomKey(type, prefix)), after is null ? "" : KeyOf(new RoomKey(type, after)), cancellation)
-            .Select(entry => KeyValuePair.Create(Uri.UnescapeDataString(entry.Key[idStart..]), new StoredRoom(entry.Value.Value, entry.Value.Version.ToString())));
+            .Select(entry => KeyValuePair.Create(
+                Uri.UnescapeDataString(entry.Key[idStart..]), new StoredRoom(entry.Value.Value, entry.Value.Version.ToString())));
     }
 
     public Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation) =>
         store.PutAsync(KeyOf(entry.Shard, entry.Due, entry.Token), entry.Room.ToString(), cancellation);
 
-    public Task RemoveAlarmAsync(AlarmEntry entry, CancellationToken cancellation) => store.RemoveAsync(KeyOf(entry.Shard, entry.Due, entry.Token), cancellation);
+    public Task RemoveAlarmAsync(AlarmEntry entry, CancellationToken cancellation) =>
+        store.RemoveAsync(KeyOf(entry.Shard, entry.Due, entry.Token), cancellation);
 
     public async Task<IReadOnlyList<AlarmEntry>> ListAlarmsAsync(int shard, (long Due, long Token) after, long until, int limit, CancellationToken cancellation)
     {
@@ -66,10 +70,12 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
         var start = KeyOf(shard, after.Due, after.Token);
         foreach (var prefix in PrefixesOf(shard, after.Due, until))
         {
-            await foreach (var (key, value) in store.ListAsync(prefix, string.CompareOrdinal(start, prefix) > 0 ? start : "", cancellation).ConfigureAwait(false))
+            await foreach (var (key, value) in store.ListAsync(prefix, string.CompareOrdinal(start, prefix) > 0 ? start : "", cancellation).ConfigureAwait(
+                false))
             {
                 var entry = AlarmOf(key, Encoding.UTF8.GetString(value.Value.Span))
-                    ?? throw new InvalidDataException($"The key {key} of the fleet store is not an entry of the alarm index. Only rooms may write below $rooms/.");
+                    ?? throw new InvalidDataException(
+                        $"The key {key} of the fleet store is not an entry of the alarm index. Only rooms may write below $rooms/.");
                 if (entry.Due > until)
                     return entries;
                 entries.Add(entry);
@@ -94,7 +100,8 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
         var (first, last) = (from >> BucketBits, until >> BucketBits);
         return last - first >= MaxBuckets
             ? [PrefixOf(shard)]
-            : Enumerable.Range(0, (int)Math.Max(last - first + 1, 0)).Select(offset => string.Create(CultureInfo.InvariantCulture, $"{PrefixOf(shard)}{first + offset:x9}"));
+            : Enumerable.Range(0, (int)Math.Max(last - first + 1, 0))
+                .Select(offset => string.Create(CultureInfo.InvariantCulture, $"{PrefixOf(shard)}{first + offset:x9}"));
     }
 
     private static EntryVersion Parse(string version) => EntryVersion.TryParse(Encoding.UTF8.GetBytes(version), out var parsed)

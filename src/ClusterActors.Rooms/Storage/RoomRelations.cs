@@ -35,7 +35,8 @@ internal sealed record Subscription(string ConnectionId, string? User, long Tick
 /// <param name="ForgottenUpTo">The latest end of a forgotten stream. An attempt that began before it may be a repetition.</param>
 /// <param name="Subscriptions">The subscriptions, oldest first.</param>
 internal sealed record RoomRelations(
-    ImmutableList<OneWayCall> Outgoing, ImmutableList<StreamPosition> Incoming, long ForgottenUpTo, ImmutableList<Subscription> Subscriptions) : IJsonOnDeserialized
+    ImmutableList<OneWayCall> Outgoing, ImmutableList<StreamPosition> Incoming, long ForgottenUpTo, ImmutableList<Subscription> Subscriptions)
+    : IJsonOnDeserialized
 {
     public const int MaxOutgoing = 1000;
     public const int MaxSubscriptions = 1000;
@@ -53,7 +54,11 @@ internal sealed record RoomRelations(
     private const long KeepEnded = 10_000;
     private const int MaxEnded = 1000;
 
-    public static JsonSerializerOptions Format { get; } = new(JsonSerializerOptions.Web) { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
+    public static JsonSerializerOptions Format { get; } = new(JsonSerializerOptions.Web)
+    {
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+    };
 
     public static RoomRelations None { get; } = new([], [], 0, []);
 
@@ -110,7 +115,8 @@ internal sealed record RoomRelations(
     /// <summary>Returns the relations after a request has taken effect.</summary>
     public RoomRelations After(RoomRequest? request) => request?.Kind switch
     {
-        RoomRequestKind.OneWay => this with { Incoming = Incoming.RemoveAll(each => each.Stream == request.OneWay.Stream).Add(new(request.OneWay.Stream, request.OneWay.Sequence)) },
+        RoomRequestKind.OneWay =>
+            this with { Incoming = Incoming.RemoveAll(each => each.Stream == request.OneWay.Stream).Add(new(request.OneWay.Stream, request.OneWay.Sequence)) },
         RoomRequestKind.EndOfStream => WithEnded(request.OneWay.Stream, request.SentAt),
         RoomRequestKind.Subscribe => this with { Subscriptions = Subscriptions.Add(Subscription.Of(request)) },
         RoomRequestKind.Unsubscribe => this with { Subscriptions = Subscriptions.Remove(Subscription.Of(request)) },
@@ -158,7 +164,9 @@ internal sealed record RoomRelations(
             return this;
         var ends = Incoming.Select(each => each.EndedAt).OrderDescending();
         var upTo = ends.Where((end, index) => index >= MaxEnded || end < now - KeepEnded).FirstOrDefault();
-        return upTo == 0 ? this : this with { Incoming = Incoming.RemoveAll(each => each.EndedAt != 0 && each.EndedAt <= upTo), ForgottenUpTo = Math.Max(ForgottenUpTo, upTo) };
+        return upTo == 0
+            ? this
+            : this with { Incoming = Incoming.RemoveAll(each => each.EndedAt != 0 && each.EndedAt <= upTo), ForgottenUpTo = Math.Max(ForgottenUpTo, upTo) };
     }
 
     public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, Format);

@@ -63,7 +63,9 @@ internal sealed class StoreProbeActor(RoomRuntime runtime, bool isAlone) : Untyp
         {
             var stored = await store.ReadAsync(Identity, cancellation).ConfigureAwait(false);
             var json = stored?.Json ?? JsonSerializer.SerializeToUtf8Bytes(new { id = Guid.NewGuid() });
-            var version = stored is null || writes ? await store.TryWriteAsync(Identity, json, stored?.Version, null, cancellation).ConfigureAwait(false) : null;
+            var version = stored is null || writes
+                ? await store.TryWriteAsync(Identity, json, stored?.Version, null, cancellation).ConfigureAwait(false)
+                : null;
             if (stored is not null || version is not null)
                 return JsonElement.Parse(json.Span).GetProperty("id").ToString();
             cancellation.ThrowIfCancellationRequested();

@@ -78,7 +78,8 @@ internal sealed class HubGate(IServiceProvider services, IReadOnlyDictionary<str
     }
 
     // The middleware would also challenge, which redirects to a login page, and throws if there is no scheme.
-    private static async Task<(AuthenticateResult? Authentication, ClientAdmission? Refusal)> AuthorizeAsync(HttpContext http, HubRoute route, ClientRequest request)
+    private static async Task<(AuthenticateResult? Authentication, ClientAdmission? Refusal)> AuthorizeAsync(
+        HttpContext http, HubRoute route, ClientRequest request)
     {
         var services = http.RequestServices;
         AuthenticateResult? authentication = null;

@@ -94,7 +94,8 @@ internal sealed class HubSession : ConnectionContext, IHubSession, IDuplexPipe, 
 
     public override EndPoint? RemoteEndPoint => Client.Remote;
 
-    public override EndPoint? LocalEndPoint => HttpContext?.Connection is { LocalIpAddress: { } address } local ? new IPEndPoint(address, local.LocalPort) : null;
+    public override EndPoint? LocalEndPoint =>
+        HttpContext?.Connection is { LocalIpAddress: { } address } local ? new IPEndPoint(address, local.LocalPort) : null;
 
     public PipeReader Input => _input.Reader;
 

@@ -28,7 +28,8 @@ internal interface IHubSession
     static IHubSession Of(IFeatureCollection features) => features.Get<IHubSession>() ?? HubSession.Of(features);
 
     /// <summary>Sends a message after all that were sent to this connection or its groups before. The task waits for a slow client.</summary>
-    Task WriteAsync(HubConnectionContext connection, HubMessage message, CancellationToken cancellation) => connection.WriteAsync(message, cancellation).AsTask();
+    Task WriteAsync(HubConnectionContext connection, HubMessage message, CancellationToken cancellation) =>
+        connection.WriteAsync(message, cancellation).AsTask();
 
     /// <summary>Has SignalR close the connection and tell the client to reconnect.</summary>
     void RequestClose();

@@ -19,7 +19,8 @@ namespace ClusterActors.SignalR.Delivery;
 internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver protocols, LargeMessages large, ILogger<HubHandler> log)
 {
     /// <summary>An invocation that waits. It also tells a protocol the type of the result.</summary>
-    private sealed class Pending(string connectionId, Type resultType) : TaskCompletionSource<CompletionMessage?>(TaskCreationOptions.RunContinuationsAsynchronously), IInvocationBinder
+    private sealed class Pending(string connectionId, Type resultType)
+        : TaskCompletionSource<CompletionMessage?>(TaskCreationOptions.RunContinuationsAsynchronously), IInvocationBinder
     {
         public string ConnectionId => connectionId;
 
@@ -188,10 +189,12 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
                 pending.TrySetResult(null);
 
             // After a failed probe the loop waits once more, because the last result of a client may still be on its way.
-            for (var isAlive = true; !await IsCompletedSoonAsync().ConfigureAwait(false); isAlive = await ExistsAsync(hub, connectionId, cancellation).ConfigureAwait(false))
+            var isAlive = true;
+            while (!await IsCompletedSoonAsync().ConfigureAwait(false))
             {
                 if (!isAlive)
                     throw new HubException(Disconnected(connectionId));
+                isAlive = await ExistsAsync(hub, connectionId, cancellation).ConfigureAwait(false);
             }
 
             return await pending.Task.ConfigureAwait(false);
@@ -223,7 +226,8 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
             completion = await pending.Task.ConfigureAwait(false);
         _pendingFromClients.TryRemove(id, out _);
         if (completion is not null)
-            await ForwardAsync(caller, new Forwarded(id, connection.Protocol.Name, connection.Protocol.GetMessageBytes(completion).ToArray())).ConfigureAwait(false);
+            await ForwardAsync(
+                caller, new Forwarded(id, connection.Protocol.Name, connection.Protocol.GetMessageBytes(completion).ToArray())).ConfigureAwait(false);
     }
 
     private async Task ForwardAsync(string caller, Forwarded outcome)
@@ -240,7 +244,8 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
             if (json.Length <= large.MaxWholeBytes)
                 return await host.ExchangeAsync(caller, new ExchangeMessage(MessageKind.Text, json)).ConfigureAwait(false);
             var (id, failure) = await large.StoreAsync(caller, recipient: "", json, CancellationToken.None).ConfigureAwait(false);
-            return failure ?? await SendAsync(new Forwarded(message.InvocationId, Error: "The client's result was lost.") { Stored = id }).ConfigureAwait(false);
+            return failure
+                ?? await SendAsync(new Forwarded(message.InvocationId, Error: "The client's result was lost.") { Stored = id }).ConfigureAwait(false);
         }
     }
 
@@ -251,7 +256,8 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
         var input = new ReadOnlySequence<byte>(bytes);
         try
         {
-            return protocols.GetProtocol(name, supportedProtocols: null) is { } protocol && protocol.TryParseMessage(ref input, pending, out var message) && message is CompletionMessage completion
+            return protocols.GetProtocol(name, supportedProtocols: null) is { } protocol
+                && protocol.TryParseMessage(ref input, pending, out var message) && message is CompletionMessage completion
                 ? completion
                 : CompletionMessage.WithError(outcome.InvocationId, $"The client's result is not a message of the protocol {name}.");
         }

@@ -68,7 +68,8 @@ internal sealed class FleetHub
         var supported = services.GetRequiredService<IOptions<HubOptions<THub>>>().Value.SupportedProtocols
             ?? services.GetRequiredService<IOptions<HubOptions>>().Value.SupportedProtocols;
         var protocols = services.GetRequiredService<IHubProtocolResolver>().AllProtocols;
-        return new FleetHub(findPath, [.. protocols.Where(protocol => supported?.Contains(protocol.Name, StringComparer.OrdinalIgnoreCase) != false)], services);
+        return new FleetHub(
+            findPath, [.. protocols.Where(protocol => supported?.Contains(protocol.Name, StringComparer.OrdinalIgnoreCase) != false)], services);
     }
 
     /// <summary>Adds a new client to the group of all connections and to that of its user.</summary>
@@ -123,7 +124,9 @@ internal sealed class FleetHub
     /// <summary>Sends an envelope to a group of the fleet, and waits while other workers lag.</summary>
     public Task SendToGroupAsync(HubRecipients group, byte[] envelope, IReadOnlyList<string>? except, CancellationToken cancellation)
     {
-        return _lifetime.HasStarted ? SendNowAsync(group, envelope, except, cancellation) : SendLaterAsync(this, group, envelope, except?.ToList(), cancellation);
+        return _lifetime.HasStarted
+            ? SendNowAsync(group, envelope, except, cancellation)
+            : SendLaterAsync(this, group, envelope, except?.ToList(), cancellation);
 
         static Task SendLaterAsync(FleetHub hub, HubRecipients group, byte[] envelope, List<string>? except, CancellationToken cancellation) =>
             hub._lifetime.RunAfterStartAsync(() => hub.SendNowAsync(group, envelope, except, CancellationToken.None), cancellation);
@@ -131,7 +134,8 @@ internal sealed class FleetHub
 
     /// <summary>Sends an envelope to many groups, and waits only once for this worker's members.</summary>
     public Task SendToGroupsAsync(HubRecipients[] groups, byte[] envelope, CancellationToken cancellation) => RunAsync(
-        token => CheckSentAsync(GroupService.DeliverAsync(groups.Select(NameOf), MessageKind.Binary, HubEnvelope.WithHub(envelope, Path), token)), cancellation);
+        token => CheckSentAsync(GroupService.DeliverAsync(groups.Select(NameOf), MessageKind.Binary, HubEnvelope.WithHub(envelope, Path), token)),
+        cancellation);
 
     /// <summary>Sends an envelope to many connections. Before the worker has started, it is queued as one operation.</summary>
     public Task SendToConnectionsAsync(string[] connectionIds, byte[] envelope, CancellationToken cancellation)
@@ -186,7 +190,8 @@ internal sealed class FleetHub
     private Address Bind()
     {
         var path = _findPath();
-        var encoders = _protocols.ToFrozenDictionary(protocol => protocol.Name, protocol => new HubEncoder(path, protocol, _results, _large), StringComparer.OrdinalIgnoreCase);
+        var encoders = _protocols.ToFrozenDictionary(
+            protocol => protocol.Name, protocol => new HubEncoder(path, protocol, _results, _large), StringComparer.OrdinalIgnoreCase);
         var address = new Address(path, new HubGroupNames(path), encoders, new HubEncoder(path, protocol: null, _results, _large));
         return Interlocked.CompareExchange(ref _address, address, null) ?? address;
     }
@@ -236,7 +241,8 @@ internal sealed class FleetHub
         if (failure is { Code: FailureCode.Refused or FailureCode.NoCapacity or FailureCode.OutOfRange })
         {
             throw new ArgumentException(
-                $"The message has {envelope.Length} bytes, and {node} does not take it: {failure.Reason}. Workers before version 0.8 take {_large.MaxWholeBytes} bytes "
+                $"The message has {envelope.Length} bytes, and {node} does not take it: {failure.Reason}. "
+                    + $"Workers before version 0.8 take {_large.MaxWholeBytes} bytes "
                 + "(connection.maxMessageBytes less the header).");
         }
 

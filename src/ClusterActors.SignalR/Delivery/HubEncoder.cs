@@ -38,7 +38,8 @@ internal sealed class HubEncoder(string path, IHubProtocol? protocol, ClientResu
             return null;
         return envelope.TryFind(_protocolName, out var bytes)
             ? ToClient(bytes)
-            : throw new InvalidOperationException($"The sending worker does not support the protocol {protocol!.Name} for the hub {path}. Add it on all workers.");
+            : throw new InvalidOperationException(
+                $"The sending worker does not support the protocol {protocol!.Name} for the hub {path}. Add it on all workers.");
     }
 
     private byte[] TakeStored(HubEnvelope envelope, IClient recipient)

@@ -44,7 +44,12 @@ internal readonly record struct HubEnvelope(
     /// <param name="invocationId">The id of an invocation with a result.</param>
     /// <param name="caller">The node that waits for the result.</param>
     public static byte[] Write(
-        EnvelopeKind kind, string hub, ReadOnlySpan<IHubProtocol> protocols, Func<IHubProtocol, HubMessage> message, string invocationId = "", string caller = "")
+        EnvelopeKind kind,
+        string hub,
+        ReadOnlySpan<IHubProtocol> protocols,
+        Func<IHubProtocol, HubMessage> message,
+        string invocationId = "",
+        string caller = "")
     {
         using var envelope = new OutputBuffer();
         using var serialized = new OutputBuffer();

@@ -40,7 +40,8 @@ internal sealed class LargeMessages(IBusinessHost host, HubSessions sessions)
         foreach (var content in message.Chunk(Math.Min(MaxPartBytes, MaxWholeBytes / 2)).Prepend([]))
         {
             var part = HubEnvelope.WriteNotice(EnvelopeKind.Part, recipient, id, content);
-            var reply = await host.ExchangeAsync(node, new ExchangeMessage(MessageKind.Binary, part), PartTimeout).WaitAsync(cancellation).ConfigureAwait(false);
+            var reply = await host.ExchangeAsync(node, new ExchangeMessage(MessageKind.Binary, part), PartTimeout)
+                .WaitAsync(cancellation).ConfigureAwait(false);
             if (!reply.IsAnswered || reply.Text == NoRecipient)
                 return (null, reply);
         }

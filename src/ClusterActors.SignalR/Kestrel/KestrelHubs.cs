@@ -49,7 +49,8 @@ internal sealed class KestrelHubs(IServiceProvider services, IEnumerable<HubPath
     }
 
     /// <summary>Calls back once the application's endpoints are known. That is before its server accepts a connection.</summary>
-    public void WhenMapped(Action callback) => _mapped.Task.ContinueWith(_ => callback(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+    public void WhenMapped(Action callback) =>
+        _mapped.Task.ContinueWith(_ => callback(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
     /// <summary>Lists the hubs among the application's endpoints, in the order in which they were mapped.</summary>
     /// <remarks>A hub has further endpoints below its path, such as <c>refresh</c> in .NET 11. Only that for negotiation can be told apart.</remarks>

@@ -42,18 +42,26 @@ internal sealed class KestrelSession : HostedClient, IHubSession
         var id = ConnectionIds.Of(node, connection.ConnectionId);
         if (!ConnectionIds.TryGetNode(id, out _))
             id = ConnectionIds.Of(node, ConnectionIds.CreateKey());
-        var identity = connection.Features.Get<IConnectionIdFeature>() ?? throw new InvalidOperationException("The id of this hub connection cannot be set. Map the hub with app.MapHub.");
+        var identity = connection.Features.Get<IConnectionIdFeature>()
+            ?? throw new InvalidOperationException("The id of this hub connection cannot be set. Map the hub with app.MapHub.");
         identity.ConnectionId = id;
         var remote = connection.GetHttpContext()?.Connection;
         return new KestrelSession(hub, connection, clients, id)
         {
-            Remote = new IPEndPoint(remote?.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : remote?.RemoteIpAddress ?? IPAddress.None, remote?.RemotePort ?? 0),
+            Remote = new IPEndPoint(
+                remote?.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : remote?.RemoteIpAddress ?? IPAddress.None,
+                remote?.RemotePort ?? 0),
             Admission = connection.UserIdentifier is { } user ? ClientAdmission.Anonymous with { User = user } : ClientAdmission.Anonymous,
         };
     }
 
     public override ClientView Describe() => new(
-        Id, Remote.ToString(), _port, (long)Age.TotalMilliseconds, _connection.Features.Get<IHttpTransportFeature>()?.TransportType == HttpTransportType.WebSockets, _isEncrypted)
+        Id,
+        Remote.ToString(),
+        _port,
+        (long)Age.TotalMilliseconds,
+        _connection.Features.Get<IHttpTransportFeature>()?.TransportType == HttpTransportType.WebSockets,
+        _isEncrypted)
     { User = Admission.User };
 
     public Task WriteAsync(HubConnectionContext connection, HubMessage message, CancellationToken cancellation)

@@ -11,7 +11,8 @@ using Microsoft.Extensions.Hosting;
 namespace ClusterActors.SignalR.Kestrel;
 
 /// <summary>Finds the application's hubs when its pipeline is built, and fails its start if they could not work.</summary>
-internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs, HubMap ownTransport, ServiceCatalog catalog) : IStartupFilter, IHostedLifecycleService
+internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs, HubMap ownTransport, ServiceCatalog catalog)
+    : IStartupFilter, IHostedLifecycleService
 {
     private WorkerLifetime? _lifetime;
 
@@ -52,7 +53,8 @@ internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs
             if (ownTransport.Endpoints.FirstOrDefault(other => other.HubType == hub || other.Path == path) is { } twice)
             {
                 throw new StartupException(
-                    $"{hub.Name} is mapped at {path} with app.MapHub, and {twice.HubType.Name} at {twice.Path} in AddClusterActorsHubs. Map each hub and path in one way only.");
+                    $"{hub.Name} is mapped at {path} with app.MapHub, and {twice.HubType.Name} at {twice.Path} in AddClusterActorsHubs. "
+                        + "Map each hub and path in one way only.");
             }
         }
 
@@ -82,7 +84,8 @@ internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs
         if (!node.Setup.Handler.IsAssignableTo(typeof(IHubRouter)))
         {
             throw new StartupException(
-                $"The node's handler is {node.Setup.Handler.Name}, but hubs need {nameof(HubHandler)}. Remove AddClusterActors<{node.Setup.Handler.Name}>, or run that handler in a program of its own.");
+                $"The node's handler is {node.Setup.Handler.Name}, but hubs need {nameof(HubHandler)}. "
+                    + $"Remove AddClusterActors<{node.Setup.Handler.Name}>, or run that handler in a program of its own.");
         }
     }
 }

@@ -31,7 +31,8 @@ internal sealed class NegotiatePolicy(IBusinessHost host, HubSessions sessions) 
     {
         for (var index = 0; index < candidates.Count; index++)
         {
-            if (candidates.IsValidCandidate(index) && candidates[index] is { Endpoint: RouteEndpoint endpoint, Values: var values } && endpoint.Metadata.GetMetadata<HubMetadata>() is not null)
+            if (candidates.IsValidCandidate(index) && candidates[index] is { Endpoint: RouteEndpoint endpoint, Values: var values }
+                && endpoint.Metadata.GetMetadata<HubMetadata>() is not null)
                 candidates.ReplaceEndpoint(index, _wrapped.GetValue(endpoint, Wrap), values);
         }
 

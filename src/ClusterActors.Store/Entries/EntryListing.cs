@@ -7,7 +7,8 @@ internal static class EntryListing
 {
     private static ReadOnlySpan<byte> ExpiriesOnly => "x"u8;
 
-    public static EntryPage List(EntryCursor cursor, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, int maxBytes, Func<LogPoint, long, bool> isOver)
+    public static EntryPage List(
+        EntryCursor cursor, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, int maxBytes, Func<LogPoint, long, bool> isOver)
     {
         var names = new List<EntryName>();
         var bytes = 0;

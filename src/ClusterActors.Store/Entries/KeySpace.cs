@@ -24,5 +24,6 @@ internal sealed class KeySpace(Rocks rocks, byte[] prefix)
     public byte[]? Get(ReadOnlySpan<byte> key, nint readOptions = 0) => rocks.Get(Prefixed(key, stackalloc byte[prefix.Length + key.Length]), readOptions);
 
     /// <inheritdoc cref="Rocks.TryGetCached"/>
-    public bool TryGetCached(ReadOnlySpan<byte> key, out byte[]? stored) => rocks.TryGetCached(Prefixed(key, stackalloc byte[prefix.Length + key.Length]), out stored);
+    public bool TryGetCached(ReadOnlySpan<byte> key, out byte[]? stored) =>
+        rocks.TryGetCached(Prefixed(key, stackalloc byte[prefix.Length + key.Length]), out stored);
 }

@@ -343,6 +343,7 @@ internal sealed partial class Rocks
 
     // RocksDB also reports files from newer versions as "Corruption". The version is in a file's last bytes, so an
     // implausibly high one means damage.
-    [GeneratedRegex(@"newer version of RocksDB|future (version|feature)|unsupported format_version \d{1,2}\b|Unrecognized feature|Forward incompatible|custom field not supported")]
+    [GeneratedRegex(@"newer version of RocksDB|future (version|feature)|unsupported format_version \d{1,2}\b|"
+        + "Unrecognized feature|Forward incompatible|custom field not supported")]
     private static partial Regex Newer();
 }

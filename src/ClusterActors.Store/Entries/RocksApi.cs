@@ -44,7 +44,8 @@ internal static partial class RocksApi
     public static partial void CompactRange(nint database, nint firstKey, nint firstLength, nint lastKey, nint lastLength);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_suggest_compact_range")]
-    public static partial void SuggestCompactRange(nint database, ReadOnlySpan<byte> firstKey, nint firstLength, ReadOnlySpan<byte> lastKey, nint lastLength, ref nint error);
+    public static partial void SuggestCompactRange(
+        nint database, ReadOnlySpan<byte> firstKey, nint firstLength, ReadOnlySpan<byte> lastKey, nint lastLength, ref nint error);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_disable_manual_compaction")]
     public static partial void DisableManualCompaction(nint database);
@@ -206,7 +207,8 @@ internal static class RocksLibrary
         }
 
         return InSystem() is var found and not 0 ? found : throw new EntriesLibraryException(
-            reason ?? $"RocksDB, which the local store needs, is missing: there is no {FileNames[0]} for {System} beside the program; build or publish it for this system");
+            reason ?? $"RocksDB, which the local store needs, is missing: there is no {FileNames[0]} for {System} beside the program; "
+                + "build or publish it for this system");
     }
 
     /// <summary>

@@ -196,4 +196,6 @@ public abstract record Stored<T>
 /// <param name="reason">Describes the unsupported format.</param>
 [EditorBrowsable(Never)]
 public sealed class NewerFormatException(string path, string reason)
-    : IOException($"{path} was written by a newer version of this program, and this version is too old to read it. Nothing is damaged; start the newer version ({reason})");
+    : IOException(
+        $"{path} was written by a newer version of this program, and this version is too old to read it. "
+            + $"Nothing is damaged; start the newer version ({reason})");

@@ -72,7 +72,9 @@ internal sealed class LogRecovery(ILogDisk disk, LogOptions options, long commit
         if (scan.Segment.Last != next.Before)
         {
             return Damaged(
-                header.Name, scan.Segment.End, $"{scan.Wrong ?? "data is missing"}; the next file starts after {next.Before}, but this one is readable only up to {scan.Segment.Last}");
+                header.Name,
+                scan.Segment.End,
+                $"{scan.Wrong ?? "data is missing"}; the next file starts after {next.Before}, but this one is readable only up to {scan.Segment.Last}");
         }
 
         if (!SegmentSeal.IsSet(file, scan.Segment))

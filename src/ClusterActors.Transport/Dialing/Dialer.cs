@@ -64,7 +64,8 @@ public sealed class Dialer(ListenSettings settings, TimeProvider time)
             Begin(socket, endpoint);
 
             // Use the system clock, because the network does not follow a test's fake clock.
-            for (var pause = 1; !socket.Poll(0, SelectMode.SelectWrite) && !socket.Poll(0, SelectMode.SelectError); pause = Math.Min(pause * 2, MaxPauseMilliseconds))
+            for (var pause = 1; !socket.Poll(0, SelectMode.SelectWrite) && !socket.Poll(0, SelectMode.SelectError); pause = Math.Min(
+                pause * 2, MaxPauseMilliseconds))
                 await Task.Delay(pause, cancellation).ConfigureAwait(false);
             if (socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error) is int error and not 0)
                 throw new SocketException(error);

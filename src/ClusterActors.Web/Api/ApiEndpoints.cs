@@ -83,7 +83,9 @@ internal sealed class ApiEndpoints(ManagerPool managers, AccessRules access)
     {
         var node = (string)context.Request.RouteValues["node"]!;
         if (command is ServerCommand.MoveClients { All: true })
-            await managers.AskAsync(client => client.CommandAsync(node, new ServerCommand.Drain(true) { IsPaced = true }, null, By(context), context.RequestAborted), context.RequestAborted);
+            await managers.AskAsync(
+                client => client.CommandAsync(node, new ServerCommand.Drain(true) { IsPaced = true }, null, By(context), context.RequestAborted),
+                context.RequestAborted);
         var outcome = await managers.AskAsync(client => client.CommandAsync(node, command, seq, By(context), context.RequestAborted), context.RequestAborted);
         return CommandResultJson.Of(outcome) with { CommandLine = ConsoleLine.Of(node, command) };
     }

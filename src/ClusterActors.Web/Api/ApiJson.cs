@@ -16,7 +16,8 @@ internal static class ApiJson
         TypeInfoResolver = JsonTypeInfoResolver.Combine(ReplyJsonContext.Default, ApiJsonContext.Default),
         Converters =
         {
-            new InputConverter<string>(), new InputConverter<long?>(), new InputConverter<bool?>(), new InputConverter<string[]>(), new InputConverter<JsonElement?>(),
+            new InputConverter<string>(), new InputConverter<long?>(), new InputConverter<bool?>(),
+            new InputConverter<string[]>(), new InputConverter<JsonElement?>(),
         },
     };
 

@@ -22,7 +22,8 @@ internal sealed record CommandBody(
     public const string SeqText = "Id of a command whose reply was lost. Returns its result without executing it twice.";
 
     private const string Commands =
-        "add-workers, remove-workers, add-reader-writers, remove-reader-writers, open-port, close-port, log-level, drain, undrain, stop-moving, scrub, restore or adopt";
+        "add-workers, remove-workers, add-reader-writers, remove-reader-writers, open-port, close-port, log-level, drain, "
+            + "undrain, stop-moving, scrub, restore or adopt";
 
     public ServerCommand ToCommand() => Command.Required() switch
     {

@@ -13,7 +13,8 @@ internal static class ConsoleLine
         ServerCommand.Backup(BackupOrder.Scrub, var origin, _) => $"backup scrub {Quoted(origin ?? node)}",
         ServerCommand.Backup(BackupOrder.Adopt, { } origin, var force) => $"backup adopt {Quoted(origin)} --by {Quoted(node)}{Force(force)}",
         ServerCommand.Backup(_, _, var force) => $"backup restore {Quoted(node)}{Force(force)}",
-        ServerCommand.Disconnect(var which, var reason) => $"disconnect {Quoted(node)}{(which.Id is { } id ? $" {id}" : "")}{Option("--address", which.Address)}{Option("--user", which.User)}{Option("--reason", reason)}",
+        ServerCommand.Disconnect(var which, var reason) => $"disconnect {Quoted(node)}{(which.Id is { } id ? $" {id}" : "")}"
+            + $"{Option("--address", which.Address)}{Option("--user", which.User)}{Option("--reason", reason)}",
         _ => $"command {Quoted(node)} {command.ToWords()}",
     };
 
@@ -27,5 +28,7 @@ internal static class ConsoleLine
     private static string Force(bool force) => force ? " --force" : "";
 
     private static string Quoted(string text) =>
-        text.Length > 0 && text.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or ':' or '-') ? text : $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+        text.Length > 0 && text.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or ':' or '-')
+            ? text
+            : $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 }

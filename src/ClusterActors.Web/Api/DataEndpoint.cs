@@ -66,7 +66,8 @@ internal sealed record DataJson(
     public static DataJson Of(DataView view)
     {
         var wire = JsonElement.Parse(view.ToJson());
-        return new(view.Leader, view.IsSettled, view.StoreId, view.LastBackupAt?.ToUnixTimeMilliseconds(), Copy("partitions"), Copy("localStores"), Copy("workers"))
+        return new(
+            view.Leader, view.IsSettled, view.StoreId, view.LastBackupAt?.ToUnixTimeMilliseconds(), Copy("partitions"), Copy("localStores"), Copy("workers"))
         {
             Schema = view.Schema,
             DatabaseProblem = view.DatabaseProblem,

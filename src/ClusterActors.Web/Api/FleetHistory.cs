@@ -8,7 +8,8 @@ namespace ClusterActors.Web.Api;
 internal sealed record FleetHistory
 {
     /// <summary>A server's clients, CPU usage in percent of the machine, and totals since it started.</summary>
-    private readonly record struct Reading(long Clients, long? Messages, double? Cpu, double? ProcessCpu, long? Failures, long? HandlerSamples, long? HandlerTime);
+    private readonly record struct Reading(
+        long Clients, long? Messages, double? Cpu, double? ProcessCpu, long? Failures, long? HandlerSamples, long? HandlerTime);
 
     private sealed record Sample(long TimeMs, ImmutableDictionary<string, Reading> Servers);
 

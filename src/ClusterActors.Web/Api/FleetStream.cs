@@ -103,7 +103,11 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
         if (!ImmutableInterlocked.Update(ref _listeners, static (all, one) => all.Count < MaxListeners ? all.Add(one) : all, listener))
         {
             context.Response.Headers.RetryAfter = "10";
-            await Problem.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, FailureCode.NoCapacity, $"The limit of {MaxListeners} open streams is reached. Close a dashboard.");
+            await Problem.WriteAsync(
+                context,
+                StatusCodes.Status503ServiceUnavailable,
+                FailureCode.NoCapacity,
+                $"The limit of {MaxListeners} open streams is reached. Close a dashboard.");
             return;
         }
 

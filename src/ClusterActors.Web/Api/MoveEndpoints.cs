@@ -23,7 +23,8 @@ internal sealed class MoveEndpoints(ManagerPool managers)
         foreach (var worker in plan.Workers.Where(worker => worker.Move > 0 && !isDryRun))
         {
             var move = new ServerCommand.MoveClients(worker.Move, (int)(over * 1000), All: false);
-            await managers.AskAsync(client => client.CommandAsync(worker.Node, move, by: ApiEndpoints.By(context), cancellation: context.RequestAborted), context.RequestAborted);
+            await managers.AskAsync(
+                client => client.CommandAsync(worker.Node, move, by: ApiEndpoints.By(context), cancellation: context.RequestAborted), context.RequestAborted);
         }
 
         return new RebalanceJson(

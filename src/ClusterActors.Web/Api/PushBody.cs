@@ -38,7 +38,9 @@ internal sealed record PushBody(
             Everyone = Everyone.IsSet(),
             Hub = hub,
             Method = Method.Optional(),
-            Except = Except.IsInvalid || Except.Value?.Contains(null) == true ? throw Input.Invalid(nameof(Except), "an array of connection ids") : Except.Value,
+            Except = Except.IsInvalid || Except.Value?.Contains(null) == true
+                ? throw Input.Invalid(nameof(Except), "an array of connection ids")
+                : Except.Value,
             KeepAs = KeepAs.Optional(),
             IsText = base64 is null,
             Payload = base64 is not null ? Decode(base64)
@@ -48,7 +50,9 @@ internal sealed record PushBody(
     }
 
     private static byte[] Decode(string base64) =>
-        System.Buffers.Text.Base64.IsValid(base64) ? Convert.FromBase64String(base64) : throw Input.Invalid(nameof(Base64), "base64 with padding (RFC 4648 section 4)");
+        System.Buffers.Text.Base64.IsValid(base64)
+            ? Convert.FromBase64String(base64)
+            : throw Input.Invalid(nameof(Base64), "base64 with padding (RFC 4648 section 4)");
 }
 
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]

@@ -36,7 +36,8 @@ internal static class RoomsEndpoint
         routes.MapQuery<RoomJson>(
             "/api/v1/rooms/show",
             new("showRoom", "Returns where a room runs, its state, alarms, subscribers and one-way calls. Requires operator access.", Type, Id),
-            async context => RoomJson.Of(await AskForTypeAsync(context, new RoomsRequest { Id = Id.TextIn(context) ?? throw Input.Invalid(Id.Name, "a room's id") })));
+            async context => RoomJson.Of(
+                await AskForTypeAsync(context, new RoomsRequest { Id = Id.TextIn(context) ?? throw Input.Invalid(Id.Name, "a room's id") })));
         routes.MapCommand<SetAsideCallsBody, ResolvedCallsJson>(
             "/api/v1/rooms/retry",
             new("retryRoomCalls", "Gives one-way calls that a room has set aside one more attempt."),
@@ -99,7 +100,11 @@ internal sealed record RoomsJson(
     public static RoomsJson Of(RoomsView view) => new(
         [
             .. view.Workers.Select(worker => new RoomWorkerJson(
-                worker.Node, worker.HasLease, worker.OverdueAlarms, [.. worker.Types.Select(type => new RoomTypeJson(type.Type, type.Live, type.Calls, type.Failures, type.DurationMs))], worker.Problem)),
+                worker.Node,
+                worker.HasLease,
+                worker.OverdueAlarms,
+                [.. worker.Types.Select(type => new RoomTypeJson(type.Type, type.Live, type.Calls, type.Failures, type.DurationMs))],
+                worker.Problem)),
         ],
         [.. view.Silent]);
 }

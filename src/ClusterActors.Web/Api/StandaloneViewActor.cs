@@ -57,6 +57,8 @@ internal sealed class StandaloneViewActor : UntypedActor
     {
         var report = ProgramStatistics.Of(Context.System).AddTo(ReportStatistics.Of(worker, _links, _sampler.Sample()));
         var state = worker.Draining ? ServerState.Draining : ServerState.Up;
-        return new ViewReply(1, null, 0, _settings.Node, [new ServerView(_settings.Node, state, _settings.Host, ClustersPort: 0, Role: ServerRole.Worker, LastReport: 0, report)]);
+        return new ViewReply(
+            1,
+            null, 0, _settings.Node, [new ServerView(_settings.Node, state, _settings.Host, ClustersPort: 0, Role: ServerRole.Worker, LastReport: 0, report)]);
     }
 }

@@ -22,10 +22,14 @@ internal sealed class TicketEndpoint(string ticket, WebUser user)
     public void Map(IEndpointRouteBuilder routes, Sessions sessions) => routes.MapGet("/enter/{ticket}", context =>
     {
         var presented = (string)context.Request.RouteValues["ticket"]!;
-        if (!CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(presented), Encoding.UTF8.GetBytes(ticket)) || Interlocked.Exchange(ref _used, 1) == 1)
+        if (!CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(presented), Encoding.UTF8.GetBytes(ticket))
+            || Interlocked.Exchange(ref _used, 1) == 1)
         {
             return Problem.WriteAsync(
-                context, StatusCodes.Status403Forbidden, FailureCode.NotAuthorized, "This sign-in link is invalid or has already been used. Sign in with the secret, or restart the dashboard.");
+                context,
+                StatusCodes.Status403Forbidden,
+                FailureCode.NotAuthorized,
+                "This sign-in link is invalid or has already been used. Sign in with the secret, or restart the dashboard.");
         }
 
         SessionEndpoints.Begin(context, sessions, user);

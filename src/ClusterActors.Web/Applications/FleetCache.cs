@@ -19,7 +19,9 @@ internal sealed class FleetCache(IFleetStore fleetStore, TimeProvider time) : ID
         public const int Bytes = 3 * sizeof(long);
 
         public static Expiry Read(ReadOnlySpan<byte> entry) => new(
-            BinaryPrimitives.ReadInt64LittleEndian(entry), BinaryPrimitives.ReadInt64LittleEndian(entry[8..]), BinaryPrimitives.ReadInt64LittleEndian(entry[16..]));
+            BinaryPrimitives.ReadInt64LittleEndian(entry),
+            BinaryPrimitives.ReadInt64LittleEndian(entry[8..]),
+            BinaryPrimitives.ReadInt64LittleEndian(entry[16..]));
 
         // A renewal rewrites the entry on its replicas. It adds a margin, within which further reads need none.
         public Expiry Renew(long now) => this with { At = Sliding == 0 ? Latest : Math.Min(Latest, now + Sliding + Math.Min(Sliding / 10, MaxMarginMs)) };
@@ -79,7 +81,8 @@ internal sealed class FleetCache(IFleetStore fleetStore, TimeProvider time) : ID
         ArgumentNullException.ThrowIfNull(value);
         ArgumentNullException.ThrowIfNull(options);
         if (value.Length > MaxValueBytes)
-            throw new ArgumentException($"The value has {value.Length} bytes, and the cache stores at most {MaxValueBytes}. Compress or split it.", nameof(value));
+            throw new ArgumentException(
+                $"The value has {value.Length} bytes, and the cache stores at most {MaxValueBytes}. Compress or split it.", nameof(value));
         var now = Now;
         var absolute = options.AbsoluteExpiration?.ToUnixTimeMilliseconds() ?? long.MaxValue;
         if (absolute <= now)

@@ -39,12 +39,15 @@ internal sealed class FleetKeyRepository(IFleetStore store, ILogger<FleetKeyRepo
             if (ring.Elements().Skip(known).LastOrDefault() is { } rival && (ActivationOf(rival) - ActivationOf(element))?.Duration() < SameTime)
             {
                 log.LogInformation(
-                    "Another instance has just created the Data Protection key {Key}. This instance uses it, and discards {Name}", (string?)rival.Attribute("id"), friendlyName);
+                    "Another instance has just created the Data Protection key {Key}. This instance uses it, and discards {Name}",
+                    (string?)rival.Attribute("id"),
+                    friendlyName);
                 return;
             }
 
             ring.Add(new XElement(element));
-            if (Blocking.Wait(store.TryPutAsync(Key, Encoding.UTF8.GetBytes(ring.ToString(SaveOptions.DisableFormatting)), entry?.Version, lifetime: null)) is not null)
+            if (Blocking.Wait(
+                store.TryPutAsync(Key, Encoding.UTF8.GetBytes(ring.ToString(SaveOptions.DisableFormatting)), entry?.Version, lifetime: null)) is not null)
             {
                 _known = ring.Elements().Count();
                 return;

@@ -113,7 +113,8 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
         // Any page may post a form. JSON requires a CORS preflight, which this port does not allow.
         if (HttpMethods.IsPost(request.Method) && !request.HasJsonContentType())
         {
-            await Problem.WriteAsync(context, StatusCodes.Status415UnsupportedMediaType, FailureCode.BadRequest, "Send the body as JSON, with Content-Type: application/json.");
+            await Problem.WriteAsync(
+                context, StatusCodes.Status415UnsupportedMediaType, FailureCode.BadRequest, "Send the body as JSON, with Content-Type: application/json.");
             return true;
         }
 
@@ -159,7 +160,8 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
     public static void AddHeaders(IHeaderDictionary headers)
     {
         headers.ContentSecurityPolicy =
-            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; font-src 'self'; connect-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
+            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; font-src 'self'; connect-src 'self'; "
+                + "manifest-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
         headers.XContentTypeOptions = "nosniff";
         headers.XFrameOptions = "DENY";
         headers["Referrer-Policy"] = "no-referrer";

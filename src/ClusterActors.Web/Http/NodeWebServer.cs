@@ -15,7 +15,8 @@ internal static class NodeWebServer
 {
     private const string EvictedLine = "Closed an old HTTP connection from {Remote} to admit a new one: {Limit} connections are open";
 
-    public static async Task RunAsync(NodeContext node, ClaimedListener listener, PortTls? tls, HistoryRecorder history, ILoggingAdapter log, CancellationToken stop)
+    public static async Task RunAsync(
+        NodeContext node, ClaimedListener listener, PortTls? tls, HistoryRecorder history, ILoggingAdapter log, CancellationToken stop)
     {
         var (settings, live) = (node.Settings, node.Live);
         await using var managers = ManagerPool.Of(node);
@@ -29,10 +30,12 @@ internal static class NodeWebServer
             Identity = WebIdentity.Of(settings),
             Node = node,
             Time = node.Time,
-            Refused = (what, address) => LogThrottle.Of(node.System).Log(log, LogLevel.WarningLevel, what, "Refused {What} over HTTP from {Remote}", what, address ?? IPAddress.None),
+            Refused = (what, address) =>
+                LogThrottle.Of(node.System).Log(log, LogLevel.WarningLevel, what, "Refused {What} over HTTP from {Remote}", what, address ?? IPAddress.None),
             Evicted = address => LogThrottle.Of(node.System).Log(
                 log, LogLevel.WarningLevel, EvictedLine, EvictedLine, address ?? IPAddress.None, WebServer.MaxConnections),
         };
-        await WebServer.RunAsync(options, listener, tls, new WarningLoggerProvider((failure, text) => log.Warning(failure, "{Message}", text)), stop).ConfigureAwait(false);
+        await WebServer.RunAsync(
+            options, listener, tls, new WarningLoggerProvider((failure, text) => log.Warning(failure, "{Message}", text)), stop).ConfigureAwait(false);
     }
 }

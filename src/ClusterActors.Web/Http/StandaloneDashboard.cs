@@ -37,7 +37,8 @@ internal sealed class StandaloneDashboard(IReadOnlyList<ServerAddress> managers,
             Evicted = address => warn($"Closed an old connection from {address}: {WebServer.MaxConnections} connections are open."),
         };
         opened(new Uri($"http://127.0.0.1:{((IPEndPoint)socket.LocalEndPoint!).Port}/{(ticket is null ? "" : $"enter/{ticket}")}"));
-        await WebServer.RunAsync(plan, new ClaimedListener(socket, first: null), tls: null, new WarningLoggerProvider((_, text) => warn(text)), stop).ConfigureAwait(false);
+        await WebServer.RunAsync(
+            plan, new ClaimedListener(socket, first: null), tls: null, new WarningLoggerProvider((_, text) => warn(text)), stop).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -46,7 +47,8 @@ internal sealed class StandaloneDashboard(IReadOnlyList<ServerAddress> managers,
     private static AccessRules RulesOf(AccessKey? key) => key switch
     {
         null => new AccessRules { AnonymousScope = AccessScope.Operator },
-        { Scope: AccessScope.Viewer } => new AccessRules { AnonymousScope = AccessScope.Anonymous, Secrets = kind => kind == SecretKind.Viewer ? [key.Secret] : [] },
+        { Scope: AccessScope.Viewer } =>
+            new AccessRules { AnonymousScope = AccessScope.Anonymous, Secrets = kind => kind == SecretKind.Viewer ? [key.Secret] : [] },
         _ => new AccessRules { AnonymousScope = AccessScope.Anonymous, Secrets = kind => kind == SecretKind.Operator ? [key.Secret] : [] },
     };
 

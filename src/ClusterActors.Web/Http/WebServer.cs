@@ -33,7 +33,8 @@ internal static class WebServer
     public static async Task RunAsync(WebOptions options, ClaimedListener listener, PortTls? tls, ILoggerProvider log, CancellationToken stop)
     {
         // An empty builder ignores the files and environment variables that are meant for other ASP.NET Core programs.
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "ClusterActors", ContentRootPath = AppContext.BaseDirectory });
+        var builder = WebApplication.CreateEmptyBuilder(
+            new WebApplicationOptions { ApplicationName = "ClusterActors", ContentRootPath = AppContext.BaseDirectory });
         builder.Logging.AddProvider(log);
         var slots = new ConnectionSlots(MaxConnections, options.Evicted);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, listener, slots, tls));
@@ -70,7 +71,13 @@ internal static class WebServer
 
     /// <summary>Maps the routes of the API that do not depend on how the caller signs in.</summary>
     public static void MapFleet(
-        IEndpointRouteBuilder routes, ManagerPool managers, AccessRules access, NodeContext? node, HistoryRecorder history, FleetStream stream, CancellationToken stop)
+        IEndpointRouteBuilder routes,
+        ManagerPool managers,
+        AccessRules access,
+        NodeContext? node,
+        HistoryRecorder history,
+        FleetStream stream,
+        CancellationToken stop)
     {
         new ApiEndpoints(managers, access).Map(routes);
         new PushEndpoints(managers, node).Map(routes);

@@ -83,7 +83,12 @@ internal sealed class ClientActor : AcceptedActor
 
     /// <summary>The client as operators see it.</summary>
     internal ClientView Describe() => new(
-        _handle.Id, _handle.Remote.ToString(), Connection.LocalPort, (long)Connection.Age.TotalMilliseconds, _isWebSocket, Connection.TlsOutcome is { IsEncrypted: true })
+        _handle.Id,
+        _handle.Remote.ToString(),
+        Connection.LocalPort,
+        (long)Connection.Age.TotalMilliseconds,
+        _isWebSocket,
+        Connection.TlsOutcome is { IsEncrypted: true })
     { User = _handle.Admission.User };
 
     /// <summary>Sends frames that are shared between clients.</summary>

@@ -305,7 +305,8 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
         if (!_isInCall)
         {
             throw new InvalidOperationException(
-                $"The services of client {Id} exist only during a call of the handler for that client. Elsewhere, inject IServiceScopeFactory and create a scope.");
+                $"The services of client {Id} exist only during a call of the handler for that client. "
+                    + "Elsewhere, inject IServiceScopeFactory and create a scope.");
         }
 
         var created = context.Scopes?.CreateScope() ?? throw new InvalidOperationException(

@@ -74,7 +74,8 @@ internal sealed class ClientMoverActor : UntypedActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(LoopGroup loops, Broadcaster clients, HostedClients hosted) => Akka.Actor.Props.Create(() => new ClientMoverActor(loops, clients, hosted));
+    public static Props Props(LoopGroup loops, Broadcaster clients, HostedClients hosted) =>
+        Akka.Actor.Props.Create(() => new ClientMoverActor(loops, clients, hosted));
 
     protected override void OnReceive(object message)
     {

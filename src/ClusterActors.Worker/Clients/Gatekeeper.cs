@@ -64,7 +64,11 @@ internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? application, 
             Headers = head.Headers,
             Cookies = cookies,
             Origin = head.Headers.GetValueOrDefault("Origin"),
-            Subprotocols = [.. (head.Headers.GetValueOrDefault("Sec-WebSocket-Protocol") ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)],
+            Subprotocols =
+            [
+                .. (head.Headers.GetValueOrDefault("Sec-WebSocket-Protocol") ?? "").Split(
+                    ',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
+            ],
             Token = head.Headers.GetValueOrDefault("Authorization") is { } authorization && authorization.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase)
                 ? authorization[Bearer.Length..].Trim()
                 : query.GetValueOrDefault("access_token") ?? cookie?.Find(head.Headers, cookies),
@@ -143,5 +147,6 @@ internal static class AdmissionRefusals
 
     // NotFound becomes Not Found.
     private static string Phrase(int status) =>
-        string.Concat(((HttpStatusCode)status).ToString().Select((letter, at) => at > 0 && char.IsAsciiLetterUpper(letter) ? string.Create(CultureInfo.InvariantCulture, $" {letter}") : $"{letter}"));
+        string.Concat(((HttpStatusCode)status).ToString()
+            .Select((letter, at) => at > 0 && char.IsAsciiLetterUpper(letter) ? string.Create(CultureInfo.InvariantCulture, $" {letter}") : $"{letter}"));
 }

@@ -89,7 +89,8 @@ internal sealed class HostedClients(LoopGroup loops, ConnectionLimit slots, Conn
     }
 
     public void LogTooSlow(HostedClient client) =>
-        Throttle.Log(Log, LogLevel.InfoLevel, nameof(LogTooSlow), "Closed client {Client} from {Remote}: it is not reading its messages", client.Id, client.Remote);
+        Throttle.Log(
+            Log, LogLevel.InfoLevel, nameof(LogTooSlow), "Closed client {Client} from {Remote}: it is not reading its messages", client.Id, client.Remote);
 
     /// <summary>Makes a client a member, unless it is one or has disconnected.</summary>
     public static void Admit(LaneMembers members, HostedClient client)

@@ -103,7 +103,8 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
         IActorRef? partitions = null,
         IActorRef? departure = null,
         IActorRef? mover = null) =>
-        Akka.Actor.Props.Create(() => new CommandActor(settings, worker, readerWriters, backup, exchange, clients, file, changes, time, gate, partitions, departure, mover));
+        Akka.Actor.Props.Create(() =>
+            new CommandActor(settings, worker, readerWriters, backup, exchange, clients, file, changes, time, gate, partitions, departure, mover));
 
     protected override void OnReceive(object message)
     {

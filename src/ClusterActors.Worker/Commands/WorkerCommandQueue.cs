@@ -67,7 +67,8 @@ internal sealed record WorkerCommandQueue(CommandSettings Settings)
         if (late.Count > MaxLate)
             late = late.Remove(late.Keys.First());
         var reply = Reply.Failed(
-            FailureCode.Timeout, $"{order.Command.ToWords()} is not done after {Seconds(Settings.Limit)} s; it continues, and the next report will have its result");
+            FailureCode.Timeout,
+            $"{order.Command.ToWords()} is not done after {Seconds(Settings.Limit)} s; it continues, and the next report will have its result");
         return (this with { Running = null, Late = late }).Finish(order, reply, [], now);
     }
 

@@ -162,7 +162,8 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
         var expected = $"{Format(entries.Count)} {EntryPage.Checksum(entries)}";
         return reply.Text == expected
             ? null
-            : new CommandOutcome.Refused(FailureCode.Conflict, $"{to} has other entries than were sent: they are being modified there; repeat the command to resume");
+            : new CommandOutcome.Refused(
+                FailureCode.Conflict, $"{to} has other entries than were sent: they are being modified there; repeat the command to resume");
     }
 }
 

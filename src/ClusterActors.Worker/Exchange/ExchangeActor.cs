@@ -39,7 +39,8 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
         _start = settings.Time.GetTimestamp();
         var taker = new ExchangeInvoker(settings);
         var self = Self;
-        _inbox = new ExchangeInbox(settings.MaxThreads, StartThread, (thread, sender, items) => thread.Post(new ExchangeWork(sender, items, taker, thread, self)));
+        _inbox = new ExchangeInbox(
+            settings.MaxThreads, StartThread, (thread, sender, items) => thread.Post(new ExchangeWork(sender, items, taker, thread, self)));
         _orders = new ExchangeCommandRunner(settings, self, () => StartThread(settings.MaxThreads));
         var options = new LinkOptions
         {
@@ -224,7 +225,8 @@ internal static class ExchangeCommands
     /// <param name="Use">What it is for.</param>
     /// <param name="Timeout">How long to wait for the answer.</param>
     /// <param name="Waiter">Receives the reply.</param>
-    public sealed record Send(string To, ExchangeMessage Message, ExchangeUse Use, TimeSpan Timeout, IExchangeWaiter Waiter) : INoSerializationVerificationNeeded;
+    public sealed record Send(string To, ExchangeMessage Message, ExchangeUse Use, TimeSpan Timeout, IExchangeWaiter Waiter)
+        : INoSerializationVerificationNeeded;
 
     /// <summary>Send a message to every other worker.</summary>
     /// <param name="Message">The content.</param>

@@ -23,7 +23,8 @@ internal sealed class ExchangeCommandRunner(ExchangeSettings settings, IActorRef
         {
             { Answer: null } => new CommandOutcome.Refused(reply.Code!, reply.Reason!),
             { Answer.Kind: MessageKind.Text } => new CommandOutcome.Done("", "") { Values = [new Parameter("content", reply.Text)] },
-            _ => new CommandOutcome.Refused(FailureCode.Internal, $"the reply is binary ({reply.Answer.Payload.Length} bytes), but a command can return only text"),
+            _ => new CommandOutcome.Refused(
+                FailureCode.Internal, $"the reply is binary ({reply.Answer.Payload.Length} bytes), but a command can return only text"),
         };
     }
 
@@ -53,7 +54,8 @@ internal sealed class ExchangeCommandRunner(ExchangeSettings settings, IActorRef
         else if (settings.Data is { } data)
         {
             _thread ??= start();
-            _thread.Post(new Transfer(new EntryTransfer(data, settings.Time, exchange), (ServerCommand.SendEntries)execute.Command, _thread, replyTo, execute.Run));
+            _thread.Post(
+                new Transfer(new EntryTransfer(data, settings.Time, exchange), (ServerCommand.SendEntries)execute.Command, _thread, replyTo, execute.Run));
         }
         else
         {

@@ -148,7 +148,8 @@ internal sealed class ExchangeInvoker(ExchangeSettings settings)
         try
         {
             if (received.Request.Use != ExchangeUse.Entries)
-                return await AskAsync(received.From, ToMessage(received.Request)).ConfigureAwait(false) ?? throw new InvalidOperationException("OnExchange has returned null.");
+                return await AskAsync(received.From, ToMessage(received.Request)).ConfigureAwait(false)
+                    ?? throw new InvalidOperationException("OnExchange has returned null.");
             return _adoption?.Adopt(received.Request.Content)
                 ?? ExchangeReply.Failed(FailureCode.UnknownAction, "this worker has no store; set worker.handler to data or to a handler that uses data");
         }
@@ -194,5 +195,7 @@ internal sealed class ExchangeInvoker(ExchangeSettings settings)
     }
 
     private ValueTask<ExchangeReply> AskAsync(string from, ExchangeMessage message) =>
-        settings.Handler is IAsyncBusinessHandler later ? later.OnExchangeAsync(from, message) : ValueTask.FromResult(settings.Handler.OnExchange(from, message));
+        settings.Handler is IAsyncBusinessHandler later
+            ? later.OnExchangeAsync(from, message)
+            : ValueTask.FromResult(settings.Handler.OnExchange(from, message));
 }

@@ -18,7 +18,8 @@ internal sealed class ExchangeSender(IActorRef exchange, SendBudget budget, Deli
     private static readonly ExchangeReply Stopped = ExchangeReply.Failed(FailureCode.Unreachable, "this server has ended the exchange; it was not sent");
 
     private static readonly ExchangeReply NoName = ExchangeReply.Failed(
-        FailureCode.BadRequest, $"a worker is named by its node id or by the host:port of its cluster port: 1-{CommandRequest.MaxNameBytes} bytes without control characters");
+        FailureCode.BadRequest,
+        $"a worker is named by its node id or by the host:port of its cluster port: 1-{CommandRequest.MaxNameBytes} bytes without control characters");
 
     /// <summary>The limit.</summary>
     public SendBudget Budget => budget;

@@ -265,7 +265,8 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
         {
             not null => (FailureCode.Unreachable, $"the address of {link.To} cannot be looked up: {failure}"),
             null when Discovery.Directory.IsLost(link.To) => (FailureCode.Unreachable, $"{link.To} was lost, and the managers do not see it either"),
-            null => (FailureCode.UnknownNode, $"no worker '{link.To}' is in the fleet now, not counting CshBBrain (Java) servers; a worker is named by its node id or by the host:port of its cluster port"),
+            null => (FailureCode.UnknownNode, $"no worker '{link.To}' is in the fleet now, not counting CshBBrain (Java) servers; "
+                + "a worker is named by its node id or by the host:port of its cluster port"),
         };
 
         // A worker that the leader has lost may still be running. Questions fail early unless it has been in contact since.

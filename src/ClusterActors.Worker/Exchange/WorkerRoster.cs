@@ -106,7 +106,8 @@ internal sealed class WorkerRoster(LinkOptions options, WorkerDiscovery discover
         if (!options.IsAlone)
             discovery.Tick(now);
         _undiscovered?.Trim(now);
-        foreach (var link in _links.Values.Where(link => link is { Connection: null, IsDialing: false, Queue.HasQuestions: false } && IsGone(link, now)).ToList())
+        foreach (var link in _links.Values.Where(link => link is { Connection: null, IsDialing: false, Queue.HasQuestions: false } && IsGone(link, now))
+            .ToList())
             Remove(link);
     }
 

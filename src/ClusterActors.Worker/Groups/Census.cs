@@ -18,7 +18,8 @@ internal sealed class Census
     /// <returns>The callback that receives this worker's own members.</returns>
     public static Action<GroupRoster> Start(GroupCommands.Count question, GroupFleet fleet, string node)
     {
-        var others = question.Nodes?.Where(other => other != node && !fleet.IsGone(other)).ToList() ?? fleet.CandidatePeersFor(question.Group).ConvertAll(peer => peer.Node);
+        var others = question.Nodes?.Where(other => other != node && !fleet.IsGone(other)).ToList()
+            ?? fleet.CandidatePeersFor(question.Group).ConvertAll(peer => peer.Node);
         var census = new Census(question, fleet, others.Count + 1);
         foreach (var other in others)
         {
@@ -66,7 +67,8 @@ internal sealed class Census
                     .OrderBy(each => each.Id, StringComparer.Ordinal)
                     .Select(each => new GroupMember(each.Id, each.User.Length == 0 ? null : each.User)),
             ],
-            Workers = all.Where(each => each.Roster?.Count > 0).ToImmutableSortedDictionary(each => each.Node, each => each.Roster!.Count, StringComparer.Ordinal),
+            Workers = all.Where(each => each.Roster?.Count > 0)
+                .ToImmutableSortedDictionary(each => each.Node, each => each.Roster!.Count, StringComparer.Ordinal),
             Unanswered = [.. all.Where(each => each.Roster is null).Select(each => each.Node).Order(StringComparer.Ordinal)],
         });
     }

@@ -30,7 +30,8 @@ internal static class GroupCommands
     /// <param name="After">Id of the last message that it has seen; <see langword="null"/>: none.</param>
     /// <param name="MaxMessages">How many messages it gets at most.</param>
     /// <param name="Completed">Called on any thread with whether the client got everything that it missed.</param>
-    public sealed record Join(string Group, IWorkerClient Client, MembershipLimit Limit, string? After, int MaxMessages, Action<bool> Completed) : INoSerializationVerificationNeeded;
+    public sealed record Join(string Group, IWorkerClient Client, MembershipLimit Limit, string? After, int MaxMessages, Action<bool> Completed)
+        : INoSerializationVerificationNeeded;
 
     /// <summary>Remove a client.</summary>
     /// <param name="Group">The <see cref="GroupName"/>.</param>

@@ -112,7 +112,9 @@ internal sealed class GroupFleet
 
     /// <summary>Whether a worker is known to have no connections with ids: it has left, is lost, is not listed, or runs version 0.5.</summary>
     public bool IsGone(string node) =>
-        Find(node) is { } peer ? peer.Link.HasLeft || peer.Link.IsLost || peer.KnowsGroups == false : _roster.Discovery is { WasComplete: true, IsRefreshing: false };
+        Find(node) is { } peer
+            ? peer.Link.HasLeft || peer.Link.IsLost || peer.KnowsGroups == false
+            : _roster.Discovery is { WasComplete: true, IsRefreshing: false };
 
     /// <summary>Handles <see cref="GroupCommands.Confirm"/>.</summary>
     public void Confirm(GroupMessage message, Action<IReadOnlyList<string>> completed)
@@ -131,7 +133,8 @@ internal sealed class GroupFleet
         _links.Confirm(IsConcerned, needsList: false, unconfirmed => completed(
         [
             .. unconfirmed
-                .Union(_peers.Values.Where(peer => message.Operation == GroupOperation.Close && IsTooOldToClose(peer) && IsConcerned(peer.Link)).Select(peer => peer.Node))
+                .Union(_peers.Values.Where(peer => message.Operation == GroupOperation.Close && IsTooOldToClose(peer) && IsConcerned(peer.Link))
+                    .Select(peer => peer.Node))
                 .Order(StringComparer.Ordinal),
         ]));
 

@@ -171,14 +171,17 @@ internal sealed class GroupHistory(string name)
 
     // A message from another worker shares its array with the whole batch, which would stay in memory with it.
     private static GroupMessage Detach(GroupMessage message) =>
-        MemoryMarshal.TryGetArray(message.Payload, out var part) && part.Count < part.Array!.Length ? message with { Payload = message.Payload.ToArray() } : message;
+        MemoryMarshal.TryGetArray(message.Payload, out var part) && part.Count < part.Array!.Length
+            ? message with { Payload = message.Payload.ToArray() }
+            : message;
 
     private static long WeightOf(GroupMessage message) => message.Payload.Length + ((message.Id.Length + message.Group.Length) * 3) + MessageOverhead;
 
     private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
     /// <summary>Gives the new messages of one answer their times, so that each origin's messages keep their order.</summary>
-    private List<Entry> Place(List<GroupMessage> messages, FetchedHistory answer, Dictionary<string, Entry> known, Dictionary<string, TimeSpan> gaps, TimeSpan now)
+    private List<Entry> Place(
+        List<GroupMessage> messages, FetchedHistory answer, Dictionary<string, Entry> known, Dictionary<string, TimeSpan> gaps, TimeSpan now)
     {
         List<Entry> added = [];
         foreach (var ofOrigin in messages.GroupBy(message => message.Origin, StringComparer.Ordinal))

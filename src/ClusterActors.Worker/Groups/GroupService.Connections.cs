@@ -86,7 +86,8 @@ internal sealed partial class GroupService
         if (payload.Length + ids.Sum(id => (long)Encoding.UTF8.GetByteCount(id) + sizeof(ushort)) is var bytes && bytes > settings.MaxBytes)
         {
             throw new ArgumentException(
-                $"The message and its {ids.Length} excluded connections have {bytes} bytes; the limit is {settings.MaxBytes} (connection.maxMessageBytes less the header).",
+                $"The message and its {ids.Length} excluded connections have {bytes} bytes; "
+                    + $"the limit is {settings.MaxBytes} (connection.maxMessageBytes less the header).",
                 nameof(except));
         }
 
@@ -95,11 +96,14 @@ internal sealed partial class GroupService
 
     /// <summary>Sends a message to a group. The task also waits until this worker's members have it.</summary>
     /// <returns>False if the node has stopped.</returns>
-    public async ValueTask<bool> DeliverAsync(string group, IReadOnlyCollection<string>? except, MessageKind kind, byte[] payload, CancellationToken cancellation)
+    public async ValueTask<bool> DeliverAsync(
+        string group, IReadOnlyCollection<string>? except, MessageKind kind, byte[] payload, CancellationToken cancellation)
     {
         var (name, delivered) = (GroupName.OfGroup(group), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         Func<Action> owe = () => () => delivered.TrySetResult();
-        if (!await Budget.SendAsync(() => except is { Count: > 0 } ? SendExcept(name, except, kind, payload, owe) : Send(name, kind, payload, null, owe), cancellation).ConfigureAwait(false))
+        if (!await Budget.SendAsync(
+            () => except is { Count: > 0 } ? SendExcept(name, except, kind, payload, owe) : Send(name, kind, payload, null, owe),
+            cancellation).ConfigureAwait(false))
             return false;
         await Task.WhenAny(delivered.Task, Budget.Closed).ConfigureAwait(false);
         return true;

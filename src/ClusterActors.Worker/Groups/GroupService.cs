@@ -140,7 +140,8 @@ internal sealed partial class GroupService(IActorRef groups, GroupsSettings sett
     {
         CheckSize(payload);
         if (keepAs is not null && !CommandRequest.IsName(keepAs))
-            throw new ArgumentException($"The id {Wording.Quote(keepAs)} must have 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters.", nameof(keepAs));
+            throw new ArgumentException(
+                $"The id {Wording.Quote(keepAs)} must have 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters.", nameof(keepAs));
         return Post(new GroupMessage(name, kind == MessageKind.Text, payload.ToArray()) { Id = keepAs ?? "" }, owe);
     }
 
@@ -174,7 +175,9 @@ internal sealed partial class GroupService(IActorRef groups, GroupsSettings sett
     public void CheckSize(ReadOnlySpan<byte> payload)
     {
         if (payload.Length > settings.MaxBytes)
-            throw new ArgumentException($"The message has {payload.Length} bytes; the limit for a group or a user is {settings.MaxBytes} (connection.maxMessageBytes less the header).", nameof(payload));
+            throw new ArgumentException(
+                $"The message has {payload.Length} bytes; the limit for a group or a user is {settings.MaxBytes} (connection.maxMessageBytes less the header).",
+                nameof(payload));
     }
 
     /// <summary>Waits until other workers have confirmed what was just sent. The task never fails.</summary>
@@ -230,7 +233,8 @@ internal sealed partial class GroupService(IActorRef groups, GroupsSettings sett
     private static IWorkerClient OwnClient(IClient client)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return client as IWorkerClient ?? throw new ArgumentException($"A {client.GetType().Name} is not a client of this worker and cannot be in a group.", nameof(client));
+        return client as IWorkerClient
+            ?? throw new ArgumentException($"A {client.GetType().Name} is not a client of this worker and cannot be in a group.", nameof(client));
     }
 }
 
@@ -250,7 +254,8 @@ internal static class GroupName
     /// <exception cref="ArgumentException">The name is invalid.</exception>
     public static string OfGroup(string group) => CommandRequest.IsName(group)
         ? group
-        : throw new ArgumentException($"The group {Wording.Quote(group ?? "")} must have 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters.", nameof(group));
+        : throw new ArgumentException(
+            $"The group {Wording.Quote(group ?? "")} must have 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters.", nameof(group));
 
     /// <summary>Returns the internal name of a user's group.</summary>
     /// <exception cref="ArgumentException">The name is invalid.</exception>

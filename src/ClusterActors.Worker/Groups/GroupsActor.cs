@@ -58,7 +58,8 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             Node = _settings.Node,
             IsAlone = _settings.IsAlone,
             Carries = "group messages",
-            Queue = new QueueOptions(GroupFleet.BatchWindow, _settings.ResendTimeout, _settings.ResendMemory, () => new GroupGapNotice(new GroupSet(_settings.MaxBytes))),
+            Queue = new QueueOptions(
+                GroupFleet.BatchWindow, _settings.ResendTimeout, _settings.ResendMemory, () => new GroupGapNotice(new GroupSet(_settings.MaxBytes))),
             Now = () => Now,
             Counters = _settings.Counters,
             Log = _log,
@@ -171,7 +172,8 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
 
     private static ExchangeReply Binary(byte[] answer) => ExchangeReply.Of(new ExchangeMessage(MessageKind.Binary, answer));
 
-    private static FramedActor.CloseRequest CreateCloseRequest(GroupMessage close) => GroupLanes.CreateCloseRequest(Encoding.UTF8.GetString(close.Payload.Span));
+    private static FramedActor.CloseRequest CreateCloseRequest(GroupMessage close) =>
+        GroupLanes.CreateCloseRequest(Encoding.UTF8.GetString(close.Payload.Span));
 
     private ImmutableArray<LaneMembers> LanesOf(string group) => _groups.TryGetValue(group, out var found) ? found.Lanes : [];
 
@@ -381,10 +383,12 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
                 received.Reply(ApplyInterest(peer, interest, now));
                 break;
             case GroupContent.Who who:
-                _settings.Clients.Count(LanesOf(who.Group), isCountOnly: false, here => received.Reply(Binary(GroupCodec.WriteMembers(here.Count, TakeWithinLimit(here.Users)))));
+                _settings.Clients.Count(
+                    LanesOf(who.Group), isCountOnly: false, here => received.Reply(Binary(GroupCodec.WriteMembers(here.Count, TakeWithinLimit(here.Users)))));
                 break;
             case GroupContent.Roster roster:
-                _settings.Clients.Count(LanesOf(roster.Group), roster.IsCountOnly, here => received.Reply(Binary(GroupCodec.WriteRoster(here, _settings.MaxBytes))));
+                _settings.Clients.Count(
+                    LanesOf(roster.Group), roster.IsCountOnly, here => received.Reply(Binary(GroupCodec.WriteRoster(here, _settings.MaxBytes))));
                 break;
             case GroupContent.Kept kept:
                 _history.Answer(received, peer, kept.Group);
@@ -413,7 +417,9 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             _publisher.Retry(peer);
         }
 
-        return isTaken ? GroupCodec.KnowsOperations : ExchangeReply.Failed(FailureCode.Conflict, "an earlier part of the group list is missing; restart with number 0");
+        return isTaken
+            ? GroupCodec.KnowsOperations
+            : ExchangeReply.Failed(FailureCode.Conflict, "an earlier part of the group list is missing; restart with number 0");
     }
 
     private void Deliver(ExchangeLinkEvents.RequestReceived received, ImmutableArray<GroupMessage> messages)

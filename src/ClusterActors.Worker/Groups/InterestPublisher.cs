@@ -165,7 +165,8 @@ internal sealed class InterestPublisher
         });
     }
 
-    private static bool HasNotConfirmed(GroupPeer peer, LocalGroup group) => peer.KnowsGroups != false && peer.InterestSender.ConfirmedVersion < group.WantedSince;
+    private static bool HasNotConfirmed(GroupPeer peer, LocalGroup group) =>
+        peer.KnowsGroups != false && peer.InterestSender.ConfirmedVersion < group.WantedSince;
 
     private bool IsPublished(LocalGroup? group)
     {

@@ -53,7 +53,8 @@ internal sealed class MemberWatches(Interest interest, GroupFleet fleet, Interes
         }
         else if (_watches.Count >= MaxGroups)
         {
-            watcher.TryComplete(new InvalidOperationException($"This worker already watches {MaxGroups} groups, which is the limit. Cancel the watches that you no longer need."));
+            watcher.TryComplete(new InvalidOperationException(
+                $"This worker already watches {MaxGroups} groups, which is the limit. Cancel the watches that you no longer need."));
         }
         else
         {
@@ -84,14 +85,19 @@ internal sealed class MemberWatches(Interest interest, GroupFleet fleet, Interes
         foreach (var peer in fleet.Peers)
         {
             if (peer.HasAskedFor(hash))
-                fleet.SendTo(peer.Node, new GroupMessage(name, true, Encoding.UTF8.GetBytes($"{(hasJoined ? '+' : '-')}\n{client.ConnectionId}\n{client.Admission.User}")), null, now());
+                fleet.SendTo(
+                    peer.Node,
+                    new GroupMessage(name, true, Encoding.UTF8.GetBytes($"{(hasJoined ? '+' : '-')}\n{client.ConnectionId}\n{client.Admission.User}")),
+                    null,
+                    now());
         }
     }
 
     /// <summary>Applies a message of another worker, if it is the announcement of a watched group.</summary>
     public void Receive(GroupMessage message)
     {
-        if (_watches.Count > 0 && _watches.TryGetValue(message.Group, out var watch) && Encoding.UTF8.GetString(message.Payload.Span).Split('\n', 3) is [var sign, var id, var user])
+        if (_watches.Count > 0 && _watches.TryGetValue(message.Group, out var watch)
+            && Encoding.UTF8.GetString(message.Payload.Span).Split('\n', 3) is [var sign, var id, var user])
             Apply(watch, new GroupMember(id, user.Length == 0 ? null : user), hasJoined: sign == "+");
     }
 
@@ -129,7 +135,8 @@ internal sealed class MemberWatches(Interest interest, GroupFleet fleet, Interes
         foreach (var watcher in watch.Watchers)
         {
             if (!watcher.TryWrite(change))
-                watcher.TryComplete(new InvalidOperationException($"The watcher of a group has not read {MaxUnread} changes. Watch the group again, and read faster."));
+                watcher.TryComplete(
+                    new InvalidOperationException($"The watcher of a group has not read {MaxUnread} changes. Watch the group again, and read faster."));
         }
     }
 
@@ -145,7 +152,8 @@ internal sealed class MemberWatches(Interest interest, GroupFleet fleet, Interes
         {
             foreach (var watcher in watch.Watchers.ToList())
             {
-                watcher.TryComplete(new InvalidOperationException($"The group has {members.Count} members, and a watch supports 1,000 per worker. Count them instead."));
+                watcher.TryComplete(
+                    new InvalidOperationException($"The group has {members.Count} members, and a watch supports 1,000 per worker. Count them instead."));
                 Remove(watch.Group, watcher);
             }
 

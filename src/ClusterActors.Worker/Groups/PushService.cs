@@ -23,8 +23,10 @@ internal sealed class PushService(IBusinessHost host, GroupService groups, IHubR
     // How long a request waits for room while other workers lag.
     private static readonly TimeSpan RoomTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly ExchangeReply Stopping = ExchangeReply.Failed(FailureCode.Unreachable, "This worker is stopping. Nothing was done; use another node.");
-    private static readonly ExchangeReply Busy = ExchangeReply.Failed(FailureCode.NoCapacity, "The workers have too many messages in flight. Nothing was done; try again.");
+    private static readonly ExchangeReply Stopping = ExchangeReply.Failed(
+        FailureCode.Unreachable, "This worker is stopping. Nothing was done; use another node.");
+    private static readonly ExchangeReply Busy = ExchangeReply.Failed(
+        FailureCode.NoCapacity, "The workers have too many messages in flight. Nothing was done; try again.");
 
     private int _inFlight;
 
@@ -103,7 +105,9 @@ internal sealed class PushService(IBusinessHost host, GroupService groups, IHubR
                 _ => groups.Send(name!, message.Kind, message.Payload.Span, request.KeepAs, null),
             },
             room).ConfigureAwait(false);
-        return isAccepted ? await ConfirmAsync(new GroupMessage(name ?? "", true, default) { Connection = request.Connection ?? "" }).ConfigureAwait(false) : Stopping;
+        return isAccepted
+            ? await ConfirmAsync(new GroupMessage(name ?? "", true, default) { Connection = request.Connection ?? "" }).ConfigureAwait(false)
+            : Stopping;
     }
 
     private async Task<ExchangeReply> DisconnectAsync(PushRequest request, CancellationToken room)
@@ -121,7 +125,8 @@ internal sealed class PushService(IBusinessHost host, GroupService groups, IHubR
     {
         var name = request is { User: { } user, Hub: null } ? GroupName.OfUser(user) : NameOf(request)!;
         var members = await groups.MembersAsync(name, timeout: null, isCountOnly: false).ConfigureAwait(false);
-        return Json(new Presence(members.Count, members.Users, [.. members.Connections.Select(each => new OnlineConnection(each.ConnectionId, each.User))], members.Unanswered));
+        return Json(new Presence(
+            members.Count, members.Users, [.. members.Connections.Select(each => new OnlineConnection(each.ConnectionId, each.User))], members.Unanswered));
     }
 
     private async Task<ExchangeReply> ConfirmAsync(GroupMessage? sent) => Json(new PushResult(await groups.ConfirmAsync(sent).ConfigureAwait(false)));
@@ -129,7 +134,8 @@ internal sealed class PushService(IBusinessHost host, GroupService groups, IHubR
     /// <summary>Returns the <see cref="GroupName"/> of the recipients; <see langword="null"/> for a connection or all plain clients.</summary>
     private string? NameOf(PushRequest request) => request switch
     {
-        { Hub: null } when hubs is { HasPlainClients: false } => throw new ArgumentException("The workers serve SignalR hubs. Specify the hub, and for a message its method."),
+        { Hub: null } when hubs is { HasPlainClients: false } =>
+            throw new ArgumentException("The workers serve SignalR hubs. Specify the hub, and for a message its method."),
         { Hub: null, User: { } user } => GroupName.OfUser(user),
         { Hub: null, Group: { } group } => GroupName.OfGroup(group),
         { Hub: null } => null,

@@ -64,7 +64,8 @@ internal sealed class RemoteChanges(GroupFleet fleet)
             else if (_ticks >= pending.DueTick)
             {
                 Remove(ticket)!.TrySetException(new TimeoutException(
-                    $"{pending.Node} did not confirm within {TimeoutSeconds} s that the groups of connection {pending.Change.Message.Connection} have changed. The change may still take effect."));
+                    $"{pending.Node} did not confirm within {TimeoutSeconds} s that the groups of connection "
+                        + $"{pending.Change.Message.Connection} have changed. The change may still take effect."));
             }
         }
     }

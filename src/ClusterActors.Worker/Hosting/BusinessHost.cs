@@ -128,7 +128,8 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
     public bool SendToConnection(string connectionId, MessageKind kind, ReadOnlySpan<byte> payload) =>
         GroupService is not null && GroupService.SendToConnection(connectionId, kind, payload, HandlerScope.OfThisThread.BeginFanOut);
 
-    public ValueTask<bool> SendToConnectionAsync(string connectionId, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
+    public ValueTask<bool> SendToConnectionAsync(
+        string connectionId, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
         GroupService?.Budget.SendAsync(() => SendToConnection(connectionId, kind, payload.Span), cancellation) ?? new(false);
 
     public void SendToGroupHere(string group, string text, string id, string from) => GroupService!.SendHere(GroupName.OfGroup(group), text, id, from);

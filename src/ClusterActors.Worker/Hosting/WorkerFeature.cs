@@ -59,7 +59,11 @@ internal sealed class WorkerFeature : INodeFeature
     private static void CreateHost(NodeContext node)
     {
         var (system, settings, loops, time) = (node.System, node.Settings, node.Loops, node.Time);
-        var clients = new ConnectionLimit(settings.Worker.MaxClientCount) { IdleProbe = new IdleConnectionProbe(loops, time), NewConnections = ToNewcomers(settings.Worker.Limits, loops, time) };
+        var clients = new ConnectionLimit(settings.Worker.MaxClientCount)
+        {
+            IdleProbe = new IdleConnectionProbe(loops, time),
+            NewConnections = ToNewcomers(settings.Worker.Limits, loops, time),
+        };
         node.Live.Changed += (_, next) =>
         {
             var limits = next.Worker.Limits;
@@ -123,11 +127,19 @@ internal sealed class WorkerFeature : INodeFeature
 
     private void StartCommands(NodeContext node, StartedWorker worker)
     {
-        var mover = node.StartActor<ClientMoverActor>(ClientMoverActor.Props(node.Loops, node.Get<WorkerClients>().Broadcaster, node.Get<BusinessHost>().Hosted!), "client-mover");
+        var mover = node.StartActor<ClientMoverActor>(
+            ClientMoverActor.Props(node.Loops, node.Get<WorkerClients>().Broadcaster, node.Get<BusinessHost>().Hosted!), "client-mover");
         var rule = ResizeRule.ReaderWriters(ToLimits(node.Settings.Worker));
         var loops = node.System.ActorOf(ReaderWriterActor.Props(node.GetActor<IoActor>(), () => node.Loops.Count, rule), "reader-writers");
         var props = CommandActor.Props(
-            new CommandSettings(node.Settings.Node), worker.Actor, loops, node.FindActor<WorkerContracts.ILocalStores>(), worker.Exchange, worker.ClientSearch, _file, _changes,
+            new CommandSettings(node.Settings.Node),
+            worker.Actor,
+            loops,
+            node.FindActor<WorkerContracts.ILocalStores>(),
+            worker.Exchange,
+            worker.ClientSearch,
+            _file,
+            _changes,
             node.Time, node.Get<LeadershipGate>(), node.FindActor<WorkerContracts.IPartitions>(), node.FindActor<WorkerContracts.IDeparture>(), mover);
         node.Register<WorkerContracts.ICommands>(node.StartActor<CommandActor>(props, "commands"));
     }

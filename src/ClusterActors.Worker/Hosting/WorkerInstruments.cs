@@ -43,10 +43,14 @@ internal static class WorkerInstruments
     public static void RegisterWorker(Meter meter, WorkerMetricSources worker)
     {
         meter.CreateObservableUpDownCounter("clusteractors.client.count", () => worker.Clients.Taken, "{client}", "Connected clients.");
-        meter.CreateObservableUpDownCounter("clusteractors.client.limit", () => worker.Clients.Limit, "{client}", "Maximum number of clients (worker.maxClientCount).");
-        meter.CreateObservableCounter("clusteractors.client.accepted_connections", () => worker.Total(ClientCount.Accepted), "{connection}", "Accepted client connections.");
-        meter.CreateObservableCounter("clusteractors.client.refused_connections", () => Totals(worker, Reason, Refusals), "{connection}", "Refused client connections, by reason.");
-        meter.CreateObservableCounter("clusteractors.client.closed_connections", () => Totals(worker, Reason, CloseReasons), "{connection}", "Closed client connections, by reason.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.client.limit", () => worker.Clients.Limit, "{client}", "Maximum number of clients (worker.maxClientCount).");
+        meter.CreateObservableCounter(
+            "clusteractors.client.accepted_connections", () => worker.Total(ClientCount.Accepted), "{connection}", "Accepted client connections.");
+        meter.CreateObservableCounter(
+            "clusteractors.client.refused_connections", () => Totals(worker, Reason, Refusals), "{connection}", "Refused client connections, by reason.");
+        meter.CreateObservableCounter(
+            "clusteractors.client.closed_connections", () => Totals(worker, Reason, CloseReasons), "{connection}", "Closed client connections, by reason.");
         meter.CreateObservableCounter(
             "clusteractors.client.messages",
             () => Totals(worker, Direction, [(ClientCount.MessagesReceived, "receive"), (ClientCount.MessagesSent, "transmit")]),
@@ -57,18 +61,31 @@ internal static class WorkerInstruments
             () => Totals(worker, Direction, [(ClientCount.BytesReceived, "receive"), (ClientCount.BytesSent, "transmit")]),
             "By",
             "Uncompressed payload of messages from and to clients, without framing.");
-        meter.CreateObservableCounter("clusteractors.handler.failures", () => Failures(worker.Failures), "{failure}", "Handler exceptions, by handler and exception type.");
-        meter.CreateObservableUpDownCounter("clusteractors.worker_thread.count", () => worker.Threads.Count, "{thread}", "Worker threads, which run handlers that may block.");
-        meter.CreateObservableUpDownCounter("clusteractors.handler.queue.length", () => worker.Threads.Waiting, "{client}", "Clients with messages queued for or running on a worker thread.");
-        meter.CreateObservableGauge("clusteractors.worker.draining", () => worker.Readiness.NotReadyReason is null ? 0 : 1, unit: null, "1 while the worker wants no new clients because it is draining, shutting down or unable to write.");
+        meter.CreateObservableCounter(
+            "clusteractors.handler.failures", () => Failures(worker.Failures), "{failure}", "Handler exceptions, by handler and exception type.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.worker_thread.count", () => worker.Threads.Count, "{thread}", "Worker threads, which run handlers that may block.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.handler.queue.length", () => worker.Threads.Waiting, "{client}", "Clients with messages queued for or running on a worker thread.");
+        meter.CreateObservableGauge(
+            "clusteractors.worker.draining",
+            () => worker.Readiness.NotReadyReason is null ? 0 : 1,
+            unit: null,
+            "1 while the worker wants no new clients because it is draining, shutting down or unable to write.");
     }
 
     /// <summary>Registers the counters of messages between workers that did not take the normal path.</summary>
     public static void RegisterDelivery(Meter meter, DeliveryCounters counters)
     {
-        meter.CreateObservableCounter("clusteractors.delivery.refused_messages", () => counters[DeliveryCount.Refused], "{message}", "Sends to groups, users or all workers that returned false.");
-        meter.CreateObservableCounter("clusteractors.delivery.resent_messages", () => counters[DeliveryCount.Resent], "{message}", "Messages sent to another worker again after a link was lost.");
-        meter.CreateObservableCounter("clusteractors.delivery.dropped_messages", () => counters[DeliveryCount.Dropped], "{message}", "Messages for another worker that were dropped without confirmation.");
+        meter.CreateObservableCounter(
+            "clusteractors.delivery.refused_messages",
+            () => counters[DeliveryCount.Refused], "{message}", "Sends to groups, users or all workers that returned false.");
+        meter.CreateObservableCounter(
+            "clusteractors.delivery.resent_messages",
+            () => counters[DeliveryCount.Resent], "{message}", "Messages sent to another worker again after a link was lost.");
+        meter.CreateObservableCounter(
+            "clusteractors.delivery.dropped_messages",
+            () => counters[DeliveryCount.Dropped], "{message}", "Messages for another worker that were dropped without confirmation.");
         meter.CreateObservableCounter("clusteractors.delivery.gaps", () => counters[DeliveryCount.Gaps], "{gap}", "Gaps in the messages from other workers.");
     }
 
@@ -85,4 +102,5 @@ internal static class WorkerInstruments
 /// <param name="Threads">The worker threads.</param>
 /// <param name="Failures">The handler's exceptions.</param>
 /// <param name="Readiness">Whether new clients are wanted.</param>
-internal sealed record WorkerMetricSources(ConnectionLimit Clients, Func<ClientCount, long> Total, WorkerThreads Threads, HandlerFailures Failures, Readiness Readiness);
+internal sealed record WorkerMetricSources(
+    ConnectionLimit Clients, Func<ClientCount, long> Total, WorkerThreads Threads, HandlerFailures Failures, Readiness Readiness);

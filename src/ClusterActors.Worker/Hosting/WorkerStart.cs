@@ -52,14 +52,16 @@ internal sealed class WorkerStart
     /// <summary>Starts everything that serves clients.</summary>
     public StartedWorker Start()
     {
-        WorkerInstruments.RegisterWorker(_node.Metrics.Meter, new WorkerMetricSources(_clients.Slots, _clients.Broadcaster.Total, _threads, _failures, Readiness.Of(System)));
+        WorkerInstruments.RegisterWorker(
+            _node.Metrics.Meter, new WorkerMetricSources(_clients.Slots, _clients.Broadcaster.Total, _threads, _failures, Readiness.Of(System)));
         ProgramStatistics.Of(System).Watch(_handler, _failures, _node.Metrics.HandlerDuration);
         WorkerInstruments.RegisterDelivery(_node.Metrics.Meter, _delivery);
         var backup = _node.FindActor<WorkerContracts.ILocalStores>();
         var store = _host.Store = backup is null ? null : _host.Store;
         var exchange = StartExchange(store);
         var connections = new ConnectionTable(Settings.Node);
-        var hosted = _host.Hosted = new HostedClients(_node.Loops, _clients.Slots, connections, _clients.Broadcaster.Of(HostedClients.Lane).Counters, _clients.Order)
+        var hosted = _host.Hosted = new HostedClients(
+            _node.Loops, _clients.Slots, connections, _clients.Broadcaster.Of(HostedClients.Lane).Counters, _clients.Order)
         {
             Failures = _failures,
             OutputLimit = Settings.Connection.OutputLimit,

@@ -57,7 +57,8 @@ internal sealed class HoconFiles
         {
             throw new HoconSyntaxException(origin, Directory.Exists(full)
                 ? $"{file} is a directory, not a file"
-                : $"the file {file} cannot be read: {failure.Message.TrimEnd('.')}{(_open.Count > 0 ? "; an included file must exist, even if it is empty" : "")}");
+                : $"the file {file} cannot be read: "
+                    + $"{failure.Message.TrimEnd('.')}{(_open.Count > 0 ? "; an included file must exist, even if it is empty" : "")}");
         }
 
         _bytes += count;

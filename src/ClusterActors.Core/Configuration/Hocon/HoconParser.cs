@@ -169,7 +169,9 @@ internal sealed class HoconParser
         else if (_cursor.Current != '{')
         {
             var name = string.Join('.', names);
-            var wide = name.IndexOfAny(FullWidthSigns) is >= 0 and var at ? $"; {name[at]} is a full-width character from a Chinese or Japanese keyboard; use the ASCII character" : string.Empty;
+            var wide = name.IndexOfAny(FullWidthSigns) is >= 0 and var at
+                ? $"; {name[at]} is a full-width character from a Chinese or Japanese keyboard; use the ASCII character"
+                : string.Empty;
             throw _cursor.Error($"expected '=', ':' or '{{' after {SettingText.Short(name)}{wide}");
         }
 

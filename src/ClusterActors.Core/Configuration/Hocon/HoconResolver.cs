@@ -215,6 +215,7 @@ internal sealed class HoconResolver
     {
         _expansion += amount;
         if (_expansion > MaxExpansion)
-            throw new HoconSyntaxException(origin, $"substitutions expand the configuration to more than {MaxExpansion} values and characters; check for one that repeats itself");
+            throw new HoconSyntaxException(
+                origin, $"substitutions expand the configuration to more than {MaxExpansion} values and characters; check for one that repeats itself");
     }
 }

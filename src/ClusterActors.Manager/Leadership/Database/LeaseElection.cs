@@ -88,7 +88,8 @@ internal class LeaseElection : ILeaderElection
     /// <summary>Until when a write lets its sender act. It counts from before the request, which may have been delayed (D2).</summary>
     protected virtual TimeSpan ValidUntil(LeadershipSettings settings, TimeSpan sentAt, TimeSpan now) => sentAt + settings.Validity;
 
-    private static LeadershipStep AskNow(LeadershipStep step, TimeSpan now) => step.With(step.State with { Database = step.State.Database! with { NextAt = now } });
+    private static LeadershipStep AskNow(LeadershipStep step, TimeSpan now) =>
+        step.With(step.State with { Database = step.State.Database! with { NextAt = now } });
 
     private static LeadershipStep HandleFailure(LeadershipStep step, string reason, TimeSpan now)
     {
@@ -137,12 +138,19 @@ internal class LeaseElection : ILeaderElection
 
     /// <summary>Whether this node has given up an epoch that the lease still shows, so that no other node needs to wait for it (D5).</summary>
     private bool MustRelease(LeadershipState state) =>
-        state is { LeaderState: null, Database.View: { } view } && (state.Leaving || state.Release is not null) && view.Lease?.Holder == state.Self && IsCurrent(view);
+        state is { LeaderState: null, Database.View: { } view } && (state.Leaving || state.Release is not null)
+            && view.Lease?.Holder == state.Self && IsCurrent(view);
 
     /// <summary>Returns from when this node may take the lease at a higher epoch; null if it does not want to (D3, D4).</summary>
     private TimeSpan? MayTakeAt(LeadershipState state)
     {
-        if (state is not { Leaving: false, Release: null, LeaderState: null, Database: { View: { } view, Self.IsManager: var isManager, UnchangedSince: var since } })
+        if (state is not
+        {
+            Leaving: false,
+            Release: null,
+            LeaderState: null,
+            Database: { View: { } view, Self.IsManager: var isManager, UnchangedSince: var since },
+        })
             return null;
         if (view.Lease is not { } lease)
             return isManager ? since + (state.HighestSeen == 0 ? TimeSpan.Zero : state.Settings.Lease) : null;
@@ -171,7 +179,8 @@ internal class LeaseElection : ILeaderElection
         LeaseChange To(long epoch, ManagerRun? holder, string? successor) => new(
             view.Server,
             view.Lease?.Token,
-            new LeaseRow(string.Create(CultureInfo.InvariantCulture, $"{state.Self.Run}-{state.Seq}"), view.Server, epoch, holder, successor, state.Settings.Lease));
+            new LeaseRow(
+                string.Create(CultureInfo.InvariantCulture, $"{state.Self.Run}-{state.Seq}"), view.Server, epoch, holder, successor, state.Settings.Lease));
     }
 
     private LeadershipStep HandleReply(LeadershipStep step, DatabaseReplied replied, TimeSpan now)
@@ -213,7 +222,9 @@ internal class LeaseElection : ILeaderElection
         if (sent.Request.Change is { Next: var written } && written.Token == view.Lease?.Token)
             step = HandleWritten(step, written, sent, now);
         else if (step.State.LeaderState is { } leader)
-            step = view.Lease?.Holder == state.Self ? AskNow(step, now) : step.With(step.State with { LeaderState = null }).Log(new LeadershipNotice.Expired(leader.Epoch));
+            step = view.Lease?.Holder == state.Self
+                ? AskNow(step, now)
+                : step.With(step.State with { LeaderState = null }).Log(new LeadershipNotice.Expired(leader.Epoch));
 
         var hasLeft = sent.Request.IsLeaving && !MustRelease(step.State);
         return step.With(step.State with { Database = step.State.Database! with { HasLeft = hasLeft } });

@@ -86,7 +86,8 @@ internal static class RegisterJson
         Promised = root.Whole(Promised, 0, long.MaxValue),
         Whole = root.Whole(Whole, 0, long.MaxValue),
         WholeFor = root.OrNull(WholeFor) is { } set ? new VoterSetId(set.Whole(Version, 0, long.MaxValue), set.Text(Hash)) : null,
-        Registers = RegisterReplica.NoRegisters.SetItems(root.List(Registers).Select(ReadRegister).Select(register => KeyValuePair.Create(register.Name, register))),
+        Registers = RegisterReplica.NoRegisters.SetItems(
+            root.List(Registers).Select(ReadRegister).Select(register => KeyValuePair.Create(register.Name, register))),
     };
 
     private static Register ReadRegister(JsonElement register) => new(

@@ -114,7 +114,8 @@ internal static class RegisterReplicaRules
 {
     /// <summary>Handles a request from the leader.</summary>
     /// <returns>The new replica, and the reply to send once it is durable; null for no reply.</returns>
-    public static (RegisterReplica RegisterReplica, RegisterReplicaReply? Reply) Handle(RegisterReplica replica, RegisterReplicaRequest request, ManagerRun self, Ballot ballot)
+    public static (RegisterReplica RegisterReplica, RegisterReplicaReply? Reply) Handle(
+        RegisterReplica replica, RegisterReplicaRequest request, ManagerRun self, Ballot ballot)
     {
         // The leader renews with every voter continuously, so an outdated ballot catches up soon.
         if (request.Set != ballot.Voters.Id || !ballot.Admitted || request.Epoch > ballot.Promised)
@@ -171,7 +172,8 @@ internal static class RegisterReplicaRules
         return registers == replica.Registers ? replica : replica with { Registers = registers };
     }
 
-    private static RegisterReplica MarkWhole(RegisterReplica replica, RegisterReplicaRequest.Settle settle) => replica.Whole == settle.Epoch && replica.WholeFor == settle.Set
+    private static RegisterReplica MarkWhole(RegisterReplica replica, RegisterReplicaRequest.Settle settle) => replica.Whole == settle.Epoch
+        && replica.WholeFor == settle.Set
         ? replica
         : replica with
         {

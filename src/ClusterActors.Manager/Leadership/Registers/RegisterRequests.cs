@@ -11,7 +11,8 @@ internal static class RegisterRequests
         var (name, step) = (pending.Request.Name, RegisterStep.Of(state));
         var queue = state.Queues.GetValueOrDefault(name, RegisterQueue.Empty);
         if (state.Waiting >= RegisterLimits.MaxWaiting || queue.Waiting.Count >= RegisterLimits.MaxWaitingPerName)
-            return step.Then(new RegisterEffect.Answer(pending.Ticket, Reply.Failed(FailureCode.NoCapacity, "too many register requests are pending; try again in a moment")));
+            return step.Then(new RegisterEffect.Answer(
+                pending.Ticket, Reply.Failed(FailureCode.NoCapacity, "too many register requests are pending; try again in a moment")));
         step = step.With(state with
         {
             Queues = state.Queues.SetItem(name, queue with { Waiting = queue.Waiting.Add(pending) }),
@@ -41,7 +42,8 @@ internal static class RegisterRequests
             else if (revision != register.Revision)
                 step = Put(step, name, queue).Answer(next, CreateReply(register, isConflict: true));
             else if (revision == 0 && state.Registers!.Count >= RegisterLimits.MaxNames)
-                step = Put(step, name, queue).Answer(next, Reply.Failed(FailureCode.OutOfRange, $"the limit of {RegisterLimits.MaxNames} registers is reached"));
+                step = Put(step, name, queue)
+                    .Answer(next, Reply.Failed(FailureCode.OutOfRange, $"the limit of {RegisterLimits.MaxNames} registers is reached"));
             else
                 step = Change(Put(step, name, queue with { InFlight = next }), new Register(name, state.Epoch, revision + 1, value));
         }

@@ -86,7 +86,9 @@ internal static class RegisterRules
             return new RegisterReplicaRequest.Write(self, set, seq, epoch, replica.Run!, Batch(state, replica));
 
         // A complete replica can lose its data. A periodic check detects that before a second replica is lost.
-        return !replica.IsSettled || now - replica.At >= RegisterLimits.CheckInterval ? new RegisterReplicaRequest.Settle(self, set, seq, epoch, replica.Run!) : null;
+        return !replica.IsSettled || now - replica.At >= RegisterLimits.CheckInterval
+            ? new RegisterReplicaRequest.Settle(self, set, seq, epoch, replica.Run!)
+            : null;
     }
 
     private static ImmutableArray<Register> Batch(RegisterLeaderState state, VoterReplica replica)

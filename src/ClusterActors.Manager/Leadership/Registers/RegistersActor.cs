@@ -157,7 +157,8 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
         else
         {
             _log.Error(
-                "Only {Whole} of {Voters} voters still had all registers, but {Majority} are needed to rule out data loss. More disks were lost than the fleet tolerates. Recovered {Count} registers at epoch {Epoch} from the newest remaining values; the last changes may be lost.",
+                "Only {Whole} of {Voters} voters still had all registers, but {Majority} are needed to rule out data loss. More disks were lost than "
+                    + "the fleet tolerates. Recovered {Count} registers at epoch {Epoch} from the newest remaining values; the last changes may be lost.",
                 found.Whole, voters.Voters.Length, voters.Majority, found.Count, _leader.Epoch);
         }
     }

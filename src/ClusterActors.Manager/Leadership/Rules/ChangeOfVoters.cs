@@ -55,7 +55,12 @@ internal static class ChangeOfVoters
     {
         var before = step.State;
         var leader = before.MayAct(now) && before.LeaderState is { VotersChangedAt: null } acting && voters.Follows(before.Voters)
-            ? acting with { VotersChangedAt = now, NextRenewalAt = now, Acknowledged = acting.Acknowledged.RemoveAll(one => !voters.Voters.Contains(one.Voter)) }
+            ? acting with
+            {
+                VotersChangedAt = now,
+                NextRenewalAt = now,
+                Acknowledged = acting.Acknowledged.RemoveAll(one => !voters.Voters.Contains(one.Voter)),
+            }
             : null;
         var state = before with
         {
@@ -68,7 +73,10 @@ internal static class ChangeOfVoters
         if (state.Fencing is { } fencing)
             state = state with { Fencing = fencing with { Replies = [], FirstValidSeq = state.Seq + 1 } };
         if (state.Voter is { } voter)
-            state = state with { Voter = voter with { ConfirmedBy = [], Readmission = null, NeedsReadmission = voter.NeedsReadmission && !voters.IsFromChange } };
+            state = state with
+            {
+                Voter = voter with { ConfirmedBy = [], Readmission = null, NeedsReadmission = voter.NeedsReadmission && !voters.IsFromChange },
+            };
 
         // As after a restart, only the incarnations in the ballot are known.
         if (voters.IsFromChange)

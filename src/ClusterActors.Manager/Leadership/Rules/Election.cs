@@ -46,7 +46,11 @@ internal static class Election
         if (state.Leaving || state.LeaderState is not null || state.CandidateState?.Released >= transfer.Epoch)
             return step.With(state);
         return AskForVotes(
-            step.With(state).Log(new LeadershipNotice.ElectionStarted(state.HighestSeen + 1)), state.HighestSeen + 1, transfer.Epoch, LeadershipSettings.TransferTries - 1, now);
+            step.With(state).Log(new LeadershipNotice.ElectionStarted(state.HighestSeen + 1)),
+            state.HighestSeen + 1,
+            transfer.Epoch,
+            LeadershipSettings.TransferTries - 1,
+            now);
     }
 
     /// <summary>Starts an election at the operator's request, without the usual delay.</summary>
@@ -153,9 +157,15 @@ internal static class VoteCount
         var rules = state.Rules;
         state = state with { Known = known };
         if (state.CandidateState is { } candidacy)
-            state = state with { CandidateState = candidacy with { Granted = candidacy.Granted.RemoveAll(vote => !rules.Counts(known, vote.Key, vote.Value)) } };
+            state = state with
+            {
+                CandidateState = candidacy with { Granted = candidacy.Granted.RemoveAll(vote => !rules.Counts(known, vote.Key, vote.Value)) },
+            };
         if (state.Fencing is { Replies.IsEmpty: false } fencing)
-            state = state with { Fencing = fencing with { Replies = fencing.Replies.RemoveAll(reported => !rules.Counts(known, reported.From.Node, reported.Incarnation)) } };
+            state = state with
+            {
+                Fencing = fencing with { Replies = fencing.Replies.RemoveAll(reported => !rules.Counts(known, reported.From.Node, reported.Incarnation)) },
+            };
         if (state.Voter is { Readmission: { AdmittedAt: null } readmission } voter)
         {
             var reported = readmission.Replies.RemoveAll(answer => !rules.Counts(known, answer.From.Node, answer.Incarnation));

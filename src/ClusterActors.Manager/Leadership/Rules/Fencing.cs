@@ -34,7 +34,9 @@ internal static class Fencing
         step = step.With(state with { Fencing = fencing with { Replies = reported } });
         return reported.Length < state.Voters.Majority
             ? step
-            : step.Write(new Fence(reported.Max(one => one.Promised), null), new LeadershipEffect.Log(new LeadershipNotice.FenceRestored(reported.Max(one => one.Promised))));
+            : step.Write(
+                new Fence(reported.Max(one => one.Promised), null),
+                new LeadershipEffect.Log(new LeadershipNotice.FenceRestored(reported.Max(one => one.Promised))));
     }
 
     /// <summary>Checks a manager's request, or queues it during a fence write.</summary>

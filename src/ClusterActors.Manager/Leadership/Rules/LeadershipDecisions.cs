@@ -183,7 +183,9 @@ internal abstract record LeadershipEffect
     /// </summary>
     public sealed record WriteFence(long Ticket, Fence Fence) : LeadershipEffect;
 
-    /// <summary>Sends a request to the database. Reports <see cref="LeadershipInput.DatabaseReplied"/> or <see cref="LeadershipInput.DatabaseFailed"/>.</summary>
+    /// <summary>
+    /// Sends a request to the database. Reports <see cref="LeadershipInput.DatabaseReplied"/> or <see cref="LeadershipInput.DatabaseFailed"/>.
+    /// </summary>
     public sealed record AskDatabase(DatabaseRequest Request) : LeadershipEffect;
 
     /// <summary>

@@ -59,7 +59,8 @@ internal sealed record LeadershipSettings
         {
             throw new ArgumentOutOfRangeException(nameof(lease), string.Create(
                 CultureInfo.InvariantCulture,
-                $"authority.lease is {lease.TotalSeconds} s; it must be from {LeadershipLimits.MinLease.TotalSeconds} s to {LeadershipLimits.MaxLease.TotalSeconds} s"));
+                $"authority.lease is {lease.TotalSeconds} s; "
+                    + $"it must be from {LeadershipLimits.MinLease.TotalSeconds} s to {LeadershipLimits.MaxLease.TotalSeconds} s"));
         }
 
         var voteTimeout = TimeSpan.FromTicks(Math.Max(MinVoteTimeout.Ticks, (long)(lease.Ticks * VoteTimeoutShare)));

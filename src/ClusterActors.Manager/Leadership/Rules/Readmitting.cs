@@ -17,7 +17,8 @@ internal static class Readmitting
         if (voter.Readmission is not null)
             return Refuse("is already being readmitted; wait for the result");
         if (state.Voters.Voters.Length - 1 < state.Voters.Majority)
-            return Refuse($"cannot be readmitted: that needs {state.Voters.Majority} other voters and there are {state.Voters.Voters.Length - 1}; use force-authority");
+            return Refuse(
+                $"cannot be readmitted: that needs {state.Voters.Majority} other voters and there are {state.Voters.Voters.Length - 1}; use force-authority");
         return step.With(Restart(state, voter, 0, now));
 
         LeadershipStep Refuse(string reason) => step.Then(new LeadershipEffect.RefuseRequest(LeadershipInput.Readmit.Instance, $"{state.Self.Node} {reason}"));

@@ -23,7 +23,15 @@ internal static class VoterRules
 
     /// <summary>Builds a reply from the current ballot.</summary>
     public static VoterReply Reply(LeadershipState state, VoterState voter, VoterRequest request, VoterRefusal refusal) => new(
-        state.Self, state.Voters.Id, request.From.Run, request.Seq, request.Epoch, refusal, voter.Ballot.Promised, voter.Ballot.Incarnation, voter.Ballot.Table);
+        state.Self,
+        state.Voters.Id,
+        request.From.Run,
+        request.Seq,
+        request.Epoch,
+        refusal,
+        voter.Ballot.Promised,
+        voter.Ballot.Incarnation,
+        voter.Ballot.Table);
 
     private static VoterRefusal JudgePreVote(LeadershipState state, VoterState voter, VoterRequest.PreVote ask, TimeSpan now) =>
         Judge(state, voter, ask, state.Rules.GrantsPreVoteDespiteLease(IsExempt(state, voter, ask, ask.Released)), now);
@@ -120,7 +128,8 @@ internal static class VoterRequestHandler
         if (step.State.Voter is not { } voter)
         {
             return input is LeadershipInput.Readmit or LeadershipInput.Force
-                ? step.Then(new LeadershipEffect.RefuseRequest(input, $"{step.State.Self.Node} is not a voter; send the request to one of {string.Join(", ", step.State.Voters.Voters)}"))
+                ? step.Then(new LeadershipEffect.RefuseRequest(
+                    input, $"{step.State.Self.Node} is not a voter; send the request to one of {string.Join(", ", step.State.Voters.Voters)}"))
                 : step;
         }
         if (voter.Pending is null)

@@ -29,7 +29,8 @@ internal static class BackupStatusCommand
     public static Command Create(OperatorConsole console)
     {
         var options = new OperatorOptions();
-        var node = CommandTarget.Create(ArgumentArity.ZeroOrOne, "Show only this worker's own store and the stores and partitions for which it is the primary or a replica.");
+        var node = CommandTarget.Create(
+            ArgumentArity.ZeroOrOne, "Show only this worker's own store and the stores and partitions for which it is the primary or a replica.");
         var watch = new Option<bool>("--watch", "-w") { Description = "Refresh every second until you press Ctrl-C." };
         var command = new Command(
             "status",
@@ -75,9 +76,11 @@ internal static class BackupOrderCommands
     public static Command CreateScrub(OperatorConsole console)
     {
         var (options, noWait) = (new OperatorOptions(), NoWait());
-        var node = CommandTarget.Create(ArgumentArity.ZeroOrOne, "Name of the store: the node id of its original worker, even if it has moved, or a partition such as fleet/7.");
+        var node = CommandTarget.Create(
+            ArgumentArity.ZeroOrOne, "Name of the store: the node id of its original worker, even if it has moved, or a partition such as fleet/7.");
         var all = new Option<bool>("--all") { Description = "Scrub every store that is being served, instead of NODE." };
-        var command = new Command("scrub", "Compare the replicas of a store with its primary and repair differences. The store stays online.") { node, all, noWait };
+        var command = new Command(
+            "scrub", "Compare the replicas of a store with its primary and repair differences. The store stays online.") { node, all, noWait };
         options.AddTo(command);
         command.Validators.Add(result =>
         {
@@ -116,7 +119,10 @@ internal static class BackupOrderCommands
     /// <summary><c>adopt ORIGIN --by NODE [--force]</c>.</summary>
     public static Command CreateAdopt(OperatorConsole console)
     {
-        var origin = CommandTarget.Create(ArgumentArity.ExactlyOne, "Name of the store, as shown by 'backup status': the node id of its original worker, or a partition such as fleet/7.", "ORIGIN");
+        var origin = CommandTarget.Create(
+            ArgumentArity.ExactlyOne,
+            "Name of the store, as shown by 'backup status': the node id of its original worker, or a partition such as fleet/7.",
+            "ORIGIN");
         var by = new Option<string?>("--by")
         {
             Description = "Node id of the new primary.",
@@ -161,7 +167,8 @@ internal static class BackupOrderCommands
     private static Task<string?> AskAsync(OperatorConsole console, BackupTarget target, CancellationToken cancellation)
     {
         console.WriteError(
-            $"{target.Node} will serve the store of {target.Origin} with the data that is reachable now. Acknowledged writes that exist only on unreachable disks will be lost permanently.");
+            $"{target.Node} will serve the store of {target.Origin} with the data that is reachable now. "
+                + "Acknowledged writes that exist only on unreachable disks will be lost permanently.");
         return Confirmation.AskAsync(console, "yes", "use --yes to accept the loss", cancellation);
     }
 

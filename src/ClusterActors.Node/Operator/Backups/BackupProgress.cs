@@ -111,6 +111,10 @@ internal sealed record BackupProgress(BackupTarget Target, TimeSpan SentAt, Time
         var since = IdleSince ?? now;
         return now - since < IdleTimeout
             ? this with { IdleSince = since }
-            : this with { Failure = Seen?.Why ?? (Seen is null ? "the worker does not report this store" : $"the operation ended, and the store is {Seen.State.ToWord()}") };
+            : this with
+            {
+                Failure = Seen?.Why
+                    ?? (Seen is null ? "the worker does not report this store" : $"the operation ended, and the store is {Seen.State.ToWord()}"),
+            };
     }
 }

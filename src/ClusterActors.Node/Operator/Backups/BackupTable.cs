@@ -19,7 +19,8 @@ internal sealed class BackupReport(FleetStatus status, string? node)
 
     /// <summary>Whether every store is known to be served with all its replicas.</summary>
     public bool IsHealthy =>
-        status is { DataError: null, Data: null or { DatabaseProblem: null } } && _origins.Select(origin => origin.State).Concat(_partitions.Select(partition => partition.State)).All(state => state == OriginState.Serving);
+        status is { DataError: null, Data: null or { DatabaseProblem: null } }
+            && _origins.Select(origin => origin.State).Concat(_partitions.Select(partition => partition.State)).All(state => state == OriginState.Serving);
 
     public IRenderable Render(OperatorConsole console)
     {
@@ -53,11 +54,14 @@ internal static class BackupTable
 
     public static IRenderable Of(FleetStatus status, IReadOnlyList<OriginView> origins, int width, bool unicode)
     {
-        var summary = origins.Count > 0 ? Summary(origins) : status.Data is { PartitionCount: > 0 } or { Schema: not null } ? "no local stores" : "no worker has a store";
+        var summary = origins.Count > 0
+            ? Summary(origins)
+            : status.Data is { PartitionCount: > 0 } or { Schema: not null } ? "no local stores" : "no worker has a store";
         var parts = new List<IRenderable> { PlainText.Show($"manager {status.View.Manager}  {summary}", new Style(decoration: Decoration.Bold)) };
         if (origins.Count > 0)
             parts.Add(Table(origins.SelectMany(BackupRow.Of), Math.Max(MinNameWidth, width / 5), unicode));
-        var notes = origins.SelectMany(origin => BackupNotes.Of(origin, status.Data, unicode).Select(note => PlainText.Show($"{origin.Origin}: {note}"))).ToList();
+        var notes = origins.SelectMany(origin => BackupNotes.Of(origin, status.Data, unicode).Select(note => PlainText.Show($"{origin.Origin}: {note}")))
+            .ToList();
         if (notes.Count > 0)
             parts.AddRange([Text.Empty, .. notes]);
         return new Rows(parts);

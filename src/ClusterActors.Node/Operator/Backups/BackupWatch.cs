@@ -17,7 +17,8 @@ internal sealed class BackupWatch(ManagerClient client, OperatorConsole console,
         try
         {
             var ended = !json && console.Out.Profile.Capabilities.Ansi
-                ? await console.Out.Live(Text.Empty).StartAsync(live => LoopAsync(started, (_, now, notice) => live.UpdateTarget(Frame(now, notice)), cancellation))
+                ? await console.Out.Live(Text.Empty)
+                    .StartAsync(live => LoopAsync(started, (_, now, notice) => live.UpdateTarget(Frame(now, notice)), cancellation))
                 : await LoopAsync(started, ShowChanges, cancellation);
             foreach (var order in ended.Where(order => !order.IsDone))
                 console.WriteError($"{order.Target.Node}  {order.Target.Title} failed: {order.Failure!.TrimEnd('.')}.");
@@ -34,7 +35,9 @@ internal sealed class BackupWatch(ManagerClient client, OperatorConsole console,
     public static TimeSpan Now(OperatorConsole console) => console.Time.GetElapsedTime(0);
 
     private async Task<IReadOnlyList<BackupProgress>> LoopAsync(
-        IReadOnlyList<BackupProgress> started, Action<IReadOnlyList<BackupProgress>?, IReadOnlyList<BackupProgress>, string?> show, CancellationToken cancellation)
+        IReadOnlyList<BackupProgress> started,
+        Action<IReadOnlyList<BackupProgress>?, IReadOnlyList<BackupProgress>, string?> show,
+        CancellationToken cancellation)
     {
         IReadOnlyList<BackupProgress>? before = null;
         var orders = started;

@@ -13,7 +13,8 @@ internal static class CanStopCommand
     {
         var options = new OperatorOptions();
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of a worker or a voter.");
-        var command = new Command("can-stop", "Check that a node can stop for good without costing the quorum or an acknowledged write. Exits with 0 only if it can.") { node };
+        var command = new Command(
+            "can-stop", "Check that a node can stop for good without costing the quorum or an acknowledged write. Exits with 0 only if it can.") { node };
         options.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -62,7 +63,9 @@ internal sealed record StopVerdict(string Node, IReadOnlyList<string> Reasons, I
     {
         if (!view.Voters.Any(voter => voter.Node == node) && !data.Workers.Any(worker => worker.Node == node))
             return new StopVerdict(node, ["the leader knows no worker or voter with this name"], []);
-        var others = data.Workers.Where(worker => worker is { IsLive: true, IsLeaving: false } && worker.Node != node).Select(worker => worker.Node).ToHashSet();
+        var others = data.Workers.Where(worker => worker is { IsLive: true, IsLeaving: false } && worker.Node != node)
+            .Select(worker => worker.Node)
+            .ToHashSet();
         var risks = StoreNotes.Of(data.Stores.Where(store => store.Holders.Contains(node) && !store.IsSafeWith(others.Contains)), store => Risk(store, node));
         var paused = StoreNotes.Of(
             data.LocalStores.Where(store => store.IsServed && store.Primary == node),

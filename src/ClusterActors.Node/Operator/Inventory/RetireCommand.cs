@@ -10,7 +10,8 @@ internal static class RetireCommand
     public static Command Create(OperatorConsole console)
     {
         var options = new OperatorOptions();
-        var origin = CommandTarget.Create(ArgumentArity.ExactlyOne, "Name of the store: the node id of its original worker, as shown by 'backup status'.", "ORIGIN");
+        var origin = CommandTarget.Create(
+            ArgumentArity.ExactlyOne, "Name of the store: the node id of its original worker, as shown by 'backup status'.", "ORIGIN");
         var yes = new Option<bool>("--yes", "-y") { Description = "Skip the confirmation prompt." };
         var command = new Command("retire", "Give up a local store whose worker is gone. The fleet deletes its copies and stops reporting it.") { origin, yes };
         options.AddTo(command);

@@ -47,7 +47,8 @@ internal static class PartitionTable
 
     /// <summary>Renders a fleet store that is in PostgreSQL.</summary>
     public static IRenderable OfDatabase(DataView data, DateTimeOffset now) => PlainText.Show(
-        $"fleet store  PostgreSQL, schema {data.Schema}: {(data.DatabaseProblem is { } problem ? $"unavailable: {problem}" : "serving")}  ({LastBackup(data, now)})",
+        $"fleet store  PostgreSQL, schema {data.Schema}: "
+            + $"{(data.DatabaseProblem is { } problem ? $"unavailable: {problem}" : "serving")}  ({LastBackup(data, now)})",
         new Style(data.DatabaseProblem is null ? null : Color.Red, decoration: Decoration.Bold));
 
     private static string LastBackup(DataView data, DateTimeOffset now) =>

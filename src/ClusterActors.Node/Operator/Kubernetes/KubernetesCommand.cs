@@ -34,11 +34,13 @@ internal static class KubernetesCommand
         };
         var timeout = DurationOption.Create("--timeout", "Maximum time for the hook, such as 90s or 10m. Default: 10m.");
         var voter = new Option<bool>("--voter") { Description = "The pod is a manager. Only wait until the other voters are a majority without it." };
-        var preStop = new Command("pre-stop", "Move the worker's clients. Also move its data if its StatefulSet is scaling in; otherwise wait until it can stop safely.")
+        var preStop = new Command(
+            "pre-stop", "Move the worker's clients. Also move its data if its StatefulSet is scaling in; otherwise wait until it can stop safely.")
         {
             pod, marker, timeout, account, voter,
         };
-        var postStart = new Command("post-start", "Return the worker to service after an earlier scale-in, and get its local store back from another worker.") { pod, marker, timeout };
+        var postStart = new Command(
+            "post-start", "Return the worker to service after an earlier scale-in, and get its local store back from another worker.") { pod, marker, timeout };
         preStop.SetAction((parsed, cancellation) => RunAsync(
             parsed,
             (hooks, limit) => parsed.GetValue(voter) ? hooks.PreStopVoterAsync(limit) : hooks.PreStopAsync(token => ReadReplicasAsync(parsed, token), limit),
@@ -62,11 +64,13 @@ internal static class KubernetesCommand
             await using var client = options.Client(parsed, console);
             try
             {
-                return await hook(new PodHooks(client, console, parsed.GetValue(pod)!, parsed.GetRequiredValue(marker), parsed.GetValue(options.Json)), limit.Token);
+                return await hook(
+                    new PodHooks(client, console, parsed.GetValue(pod)!, parsed.GetRequiredValue(marker), parsed.GetValue(options.Json)), limit.Token);
             }
             catch (OperationCanceledException) when (expiry.IsCancellationRequested)
             {
-                console.WriteError($"{parsed.CommandResult.Command.Name} did not finish within {HumanUnits.Duration(time)}. Keep the volume of {parsed.GetValue(pod)!.Name}.");
+                console.WriteError(
+                    $"{parsed.CommandResult.Command.Name} did not finish within {HumanUnits.Duration(time)}. Keep the volume of {parsed.GetValue(pod)!.Name}.");
                 return ExitCodes.Failed;
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

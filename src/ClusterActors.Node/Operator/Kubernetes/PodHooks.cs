@@ -97,7 +97,8 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
     /// <summary>A worker accepts no clients while another one serves its local store. Returns false if it is too early to tell.</summary>
     private async Task<bool> TryReclaimStoreAsync(CancellationToken cancellation)
     {
-        if ((await client.DataAsync(cancellation)).LocalStores.FirstOrDefault(store => store.Name == pod.Name)?.Primary is not { } primary || primary == pod.Name)
+        if ((await client.DataAsync(cancellation)).LocalStores.FirstOrDefault(store => store.Name == pod.Name)?.Primary is not { } primary
+            || primary == pod.Name)
             return true;
         if (RolloutRules.Find(await client.ViewAsync(cancellation), pod.Name) is not { State: ServerState.Up or ServerState.Draining, Report: var report })
             return false;
@@ -164,7 +165,8 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, expiry.Token);
         try
         {
-            var clients = (await client.CommandAsync(pod.Name, new ServerCommand.Drain(true) { IsPaced = true }, by: console.By, cancellation: limit.Token)).Clients ?? 0;
+            var clients = (await client.CommandAsync(
+                pod.Name, new ServerCommand.Drain(true) { IsPaced = true }, by: console.By, cancellation: limit.Token)).Clients ?? 0;
             var pace = new MovePace(clients > MovePace.DefaultRate * MaxMoveDuration.TotalSeconds ? MaxMoveDuration : null);
             if (clients > 0)
                 await new WorkerMoves(client, console, WorkerMoves.Printer(console, json)).EmptyAsync(pod.Name, clients, pace, limit.Token);

@@ -37,10 +37,16 @@ internal sealed partial record StatefulSetPod(string Name, string Set, int Ordin
         {
             var space = (await File.ReadAllTextAsync(Path.Combine(account, "namespace"), cancellation)).Trim();
             var token = (await File.ReadAllTextAsync(Path.Combine(account, "token"), cancellation)).Trim();
-            using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, SslOptions = CreateTlsOptions(Path.Combine(account, "ca.crt")) };
+            using var handler = new SocketsHttpHandler
+            {
+                UseProxy = false,
+                AllowAutoRedirect = false,
+                SslOptions = CreateTlsOptions(Path.Combine(account, "ca.crt")),
+            };
             using var client = new HttpClient(handler) { Timeout = Timeout, MaxResponseContentBufferSize = MaxReplyBytes };
             client.DefaultRequestHeaders.Authorization = new("Bearer", token);
-            using var reply = await client.GetAsync(new Uri(server, $"apis/apps/v1/namespaces/{Uri.EscapeDataString(space)}/statefulsets/{Set}/scale"), cancellation);
+            using var reply = await client.GetAsync(
+                new Uri(server, $"apis/apps/v1/namespaces/{Uri.EscapeDataString(space)}/statefulsets/{Set}/scale"), cancellation);
             if (reply.StatusCode == HttpStatusCode.NotFound)
                 return 0;
 

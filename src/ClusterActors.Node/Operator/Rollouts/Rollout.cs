@@ -74,14 +74,16 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
         foreach (var node in all.Except(_nodes))
             Show(node.Name, "skipped", $"skipped: {node.Exempt ?? "--skip"}");
         if (_nodes.GroupBy(node => string.Join(' ', options.Restart.For(node))).FirstOrDefault(same => same.Count() > 1) is { } shared)
-            throw new RolloutException($"{string.Join(" and ", shared.Select(node => node.Name))} have the same restart command, '{shared.Key}'; use {{node}} in it");
+            throw new RolloutException(
+                $"{string.Join(" and ", shared.Select(node => node.Name))} have the same restart command, '{shared.Key}'; use {{node}} in it");
         if (!options.IsForced && view.Voters.Count is 1 or 2 && view.Voters.Any(voter => _nodes.Any(node => node.Name == voter.Node)))
             throw new RolloutException("with fewer than three voters, no client is allocated while one of them restarts; add --force to accept that");
 
         var pending = new List<RolloutNode>();
         foreach (var node in _nodes)
         {
-            if (options.ResumesAfter is not null && (await ReadProgramAsync(node, cancellation))?.Uptime < options.ResumesAfter + console.Time.GetElapsedTime(start))
+            if (options.ResumesAfter is not null
+                && (await ReadProgramAsync(node, cancellation))?.Uptime < options.ResumesAfter + console.Time.GetElapsedTime(start))
                 Show(node.Name, "skipped", "skipped: it has already restarted");
             else
                 pending.Add(node);
@@ -111,7 +113,10 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
                     ? "it has not started again"
                     : null,
                 cancellation);
-            Show(node.Name, "restarted", $"restarted{(program!.Release is { } release ? $", version {release}" : "")}{(program.Handler is { } handler ? $", handler {handler}" : "")}");
+            Show(
+                node.Name,
+                "restarted",
+                $"restarted{(program!.Release is { } release ? $", version {release}" : "")}{(program.Handler is { } handler ? $", handler {handler}" : "")}");
         }
         catch (Exception failure) when (node.IsWorker && failure is RolloutException or FleetException or OperationCanceledException or OutputClosedException)
         {
@@ -165,14 +170,20 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
         if (plan.Moves > 0)
             plan = await RebalanceCommand.RunAsync(client, console, plan, Tolerance, options.Pace, (name, text) => Show(name, "balancing", text), cancellation);
         if (plan.Clients > 0)
-            Show("", "balancing", RebalanceCommand.WhyUnbalanced(plan) ?? $"The workers are balanced: {string.Join(", ", plan.Workers.Select(worker => $"{worker.Node} {HumanUnits.Count(worker.Clients)}"))}.");
+            Show(
+                "",
+                "balancing",
+                RebalanceCommand.WhyUnbalanced(plan)
+                    ?? $"The workers are balanced: {string.Join(", ", plan.Workers.Select(worker => $"{worker.Node} {HumanUnits.Count(worker.Clients)}"))}.");
     }
 
     private async Task<string?> WhyNotStoppableAsync(RolloutNode node, CancellationToken cancellation)
     {
         var (view, data) = await ReadAsync(cancellation);
         var reasons = data is null ? StopVerdict.Quorum(node.Name, view.Voters) : StopVerdict.Of(node.Name, view, data).Reasons;
-        return reasons.Append(WorkerMoves.ExplainMissingCapacity(view, node.Name)).FirstOrDefault(reason => reason is not null) is { } first ? $"it cannot stop safely: {first}" : null;
+        return reasons.Append(WorkerMoves.ExplainMissingCapacity(view, node.Name)).FirstOrDefault(reason => reason is not null) is { } first
+            ? $"it cannot stop safely: {first}"
+            : null;
     }
 
     /// <summary>The leader learns of a change with the next reports, so the fleet must look whole twice in a row.</summary>

@@ -28,14 +28,19 @@ internal static class RolloutCommand
             CustomParser = result =>
             {
                 var text = result.Tokens[0].Value;
-                if (!DateTimeOffset.TryParseExact(text, TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) || time > console.Time.GetUtcNow())
+                if (!DateTimeOffset.TryParseExact(text, TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+                    || time > console.Time.GetUtcNow())
                     result.AddError($"--resume '{text}' must be a past time in UTC, such as 2026-01-31T14:05:00Z.");
                 return time;
             },
         };
-        var force = new Option<bool>("--force") { Description = "Restart a node even if 'can-stop' fails or its clients have nowhere to go, as with one manager or one worker." };
+        var force = new Option<bool>("--force")
+        {
+            Description = "Restart a node even if 'can-stop' fails or its clients have nowhere to go, as with one manager or one worker.",
+        };
         var dryRun = new Option<bool>("--dry-run") { Description = "Print the order and the commands, and change nothing." };
-        var command = new Command("rollout", "Restart every node, one at a time and the leader last, while the fleet keeps serving.") { words, timeout, skip, resume, force, dryRun };
+        var command = new Command(
+            "rollout", "Restart every node, one at a time and the leader last, while the fleet keeps serving.") { words, timeout, skip, resume, force, dryRun };
         pace.AddTo(command);
         options.AddTo(command, withTimeout: false);
         command.Validators.Add(result =>
@@ -46,7 +51,8 @@ internal static class RolloutCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             var since = parsed.GetValue(resume) ?? console.Time.GetUtcNow();
-            var settings = new RolloutOptions(new RestartCommand(parsed.GetRequiredValue(words)), pace.Read(parsed), parsed.GetValue(timeout) ?? TimeSpan.FromMinutes(5))
+            var settings = new RolloutOptions(
+                new RestartCommand(parsed.GetRequiredValue(words)), pace.Read(parsed), parsed.GetValue(timeout) ?? TimeSpan.FromMinutes(5))
             {
                 Skipped = parsed.GetValue(skip) ?? [],
                 ResumesAfter = parsed.GetValue(resume) is null ? null : console.Time.GetUtcNow() - since,

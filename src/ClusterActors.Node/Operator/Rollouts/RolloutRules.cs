@@ -23,13 +23,17 @@ internal static class RolloutRules
     /// <summary>Returns the workers that have not left, and the voters.</summary>
     public static IReadOnlyList<RolloutNode> Nodes(ViewReply view)
     {
-        var voters = view.Voters.Select(voter => (Voter: voter, Address: ServerAddress.TryParse(voter.Address, out var address, out _) ? address : default)).ToList();
+        var voters = view.Voters.Select(voter => (Voter: voter, Address: ServerAddress.TryParse(voter.Address, out var address, out _) ? address : default))
+            .ToList();
         var workers = view.Nodes.Where(server => server.State != ServerState.Gone).Select(server => new RolloutNode(server.Node, server.Ip, IsWorker: true)
         {
-            Manager = !ServerRole.IsManager(server.Role) ? null : voters.Where(each => each.Voter.Node == server.Node).Select(each => (ServerAddress?)each.Address).FirstOrDefault(),
+            Manager = !ServerRole.IsManager(server.Role)
+                ? null
+                : voters.Where(each => each.Voter.Node == server.Node).Select(each => (ServerAddress?)each.Address).FirstOrDefault(),
             Exempt = server.Report.Decommissioned == true ? "it is decommissioned" : server.Report.Version is null ? "it is a CshBBrain (Java) server" : null,
         });
-        var others = voters.Select(each => new RolloutNode(each.Voter.Node ?? each.Voter.Address, each.Address.Host, IsWorker: each.Voter.Role is ServerRole.Worker or ServerRole.Both)
+        var others = voters.Select(each => new RolloutNode(
+            each.Voter.Node ?? each.Voter.Address, each.Address.Host, IsWorker: each.Voter.Role is ServerRole.Worker or ServerRole.Both)
         {
             Manager = each.Voter.Role == ServerRole.Worker ? null : each.Address,
         });
@@ -50,7 +54,8 @@ internal static class RolloutRules
     public static IReadOnlySet<string> HealthyStores(ViewReply view, DataView? data) => (data is null
         ? view.Nodes.Where(server => server.State == ServerState.Up).SelectMany(server => server.Report.Origins)
             .Where(origin => origin.State == OriginState.Serving && origin.Copies.All(copy => copy.IsThere)).Select(origin => origin.Origin)
-        : data.Stores.Where(store => store is { State: OriginState.Serving, Move: null } && store.Replicas.All(replica => replica.IsThere)).Select(store => store.Name))
+        : data.Stores.Where(store => store is { State: OriginState.Serving, Move: null } && store.Replicas.All(replica => replica.IsThere))
+            .Select(store => store.Name))
         .ToHashSet(StringComparer.Ordinal);
 
     /// <summary>Returns why the fleet is not whole, or nothing.</summary>
@@ -75,7 +80,8 @@ internal static class RolloutRules
     }
 
     /// <summary>Returns how long a worker has been running, or null if it does not report that.</summary>
-    public static TimeSpan? UptimeOf(ServerView server) => server.Report.Uptime is { } uptime ? TimeSpan.FromMilliseconds((double)uptime + server.LastReport) : null;
+    public static TimeSpan? UptimeOf(ServerView server) =>
+        server.Report.Uptime is { } uptime ? TimeSpan.FromMilliseconds((double)uptime + server.LastReport) : null;
 
     public static ServerView? Find(ViewReply view, string node) => view.Nodes.FirstOrDefault(server => server.Node == node);
 

@@ -125,7 +125,9 @@ internal sealed class ClientBatch(ClientHandle client, ClientDispatcher dispatch
     public void Postpone()
     {
         if (!IsDeferred && !IsOnLoop)
-            throw new InvalidOperationException("A message can be postponed only while a reply is deferred, or where the handler must not block. Here none is deferred and the handler may block.");
+            throw new InvalidOperationException(
+                "A message can be postponed only while a reply is deferred, or where the handler must not block. "
+                    + "Here none is deferred and the handler may block.");
         _postponed = true;
     }
 

@@ -44,6 +44,11 @@ internal sealed class HandlerWork(ILoggingAdapter log, LogThrottle throttle, Met
             return;
         _skipped.Add(messages);
         throttle.Log(
-            log, LogLevel.InfoLevel, nameof(CountSkipped), "{Count} messages of client {Client} were not handled because its connection ended first", messages, client);
+            log,
+            LogLevel.InfoLevel,
+            nameof(CountSkipped),
+            "{Count} messages of client {Client} were not handled because its connection ended first",
+            messages,
+            client);
     }
 }

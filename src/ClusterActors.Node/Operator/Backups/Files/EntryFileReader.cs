@@ -142,7 +142,8 @@ internal sealed class EntryFileReader : IAsyncDisposable
         {
             throw Invalid(seal.AsSpan().StartsWith(Unread)
                 ? Truncated
-                : $"this line must be '{Encoding.ASCII.GetString(seal).TrimEnd()}' to match the contents; the file was changed, so copy it again in binary mode, or export it again");
+                : $"this line must be '{Encoding.ASCII.GetString(seal).TrimEnd()}' to match the contents; the file was changed, "
+                    + "so copy it again in binary mode, or export it again");
         }
 
         Skip(seal.Length, _fleetHash);

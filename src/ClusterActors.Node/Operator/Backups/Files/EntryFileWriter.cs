@@ -65,7 +65,8 @@ internal sealed class EntryFileWriter : IAsyncDisposable
         while (!rest.IsEmpty)
         {
             if (RecordReader.TryRead(ref rest, out var record, out var reason) != RecordStatus.Done || record.Operation != RecordOperation.Put)
-                throw new EntryFileException(_path, _file.Position + records.Length - rest.Length, $"the worker sent an invalid entry: {reason ?? "it is truncated"}");
+                throw new EntryFileException(
+                    _path, _file.Position + records.Length - rest.Length, $"the worker sent an invalid entry: {reason ?? "it is truncated"}");
             Count++;
             if (rest.IsEmpty)
                 LastKey = record.Key.ToArray();

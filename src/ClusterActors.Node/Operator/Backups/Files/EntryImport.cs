@@ -128,7 +128,8 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
             yield return item;
 
         // Partitions never share a key, so they need no merge.
-        IAsyncEnumerable<(FileEntry Entry, string Store)> ReadAll() => sources.All(source => source.IsPartition) ? ConcatAsync(cancellation) : MergeAsync(cancellation);
+        IAsyncEnumerable<(FileEntry Entry, string Store)> ReadAll() =>
+            sources.All(source => source.IsPartition) ? ConcatAsync(cancellation) : MergeAsync(cancellation);
     }
 
     private async IAsyncEnumerable<(FileEntry Entry, string Store)> ConcatAsync([EnumeratorCancellation] CancellationToken cancellation)

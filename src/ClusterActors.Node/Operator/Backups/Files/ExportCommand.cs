@@ -75,7 +75,11 @@ internal static class ExportCommand
     {
         var data = FleetData.Of(view).FirstOrDefault(data => data.Origin == name)
             ?? throw new TransferException($"Manager {view.Manager} knows of no store named {name}. See 'clusteractors backup status'.");
-        return view.Nodes.FirstOrDefault(server => server.Node == data.Owner) is { ClustersPort: > 0, State: not (ServerState.Unreachable or ServerState.Gone) } primary
+        return view.Nodes.FirstOrDefault(server => server.Node == data.Owner) is
+        {
+            ClustersPort: > 0,
+            State: not (ServerState.Unreachable or ServerState.Gone),
+        } primary
             ? primary
             : throw new TransferException($"The data of {name} cannot be read now: {data.Why ?? $"the cluster port of {data.Owner} is not known"}.");
     }
@@ -122,7 +126,8 @@ internal static class ExportCommand
         yield return $"export of the fleet: done, {CommandLines.Entries(backup.Count)} in {backup.File}";
         if (backup.Stores.Count < 2)
             yield break;
-        yield return $"Each partition and local store is a snapshot of its own, taken between {FileHeader.Format(backup.Header.Date)} and {FileHeader.Format(backup.Ended)}.";
+        yield return "Each partition and local store is a snapshot of its own, "
+            + $"taken between {FileHeader.Format(backup.Header.Date)} and {FileHeader.Format(backup.Ended)}.";
         yield return "All writes acknowledged before that are included. Writes to different partitions during that time may be included only in part.";
     }
 

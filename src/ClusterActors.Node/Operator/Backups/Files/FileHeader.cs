@@ -56,7 +56,9 @@ internal abstract record FileHeader
             given.GetValueOrDefault("date"), DateForm, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var date);
         FileHeader? header = format switch
         {
-            "1" when hasDate && Name("origin") is { } origin && EntryVersion.TryParse(Encoding.UTF8.GetBytes(given.GetValueOrDefault("point", "")), out var point)
+            "1"
+                when hasDate && Name("origin") is { } origin
+                    && EntryVersion.TryParse(Encoding.UTF8.GetBytes(given.GetValueOrDefault("point", "")), out var point)
                 => new EntryFileHeader(origin, point, date),
             "2" when hasDate && Number("partitions") is <= FleetPartitions.MaxCount and { } partitions && Number("sections") is { } sections
                 => new FleetFileHeader(partitions, sections, date),

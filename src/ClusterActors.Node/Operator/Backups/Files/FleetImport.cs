@@ -35,14 +35,16 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
             return isRefused ? ExitCodes.Failed : ExitCodes.Success;
         }
 
-        if (await PassAsync("import", (import, _, target, progress) => import.WriteAsync(target, overwrite == true, progress, cancellation), cancellation) is { } failure)
+        if (await PassAsync(
+            "import", (import, _, target, progress) => import.WriteAsync(target, overwrite == true, progress, cancellation), cancellation) is { } failure)
             throw new TransferException($"{failure} The import is incomplete. You can safely run it again.");
         foreach (var (step, import) in plan.Steps.Zip(_imports))
             _output.Written(step, import.Counts);
         if (overwrite is null && _imports.Sum(import => import.Counts.Collisions) is > 0 and var late)
         {
             throw new TransferException(
-                $"Clients wrote {CommandLines.Counted(late, "key")} of the file during the import, and their values were kept. Run the import again to list them.");
+                $"Clients wrote {CommandLines.Counted(late, "key")} of the file during the import, and their values were kept. "
+                    + "Run the import again to list them.");
         }
 
         return ExitCodes.Success;
@@ -89,7 +91,8 @@ internal sealed class ImportOutput(OperatorConsole console, string path, bool js
         if (!json && file.Fleet is { } header)
         {
             console.WriteLine($"{path}: backup of {FileHeader.Format(header.Date)}, {CommandLines.Entries(file.Stores.Sum(store => store.Count))}, "
-                + $"{CommandLines.Counted(header.Partitions, "partition")}, {CommandLines.Counted(file.Stores.Count(store => !store.IsPartition), "local store")}");
+                + $"{CommandLines.Counted(header.Partitions, "partition")}, "
+                + $"{CommandLines.Counted(file.Stores.Count(store => !store.IsPartition), "local store")}");
         }
 
         foreach (var (store, why) in plan.Notes)
@@ -118,7 +121,9 @@ internal sealed class ImportOutput(OperatorConsole console, string path, bool js
         }
         else if (_collisions.Count < MaxListed)
         {
-            _collisions.Add($"  {Quote(collision.Key)} of {collision.Store} has another value in {(collision.With is { } other ? $"{other}, which comes first in the file" : step.Title)}");
+            _collisions.Add(
+                $"  {Quote(collision.Key)} of {collision.Store} has another value in "
+                    + $"{(collision.With is { } other ? $"{other}, which comes first in the file" : step.Title)}");
         }
     }
 
@@ -144,7 +149,8 @@ internal sealed class ImportOutput(OperatorConsole console, string path, bool js
     {
         string[] sources = [.. step.Sources.Select(source => source.IsPartition ? ImportPlan.Fleet : source.Name).Distinct()];
         console.WriteLine(!json
-            ? $"import of {string.Join(", ", sources)} into {step.Title}: {result}{Part(counts.Identical, "already present")}{Part(counts.Different, different)}"
+            ? $"import of {string.Join(", ", sources)} into {step.Title}: "
+                + $"{result}{Part(counts.Identical, "already present")}{Part(counts.Different, different)}"
                 + $"{Part(counts.Shadowed, "hidden by an earlier store of the file")}{Part(counts.Expired, "skipped as expired")}"
             : ReplyJson.Write(line =>
             {

@@ -27,11 +27,16 @@ internal sealed class ImportCommand
         CustomParser = result => CommandTarget.Parse(result, "--origin"),
     };
 
-    private readonly Option<string?> _into = new("--into") { Description = "Import the file's local stores into the fleet store.", HelpName = ImportPlan.Fleet };
+    private readonly Option<string?> _into = new("--into")
+    {
+        Description = "Import the file's local stores into the fleet store.",
+        HelpName = ImportPlan.Fleet,
+    };
 
     private readonly Option<Dictionary<string, string>> _map = new("--map")
     {
-        Description = "For a fleet's backup: import the local store OLD into the local store NEW, or into the fleet store if NEW is fleet. Repeat the option for several.",
+        Description = "For a fleet's backup: import the local store OLD into the local store NEW, or into the fleet store if NEW is fleet. "
+            + "Repeat the option for several.",
         HelpName = "OLD=NEW",
         Arity = ArgumentArity.OneOrMore,
         CustomParser = ParseMap,
@@ -94,7 +99,8 @@ internal sealed class ImportCommand
         {
             console.WriteError(failure.Message);
             console.WriteError(
-                $"{HumanUnits.Count(import.Counts.Total)} of {CommandLines.Entries(source.Count)} are done. You can safely run the import again; it starts from the beginning.");
+                $"{HumanUnits.Count(import.Counts.Total)} of {CommandLines.Entries(source.Count)} are done. "
+                    + "You can safely run the import again; it starts from the beginning.");
             return ExitCodes.Failed;
         }
     }
@@ -108,7 +114,8 @@ internal sealed class ImportCommand
 
     private Command Build(OperatorConsole console)
     {
-        var command = new Command("import", "Restore a fleet's backup, or import one exported store into a local store or the fleet store. It is safe to repeat.")
+        var command = new Command(
+            "import", "Restore a fleet's backup, or import one exported store into a local store or the fleet store. It is safe to repeat.")
         {
             _file, _into, _origin, _map, _skip, _missing, _overwrite, _dryRun, _wait,
         };
@@ -140,7 +147,8 @@ internal sealed class ImportCommand
         if (file.Fleet is not null && origin is not null)
             throw new TransferException($"{file.Path} is the backup of a whole fleet. Use --map OLD={origin} instead of --origin.");
         if (file.Fleet is null && choices.Map.Count + choices.Skip.Count > 0)
-            throw new TransferException($"{file.Path} has only the store {file.Stores[0].Name}. Use --origin NODE or --into fleet instead of --map and --skip.");
+            throw new TransferException(
+                $"{file.Path} has only the store {file.Stores[0].Name}. Use --origin NODE or --into fleet instead of --map and --skip.");
 
         await using var managers = _options.Client(parsed, console);
         var fleet = new TransferFleet(managers, _options.Settings(parsed), console, TimeSpan.FromSeconds(parsed.GetValue(_wait)));

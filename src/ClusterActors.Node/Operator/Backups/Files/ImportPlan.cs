@@ -65,7 +65,8 @@ internal sealed record ImportPlan(IReadOnlyList<ImportStep> Steps, IReadOnlyList
     {
         var name = stores[0].Name;
         return new TransferException(
-            $"The file has local stores that this fleet does not have: {List([.. stores.Select(store => $"{store.Name} ({CommandLines.Entries(store.Count)})")])}. "
+            "The file has local stores that this fleet does not have: "
+                + $"{List([.. stores.Select(store => $"{store.Name} ({CommandLines.Entries(store.Count)})")])}. "
             + $"Nothing was written. For each one, use --map {name}=STORE to import it into another local store (this fleet has: {List(existing)}), "
             + $"--map {name}=fleet to import it into the fleet store, or --skip {name}. --into fleet imports all of them into the fleet store.");
     }
