@@ -9,6 +9,7 @@ using ClusterActors.Rooms.Json;
 namespace ClusterActors.Actors.Rooms;
 
 /// <summary>Checks and serializes the calls to one room.</summary>
+/// <remarks>The way of a call is in docs/contribute/source-map.md, "Three paths through the code".</remarks>
 internal sealed class RoomRef : IRoomRef
 {
     public const int MaxIdBytes = 256;

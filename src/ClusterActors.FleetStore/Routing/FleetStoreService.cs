@@ -10,6 +10,7 @@ using ClusterActors.Replication.Sessions;
 namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>The <see cref="IFleetStore"/> of a node. It checks arguments, and turns responses into results and exceptions.</summary>
+/// <remarks>The way of a write is in docs/contribute/source-map.md, "Three paths through the code".</remarks>
 internal sealed class FleetStoreService(StoreRouter router, bool failsFast = false) : IFleetStore
 {
     /// <summary>Queues the changes of one watch. When the reader falls too far behind, a reset replaces what does not fit.</summary>
