@@ -199,7 +199,7 @@ public class RoomCallSpecs
             {
                 calls.AddRange([room.Other("a").CallAsync(new Increment()), room.Other("b").CallAsync(back)]);
                 sent.SetResult();
-            });
+            }, CancellationToken.None);
             await sent.Task;
 
             // Longer than a real cycle lasts.
