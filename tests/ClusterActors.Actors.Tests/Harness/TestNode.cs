@@ -60,6 +60,8 @@ internal sealed class TestNode : IAsyncDisposable
     /// <summary>What the node has logged, from debug on.</summary>
     public ConcurrentQueue<string> Log { get; private init; } = new();
 
+    private Task Released { get; init; } = Task.CompletedTask;
+
     /// <param name="hocon">Lies over a node of role 3 that manages itself; <c>clusterActors</c> is the section already.</param>
     /// <param name="handler">Business code.</param>
     /// <param name="time">A clock that stands still unless it is advanced; authority has its own.</param>
@@ -104,10 +106,14 @@ internal sealed class TestNode : IAsyncDisposable
             .AddClusterActors(settings, startup, handler, time)
             .AddHocon(ConfigurationFactory.ParseString(Quiet), HoconAddMode.Prepend));
         var host = builder.Build();
+
+        // Terminate does not wait for these callbacks. The first one runs last, after the data directory is unlocked.
+        var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
+            host.Services.GetRequiredService<ActorSystem>().RegisterOnTermination(released.SetResult);
             await host.StartAsync();
-            var node = new TestNode(host, settings, await startup.Ready.WaitAsync(Eventually.Limit), time, files) { Log = log };
+            var node = new TestNode(host, settings, await startup.Ready.WaitAsync(Eventually.Limit), time, files) { Log = log, Released = released.Task };
             if (settings is { ClustersSwitch: true, RunsManager: true, ClustersServer.Count: 0, ClustersWitness.Count: 0 })
                 await node.HasLoggedAsync("holds management authority");
             return node;
@@ -158,6 +164,7 @@ internal sealed class TestNode : IAsyncDisposable
             await Task.WhenAny(end, Task.Delay(20));
         }
 
+        await Released.WaitAsync(Eventually.Limit);
         await _host.StopAsync();
         _host.Dispose();
         _files.Dispose();

@@ -15,7 +15,7 @@ public class SimulationSpecs(ITestOutputHelper output)
     private static readonly string[] NotSimulated =
     [
         nameof(LeadershipNotice.OtherVoters), nameof(LeadershipNotice.ConfigurationOverruled), nameof(LeadershipNotice.VotersChanged), nameof(LeadershipNotice.Dropped),
-        nameof(LeadershipNotice.DatabaseLost), nameof(LeadershipNotice.DatabaseRegained),
+        nameof(LeadershipNotice.DatabaseLost), nameof(LeadershipNotice.DatabaseRegained), nameof(LeadershipNotice.Outnumbered),
     ];
 
     [Fact]

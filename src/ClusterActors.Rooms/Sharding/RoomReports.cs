@@ -1,0 +1,108 @@
+using System.Text;
+using ClusterActors.Protocol.Rooms;
+
+namespace ClusterActors.Rooms.Sharding;
+
+/// <summary>Describes the rooms of this worker for operators.</summary>
+internal static class RoomReports
+{
+    private const int PageSize = 50;
+
+    // Less than the time for which a survey waits.
+    private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Returns this worker's part of the reply. It starts no room.</summary>
+    /// <param name="runtime">The worker's rooms.</param>
+    /// <param name="node">The worker's node id.</param>
+    /// <param name="hasLease">Whether it may run rooms now.</param>
+    /// <param name="request">What to report.</param>
+    /// <param name="readsStore">Whether this worker is the one that reads, lists or deletes in the store.</param>
+    public static async Task<RoomsView> OfAsync(RoomRuntime runtime, string node, bool hasLease, RoomsRequest request, bool readsStore)
+    {
+        var types = runtime.Counts()
+            .Where(counts => request.Type is null || counts.Type == request.Type)
+            .Select(counts => new RoomTypeFigures(counts.Type, counts.Live, counts.Calls, counts.Failures, counts.Duration.TotalMilliseconds));
+        var worker = new RoomWorker(node, hasLease, runtime.OverdueAlarms, [.. types]) { Problem = runtime.Hosting.State.Problem };
+        if (request.Deletes)
+            return new RoomsView([worker], [], []) { Deleted = readsStore ? await DeleteAsync(runtime, request).ConfigureAwait(false) : null };
+        if (request.Resolve is not null)
+            return new RoomsView([worker], [], []) { Resolved = readsStore ? await SetAsideCalls.ResolveAsync(runtime, request).ConfigureAwait(false) : null };
+        if (request is { Type: { } type, Id: { } id })
+        {
+            var key = new RoomKey(type, id);
+            var view = new RoomsView([worker], [], runtime.IsLive(key) ? [new RunningRoom(type, id, node)] : []);
+            if (!readsStore)
+                return view;
+            var subscribers = SubscribersAsync(runtime, key);
+            return view with { Stored = await ReadAsync(runtime, key).ConfigureAwait(false), Subscribers = await subscribers.ConfigureAwait(false) };
+        }
+
+        var running = (request.Count == 0 ? [] : runtime.LiveRooms)
+            .Where(room => (request.Type is null || room.Type == request.Type) && room.Id.StartsWith(request.Prefix ?? "", StringComparison.Ordinal))
+            .OrderBy(room => room.Type, StringComparer.Ordinal)
+            .ThenBy(room => room.Id, StringComparer.Ordinal)
+            .Take(request.Count);
+        return new RoomsView([worker], [], [.. running.Select(room => new RunningRoom(room.Type, room.Id, node))])
+        {
+            Saved = readsStore && request.Prefix is { } prefix
+                ? await ListAsync(runtime, new(request.Type!, prefix, request.After, PageSize)).ConfigureAwait(false)
+                : null,
+        };
+    }
+
+    private static async Task<DeletedRooms> DeleteAsync(RoomRuntime runtime, RoomsRequest request) => runtime.Hosting.State.WhyNotReady is { } problem
+        ? new DeletedRooms(0, Problem: problem)
+        : await RoomDeletion.RunAsync(runtime, request).ConfigureAwait(false);
+
+    private static async Task<SavedRoom?> ReadAsync(RoomRuntime runtime, RoomKey key)
+    {
+        if (runtime.Hosting.State.Conflict is { } conflict)
+            return Unreadable(conflict);
+        using var timeout = new CancellationTokenSource(StoreTimeout);
+        try
+        {
+            return await runtime.InspectAsync(key, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false) is { } stored
+                ? new SavedRoom(Encoding.UTF8.GetBytes(stored.State ?? ""), stored.Alarms, stored.Problem) { Calls = SetAsideCalls.Describe(stored.Relations) }
+                : null;
+        }
+        catch (Exception failure)
+        {
+            return Unreadable(ReasonOf(failure, timeout));
+        }
+
+        static SavedRoom Unreadable(string reason) => new(default, new Dictionary<string, DateTimeOffset>(), $"The room store cannot be read: {reason}");
+    }
+
+    private static async Task<RoomSubscribers?> SubscribersAsync(RoomRuntime runtime, RoomKey key)
+    {
+        // The node has not started.
+        if (runtime.Monitor is null)
+            return null;
+        var members = await runtime.Node.Audience.MembersAsync(key, isCountOnly: false).ConfigureAwait(false);
+        return new RoomSubscribers(
+            [.. members.Connections.Take(RoomsView.MaxItems).Select(member => new RoomSubscriber(member.ConnectionId, member.User))],
+            members.Unanswered.Count == 0 ? members.Count : null);
+    }
+
+    private static async Task<SavedRooms> ListAsync(RoomRuntime runtime, RoomListing listing)
+    {
+        using var timeout = new CancellationTokenSource(StoreTimeout);
+        try
+        {
+            var (rooms, next) = await listing.ReadAsync(runtime, room => !room.IsEmpty, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
+            return new()
+            {
+                Ids = [.. rooms.Select(room => room.Id)],
+                Unreadable = [.. rooms.Where(room => room.Problem is not null).Select(room => room.Id)],
+                Next = next,
+            };
+        }
+        catch (Exception failure)
+        {
+            return new() { Ids = [], Unreadable = [], Problem = $"The room store cannot be listed: {ReasonOf(failure, timeout)}" };
+        }
+    }
+
+    private static string ReasonOf(Exception failure, CancellationTokenSource timeout) =>
+        timeout.IsCancellationRequested ? $"no reply within {StoreTimeout.TotalSeconds} s" : failure.Message;
+}
