@@ -144,7 +144,7 @@ internal sealed class RoomDispatcher : IDisposable
             _ = SubscribedRooms.RestartAsync(_runtime, Instance.Key);
     }
 
-    /// <summary>Replies to all requests that are under way when the actor stops.</summary>
+    /// <summary>Replies to all requests that are in progress when the actor stops.</summary>
     public void Interrupt(string problem)
     {
         Discard(problem);

@@ -48,7 +48,7 @@ public sealed class LogRelayActorSpecs : IDisposable
     [InlineData("heartbeat interval is growing too large for address a: 1360 millis", LogLevel.InfoLevel)]
     [InlineData("rooms: Dropping [1] buffered messages to shard [46] during hand off to avoid re-ordering", LogLevel.InfoLevel)]
     [InlineData("Marking node as UNREACHABLE", LogLevel.WarningLevel)]
-    public async Task What_Akka_warns_of_in_a_healthy_fleet_is_information(string text, LogLevel level)
+    public async Task Warnings_that_Akka_logs_in_a_healthy_fleet_are_relayed_as_information(string text, LogLevel level)
     {
         var node = new Node("INFO");
         _nodes.Add(node);

@@ -7,13 +7,30 @@ namespace ClusterActors.SignalR.Tests;
 public abstract class HubCallSpecs(HubServers fleet)
 {
     [Collection(nameof(SharedFleet))]
-    public sealed class On_the_own_transport(HubFleet fleet) : HubCallSpecs(fleet);
+    public sealed class On_the_own_transport(HubFleet fleet) : HubCallSpecs(fleet)
+    {
+        // On Kestrel, SignalR itself may drop such a call, because the close overtakes it.
+        [Fact]
+        public async Task A_call_sent_just_before_the_client_stops_is_executed()
+        {
+            var client = await Fleet.ConnectAsync(0);
+            await client.CallAsync("Node");
+
+            await client.Connection.SendAsync("Note", $"last words of {client.Id}");
+            await client.DisposeAsync();
+
+            await Fleet.Events.WaitForAsync($"last words of {client.Id}");
+            await Fleet.Events.WaitForAsync($"disconnected {client.Id}");
+        }
+    }
 
     [Collection(nameof(SharedWebServers))]
     public sealed class On_Kestrel(WebFleet fleet) : HubCallSpecs(fleet);
 
     [Collection(nameof(SharedWebServers))]
     public sealed class On_plain_SignalR(PlainServer fleet) : HubCallSpecs(fleet);
+
+    private HubServers Fleet => fleet;
 
     [Theory]
     [InlineData(false)]
@@ -78,19 +95,6 @@ public abstract class HubCallSpecs(HubServers fleet)
 
         fleet.Events.Gate(blocked.Id).Set();
         await call;
-    }
-
-    [Fact]
-    public async Task A_call_sent_just_before_the_client_stops_is_executed()
-    {
-        var client = await fleet.ConnectAsync(0);
-        await client.CallAsync("Node");
-
-        await client.Connection.SendAsync("Note", $"last words of {client.Id}");
-        await client.DisposeAsync();
-
-        await fleet.Events.WaitForAsync($"last words of {client.Id}");
-        await fleet.Events.WaitForAsync($"disconnected {client.Id}");
     }
 
     [Fact]
