@@ -1,4 +1,5 @@
 using ClusterActors.Actors;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.FleetStore.Routing;
 using ClusterActors.Web.Applications;
 using Microsoft.AspNetCore.Builder;
@@ -58,6 +59,13 @@ public static class ClusterActorsWebExtensions
         AddStore(builder.Services).AddOptions<KeyManagementOptions>()
             .Configure<IFleetStore, ILogger<FleetKeyRepository>>((options, store, log) =>
                 options.XmlRepository = new FleetKeyRepository(FleetStoreService.FailingFast(store), log));
+
+        // Data Protection preloads its keys, which would log an error in every build that generates an OpenAPI document.
+        builder.Services.AddOptions<LoggerFilterOptions>().Configure<EntryProgram>((filters, program) =>
+        {
+            if (program.IsTool)
+                filters.AddFilter("Microsoft.AspNetCore.DataProtection", LogLevel.None);
+        });
         return builder;
     }
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Xml.Linq;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Web.Applications;
 using ClusterActors.Web.Tests.Harness;
 using Microsoft.AspNetCore.DataProtection;
@@ -7,6 +8,7 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ClusterActors.Web.Tests.Applications;
@@ -78,6 +80,19 @@ public sealed class DataProtectionSpecs
     }
 
     private static FleetKeyRepository RepositoryIn(WebApp app) => new(app.Get<IFleetStore>(), NullLogger<FleetKeyRepository>.Instance);
+
+    [Theory]
+    [InlineData("GetDocument.Insider", false)]
+    [InlineData("Shop", true)]
+    public async Task Errors_of_the_key_ring_are_logged_except_in_a_tool(string program, bool isLogged)
+    {
+        var services = new ServiceCollection().AddSingleton(new EntryProgram(program)).AddLogging(logs => logs.AddConsole());
+        await using var provider = services.AddDataProtection().PersistKeysToClusterActors().Services.BuildServiceProvider();
+
+        var log = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Microsoft.AspNetCore.DataProtection.KeyManagement.KeyRingProvider");
+
+        Assert.Equal(isLogged, log.IsEnabled(LogLevel.Error));
+    }
 
     private static ServiceProvider Instance(IXmlRepository repository) =>
         new ServiceCollection().AddDataProtection().AddKeyManagementOptions(options => options.XmlRepository = repository).Services.BuildServiceProvider();
