@@ -73,13 +73,13 @@ internal sealed class RoomCallAnalyzer : DiagnosticAnalyzer
     private static bool IsHandler(IMethodSymbol method)
     {
         if (method is not
-        {
-            Name: "Handle" or "HandleAsync",
-            DeclaredAccessibility: Accessibility.Public,
-            IsStatic: false,
-            IsGenericMethod: false,
-            Parameters.Length: 1 or 2,
-        }
+            {
+                Name: "Handle" or "HandleAsync",
+                DeclaredAccessibility: Accessibility.Public,
+                IsStatic: false,
+                IsGenericMethod: false,
+                Parameters.Length: 1 or 2,
+            }
             || method.Parameters.Any(parameter => parameter.RefKind != RefKind.None)
             || !method.Parameters.Skip(1).All(parameter => Is(parameter.Type, "System.Threading.CancellationToken")))
         {

@@ -325,7 +325,11 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
             url?.Authority ?? address.ToString(),
             HandshakeKey.Create(),
             Heartbeat.DefaultSeconds,
-            claim.Lease) { Target = url?.PathAndQuery ?? "/", Token = claim.Token };
+            claim.Lease)
+        {
+            Target = url?.PathAndQuery ?? "/",
+            Token = claim.Token,
+        };
 
     private static HandshakeRequest Request(FramedConnection connection, Form form, Claim claim)
     {

@@ -66,7 +66,10 @@ internal sealed class LocalSubscriptions(RoomRuntime runtime)
             await runtime.SendAsync(room, RoomRequestKind.Subscribe, entry.Subscription.ToJson()).ConfigureAwait(false);
             if (!IsInGroup(room, client) && !Groups.IsGone(client) && ReferenceEquals(_entries.GetValueOrDefault((room, client)), entry))
                 throw new RoomException(
-                    RoomError.Unavailable, $"The room {room} could not add the client to its group. Subscribe again.") { MayHaveHappened = true };
+                    RoomError.Unavailable, $"The room {room} could not add the client to its group. Subscribe again.")
+                {
+                    MayHaveHappened = true,
+                };
         }
         catch (RoomException failure)
         {

@@ -159,7 +159,10 @@ internal abstract class RequestActor : AcceptedActor
             Connection.Output.WriteMessage(
                 Reply.Failed(
                     FailureCode.NotAuthorized,
-                    "a link for backups cannot carry other messages; open a new link for the backup stream") with { Seq = request.Seq });
+                    "a link for backups cannot carry other messages; open a new link for the backup stream") with
+                {
+                    Seq = request.Seq,
+                });
             return;
         }
 

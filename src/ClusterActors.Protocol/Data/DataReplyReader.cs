@@ -90,7 +90,10 @@ public static class DataReplyReader
             reason = "an event must have key and version";
         else
             return new DataPush(
-                kind, key, version, body ?? Encoding.UTF8.GetBytes(given.GetValueOrDefault("value", ""))) { Origin = given.GetValueOrDefault("origin") };
+                kind, key, version, body ?? Encoding.UTF8.GetBytes(given.GetValueOrDefault("value", "")))
+            {
+                Origin = given.GetValueOrDefault("origin"),
+            };
         return null;
     }
 

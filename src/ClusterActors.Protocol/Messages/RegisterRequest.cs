@@ -44,7 +44,10 @@ public sealed record RegisterReply(long Revision, string? Value, bool IsConflict
         Parameter[] values = Value is null ? [revision] : [revision, new Parameter("value", Value)];
         return (IsConflict
             ? Reply.Failed(FailureCode.Conflict, "the register is at another revision; nothing was changed", values)
-            : Reply.Done(values)) with { Seq = seq };
+            : Reply.Done(values)) with
+        {
+            Seq = seq,
+        };
     }
 
     /// <summary>Parses a reply to action 48.</summary>

@@ -145,12 +145,12 @@ internal class LeaseElection : ILeaderElection
     private TimeSpan? MayTakeAt(LeadershipState state)
     {
         if (state is not
-        {
-            Leaving: false,
-            Release: null,
-            LeaderState: null,
-            Database: { View: { } view, Self.IsManager: var isManager, UnchangedSince: var since },
-        })
+            {
+                Leaving: false,
+                Release: null,
+                LeaderState: null,
+                Database: { View: { } view, Self.IsManager: var isManager, UnchangedSince: var since },
+            })
             return null;
         if (view.Lease is not { } lease)
             return isManager ? since + (state.HighestSeen == 0 ? TimeSpan.Zero : state.Settings.Lease) : null;
