@@ -11,7 +11,10 @@ namespace ClusterActors.Membership;
 /// </remarks>
 internal sealed record PassingWarnings
 {
-    private static readonly string[] OfHeartbeats = ["Scheduled sending of heartbeat was delayed", "heartbeat interval is growing too large"];
+    // A singleton's proxy reports this as soon as it starts to look, and then every 30 seconds.
+    private const string NoSingleton = "ClusterSingletonProxy failed to find an associated singleton";
+
+    private static readonly string[] OfCluster = ["Scheduled sending of heartbeat was delayed", "heartbeat interval is growing too large", NoSingleton];
 
     private static readonly string[] OfRooms =
     [
@@ -19,20 +22,21 @@ internal sealed record PassingWarnings
         "No coordinator found to register",
     ];
 
-    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LastsAfter = TimeSpan.FromSeconds(20);
 
     private ImmutableDictionary<string, (TimeSpan First, TimeSpan Last)> Runs { get; init; } = [];
 
     /// <summary>Returns the kind of a warning; null if a healthy fleet does not log it.</summary>
     public static string? KindOf(string text) => Array.Find(
-        text.StartsWith("rooms: ", StringComparison.Ordinal) ? OfRooms : OfHeartbeats, kind => text.Contains(kind, StringComparison.Ordinal));
+        text.StartsWith("rooms: ", StringComparison.Ordinal) ? OfRooms : OfCluster, kind => text.Contains(kind, StringComparison.Ordinal));
 
     public PassingWarnings With(string kind, TimeSpan now) => new()
     {
-        Runs = Runs.SetItem(kind, (Runs.TryGetValue(kind, out var run) && now - run.Last <= MaxPause ? run.First : now, now)),
+        Runs = Runs.SetItem(kind, (Runs.TryGetValue(kind, out var run) && now - run.Last <= MaxPauseOf(kind) ? run.First : now, now)),
     };
 
     /// <summary>Whether a kind of warning has recurred for so long that something is wrong.</summary>
     public bool Lasts(string kind) => Runs[kind].Last - Runs[kind].First >= LastsAfter;
+
+    private static TimeSpan MaxPauseOf(string kind) => TimeSpan.FromSeconds(kind == NoSingleton ? 35 : 3);
 }

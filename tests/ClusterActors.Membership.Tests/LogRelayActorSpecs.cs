@@ -47,6 +47,7 @@ public sealed class LogRelayActorSpecs : IDisposable
     [Theory]
     [InlineData("heartbeat interval is growing too large for address a: 1360 millis", LogLevel.InfoLevel)]
     [InlineData("rooms: Dropping [1] buffered messages to shard [46] during hand off to avoid re-ordering", LogLevel.InfoLevel)]
+    [InlineData("ClusterSingletonProxy failed to find an associated singleton named [board] after 30 seconds.", LogLevel.InfoLevel)]
     [InlineData("Marking node as UNREACHABLE", LogLevel.WarningLevel)]
     public async Task Warnings_that_Akka_logs_in_a_healthy_fleet_are_relayed_as_information(string text, LogLevel level)
     {
@@ -57,6 +58,14 @@ public sealed class LogRelayActorSpecs : IDisposable
         node.Sys.ActorOf(LogRelayActor.Props(node.Sys)).Tell(new Warning("cluster", typeof(string), text));
 
         Assert.Equal(level, (await node.FishForMessageAsync<LogEvent>(line => line.Message.ToString() == text, Eventually.Limit)).LogLevel());
+    }
+
+    [Fact]
+    public void A_singleton_that_is_still_missing_at_the_second_report_is_a_warning()
+    {
+        var kind = PassingWarnings.KindOf("ClusterSingletonProxy failed to find an associated singleton named [board]")!;
+
+        Assert.True(new PassingWarnings().With(kind, TimeSpan.Zero).With(kind, TimeSpan.FromSeconds(30)).Lasts(kind));
     }
 
     [Fact]
