@@ -116,7 +116,9 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
         await using var fleet = new IncidentFleet(output, workers: 3, voters: 1, hosts: null, "backup.copies=2");
         foreach (var node in fleet.Nodes)
             node.Outer = previous;
-        await fleet.StartAsync();
+        await IncidentFleet.StartAsync(fleet.Nodes);
+        await fleet.WriteAsync(fleet[0], "first");
+        await fleet.IsWholeAsync();
         await fleet.WriteAsync(fleet[0], "by 0.7");
         await IncidentFleet.KillAsync(fleet.Nodes);
 
