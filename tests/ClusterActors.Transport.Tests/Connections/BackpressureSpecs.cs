@@ -1,5 +1,6 @@
 using System.Buffers;
 using Akka.Actor;
+using ClusterActors.TestSupport;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Polling;
 using ClusterActors.Transport.Tests.Harness;
@@ -97,19 +98,20 @@ public abstract class BackpressureSpecs(PollEngine engine) : TransportContract(e
 
     private Props MeteredEcho(Connection connection) => Props.Create(() => new MeteredEchoConnection(connection, Journal, _meter));
 
-    /// <summary>Returns when more than the high water waits, and marks that moment.</summary>
+    /// <summary>Returns when an echo has exceeded the high water and reading is still paused, and marks that moment.</summary>
     private async Task ChokedAsync(IActorRef actor)
     {
-        var choked = false;
-        while (!choked)
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        while (!await TestConnection.AskAsync(actor, TryMark))
+            await Task.Delay(1, limit.Token);
+
+        // The system may take a little more after that echo, so the output need not stay above the high water.
+        bool TryMark(Connection connection)
         {
-            choked = await TestConnection.AskAsync(actor, connection =>
-            {
-                if (connection.PendingOutput <= HighWater)
-                    return false;
-                _meter.Mark();
-                return true;
-            });
+            if (_meter.WaitingAfterEcho <= HighWater || connection.IsOutputLow)
+                return false;
+            _meter.Mark();
+            return true;
         }
     }
 

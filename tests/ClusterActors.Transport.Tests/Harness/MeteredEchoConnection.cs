@@ -23,6 +23,9 @@ public sealed class MeteredEchoConnection(Connection connection, Journal journal
         /// <summary>Output that waited at the first delivery after <see cref="Mark"/>; -1 before it.</summary>
         public int WaitingAfterMark => Volatile.Read(ref _waitingAfterMark);
 
+        /// <summary>Output that waited after the last echo. Used on the loop's thread.</summary>
+        public int WaitingAfterEcho { get; internal set; }
+
         /// <summary>Called on the loop's thread.</summary>
         public void Mark() => _marked = true;
 
@@ -41,6 +44,7 @@ public sealed class MeteredEchoConnection(Connection connection, Journal journal
         needed = 0;
         meter.Delivery(bytes.Length, Connection.PendingOutput);
         Connection.Output.Write(bytes);
+        meter.WaitingAfterEcho = Connection.PendingOutput;
         return bytes.Length;
     }
 }
