@@ -33,6 +33,9 @@ internal abstract class PendingCall : IRoomReplyTarget
     // A room's next instance may have dropped a reply that is still on its way from the previous one.
     private const int LateReplyMilliseconds = 5000;
 
+    // A poll that its room is holding is repeated only in case its reply gets lost. The loss of a worker repeats all calls.
+    private const int HeldPollMilliseconds = 5000;
+
     // The sender of a one-way call waits beyond the deadline, to learn that the target has cancelled the call and is not just unreachable.
     private const long OneWayLinger = RoomActor.GracePeriod + RoomActor.ClockTolerance;
 
@@ -175,6 +178,8 @@ internal abstract class PendingCall : IRoomReplyTarget
     {
         if (reply.Status != RoomStatus.Interrupted)
             Count(-1);
+        if (reply.Status == RoomStatus.InProgress && _kind == RoomRequestKind.Watch)
+            Volatile.Write(ref _nextAttempt, Environment.TickCount64 + HeldPollMilliseconds);
         if (reply.Status == RoomStatus.InProgress)
             return;
         _lastProblem = reply.Error;
@@ -279,6 +284,8 @@ internal sealed class PendingCall<TReply>(RoomRuntime runtime, in OutgoingCall c
     {
         if (reply.Shared is { } shared && shared.Type == typeof(TReply))
             _reply = (TReply)shared.Value!;
+        else if (typeof(TReply) == typeof(RoomReply))
+            _reply = (TReply)(object)reply;
         else if (typeof(TReply) != typeof(NoReply))
             _reply = (TReply)Runtime.Json.Dialects.Read(reply.Json, typeof(TReply)).Value!;
         Continue();

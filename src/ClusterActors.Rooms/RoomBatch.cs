@@ -52,8 +52,8 @@ internal sealed class RoomBatch : INoSerializationVerificationNeeded, IDeadLette
     /// <summary>Completes when the write is committed. It is cancelled if the instance is discarded first.</summary>
     public Task Durable => _durable.Task;
 
-    /// <summary>The relations in the record that is written.</summary>
-    public RoomRelations? Relations { get; set; }
+    /// <summary>The record that is written.</summary>
+    public RoomRecord? Record { get; set; }
 
     public BatchOutcome Outcome { get; private set; }
 

@@ -21,6 +21,9 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
     /// <inheritdoc cref="IMigrateState.Migrate"/>
     public Func<JsonNode, int, JsonNode>? Migrate { get; private init; }
 
+    /// <summary>The type in its <see cref="IRoomView{TView}"/>; <see langword="null"/> if it has none.</summary>
+    public Type? View { get; private init; }
+
     /// <summary>Whether a text is a valid name of a room type or code of a refusal.</summary>
     public static bool IsName(string name) =>
         name.Length is > 0 and <= MaxNameLength && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_');
@@ -41,7 +44,7 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
         var room = type;
         while (room.BaseType != typeof(Room))
             room = room.BaseType!;
-        var found = new RoomClass(name, type, room.GenericTypeArguments[0], CallsOf(type));
+        var found = new RoomClass(name, type, room.GenericTypeArguments[0], CallsOf(type)) { View = ViewOf(type) };
         return type.IsAssignableTo(typeof(IMigrateState))
             ? typeof(RoomClass).GetMethod(nameof(WithMigrations))!.MakeGenericMethod(type).CreateDelegate<Func<RoomClass>>(found)()
             : found;
@@ -52,6 +55,14 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
         where TRoom : IMigrateState => TRoom.StateVersion >= StateFormat.FirstVersion
         ? this with { StateVersion = TRoom.StateVersion, Migrate = TRoom.Migrate }
         : throw new ArgumentException($"The room {Type.FullName} has StateVersion {TRoom.StateVersion}. Versions begin with {StateFormat.FirstVersion}.");
+
+    private static Type? ViewOf(Type room) =>
+        room.GetInterfaces().Where(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(IRoomView<>)).ToList() switch
+        {
+            [] => null,
+            [var view] => view.GenericTypeArguments[0],
+            _ => throw new ArgumentException($"The room {room.FullName} has several views. Keep one, and choose its content by the viewer."),
+        };
 
     private static Dictionary<string, RoomHandler> CallsOf(Type room)
     {

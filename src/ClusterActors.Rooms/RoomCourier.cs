@@ -13,20 +13,24 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
 
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<long> _sending = [];
-    private bool _isBusy;
 
     /// <summary>Starts the deliveries that can start.</summary>
-    public void Continue()
+    /// <returns>Whether any call is due or not durable yet.</returns>
+    public bool Continue()
     {
+        var committed = instance.Committed.Relations.Outgoing;
+        if (instance.Relations.Outgoing.IsEmpty)
+            return !committed.IsEmpty;
         var now = runtime.Node.Now;
         var due = instance.Relations.Heads.Where(call => call.RetryAt <= now).ToList();
-        SetBusy(due.Count > 0 || instance.Relations.Outgoing != instance.Committed.Outgoing);
-        foreach (var call in due.Where(call => !_sending.Contains(call.Stream)).Intersect(instance.Committed.Outgoing))
+        foreach (var call in due.Where(call => !_sending.Contains(call.Stream)).Intersect(committed))
         {
             _sending.Add(call.Stream);
             runtime.SendAsync(call.Target, call.IsEnd ? RoomRequestKind.EndOfStream : RoomRequestKind.OneWay, call.Json, call, _stop.Token)
                 .PipeTo(actor, success: () => new Ended(this, call, null), failure: failure => new Ended(this, call, failure));
         }
+
+        return due.Count > 0 || instance.Relations.Outgoing != committed;
     }
 
     /// <summary>Removes a call that its target has handled or refused. A call that has failed gets another attempt, or is set aside.</summary>
@@ -47,11 +51,7 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
     }
 
     /// <summary>Stops the attempts. The room's next instance repeats them.</summary>
-    public void Dispose()
-    {
-        _ = _stop.CancelAsync();
-        SetBusy(false);
-    }
+    public void Dispose() => _ = _stop.CancelAsync();
 
     /// <summary>Whether the call itself may be at fault, and has certainly had no effect. An outage ends by itself, and sets no call aside.</summary>
     private static bool CountsAsAttempt(Exception failure) =>
@@ -75,12 +75,5 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
         var aside = failed.SetAside();
         monitor.SetAside(instance.Type, instance.Key.Id, aside, failure.Message);
         return instance.Relations.WithSetAside(call, aside);
-    }
-
-    private void SetBusy(bool isBusy)
-    {
-        if (isBusy != _isBusy)
-            runtime.CountSender(isBusy ? 1 : -1);
-        _isBusy = isBusy;
     }
 }

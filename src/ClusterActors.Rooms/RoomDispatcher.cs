@@ -1,7 +1,10 @@
 using System.Buffers.Text;
+using System.Collections.Immutable;
 using System.Text.Json;
 using Akka.Actor;
+using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Watching;
 
 namespace ClusterActors.Rooms;
 
@@ -14,15 +17,18 @@ internal sealed class RoomDispatcher : IDisposable
     // A scanner wakes only a few rooms at a time, so it waits no longer than this for a room's code.
     private const long WakeTimeout = 250;
 
+    // How soon a room that nothing calls cancels its jobs, when its worker has lost the right to run it.
+    private const long JobCheckInterval = 500;
+
     private readonly RoomRuntime _runtime;
     private readonly RoomMailbox _mailbox;
     private readonly IRoomParent _parent;
     private readonly IActorRef _actor;
     private readonly TurnRunner _turns;
     private readonly DueTimer _due;
-    private readonly SubscriberCheck _subscribers;
     private readonly CycleCheck _cycles = new();
-    private RoomCourier? _courier;
+    private RoomChores? _chores;
+    private RoomWatchers? _watchers;
     private long _answerWakesAt = CheckTimer.Never;
     private bool _lastTurnWasDue;
 
@@ -32,9 +38,10 @@ internal sealed class RoomDispatcher : IDisposable
         Outbox = new RoomOutbox(runtime, instance.Type, instance, mailbox.Recent);
         _turns = new TurnRunner(runtime, instance, live, mailbox, Outbox);
         _due = new DueTimer(runtime.Node, live);
-        _subscribers = new SubscriberCheck(runtime, instance, _actor);
         if (mailbox.Waiting.Any(request => request.Kind == RoomRequestKind.Wake))
             _answerWakesAt = RoomRuntime.RealNow + WakeTimeout;
+        if (instance.Problem is null && instance.Type.State is not null)
+            mailbox.AnswerOutOfOrder(request => request.Kind == RoomRequestKind.Watch && TryAnswerWithoutTurn(request));
         WatchNextDue(force: true);
     }
 
@@ -46,13 +53,24 @@ internal sealed class RoomDispatcher : IDisposable
     public bool IsQuiet => _turns.Current is null && Outbox.IsEmpty;
 
     /// <summary>Whether the room must stay in memory although no call arrives.</summary>
-    public bool HasWork => !IsQuiet || Instance.Relations.NeedsWake;
+    public bool HasWork => !IsQuiet || Instance.Relations.NeedsWake || _chores is { IsRunning: true } || _watchers is { IsEmpty: false };
+
+    /// <summary>Whether the code of a job is running beside the room.</summary>
+    public bool RunsJobs => _chores is { Jobs.IsRunning: true };
 
     /// <summary>When <see cref="Check"/> is due, in real time.</summary>
-    public long NextCheck => Math.Min(
-        Math.Min(_turns.NextCheck, _cycles.NextDue), _mailbox.Closed is null ? Math.Min(_answerWakesAt, Instance.ConfirmMessagesAt) : CheckTimer.Never);
+    public long NextCheck => Math.Min(Math.Min(_turns.NextCheck, _cycles.NextDue), _mailbox.Closed is null ? NextCheckWhileOpen : CheckTimer.Never);
 
-    private bool CanBeginTurn => _turns.Current is null && !Outbox.IsFull && (_due.IsDue || _mailbox.Next is not null);
+    private long NextCheckWhileOpen => Math.Min(
+        Math.Min(_answerWakesAt, Instance.ConfirmMessagesAt),
+        Math.Min(_watchers?.NextCheck ?? CheckTimer.Never, RunsJobs ? RoomRuntime.RealNow + JobCheckInterval : CheckTimer.Never));
+
+    private bool CanBeginTurn =>
+        _turns.Current is null && (_due.IsDue || _mailbox.Next is not null || WatchersNeedTurn) && !Outbox.IsFull && !Instance.History.IsLagging;
+
+    /// <summary>Whether there are views to compute, or timers to start for the watchers.</summary>
+    private bool WatchersNeedTurn => _watchers is { IsEmpty: false }
+        && (_watchers.HasStaleViews || Instance is { IsStarted: false, IsDeleted: false, Type.IsStartedBySubscribers: true });
 
     /// <summary>Handles a message that one of the room's parts has sent to its actor.</summary>
     public void Receive(object message)
@@ -65,25 +83,20 @@ internal sealed class RoomDispatcher : IDisposable
             case RoomBatch batch when batch == Outbox.Writing:
                 EndWrite();
                 break;
-            case RoomCourier.Ended ended when ended.Owner == _courier && _mailbox.Closed is null:
-                if (_courier.End(ended))
-                    Outbox.RequestWrite();
-                break;
-            case SubscriberCheck.Requested:
-                _subscribers.Request();
-                break;
-            case SubscriberCheck.Ended ended:
-                _subscribers.End(ended);
-                break;
             case DueTimer.Elapsed:
                 WatchNextDue(force: true);
+                break;
+            default:
+                if (_chores?.Receive(message, isOpen: _mailbox.Closed is null) == true)
+                    Outbox.RequestWrite();
                 break;
         }
     }
 
     /// <summary>Answers an admitted request if it must not wait for the running and the queued calls.</summary>
     public bool TryAnswerAhead(RoomRequest request) =>
-        (request is { Kind: RoomRequestKind.Delete, Json.Length: > 0 } || (request.Kind == RoomRequestKind.Start && !NeedsObject(request)))
+        (request is { Kind: RoomRequestKind.Watch } or { Kind: RoomRequestKind.Delete, Json.Length: > 0 }
+            || (request.Kind == RoomRequestKind.Start && !NeedsObject(request)))
         && _mailbox.MayAct()
         && TryAnswerWithoutTurn(request);
 
@@ -97,7 +110,7 @@ internal sealed class RoomDispatcher : IDisposable
         // An alarm that is due runs before the request that the scanner has sent for it.
         _answerWakesAt = Math.Min(_answerWakesAt, RoomRuntime.RealNow + WakeTimeout);
         WatchNextDue(force: true);
-        _subscribers.Request();
+        _chores?.Subscribers.Request();
     }
 
     /// <summary>Runs turns and starts writes until the room has to wait.</summary>
@@ -111,9 +124,13 @@ internal sealed class RoomDispatcher : IDisposable
                 RunNext();
             if (_mailbox.Closed is not null && IsQuiet)
                 ConfirmMessages();
-            ServeRelations();
+            ServeChores();
         }
         while (TryWriteImmediately());
+        if (_watchers is { IsEmpty: false } && _mailbox.MayAct())
+            _watchers.Continue(Instance.Committed.History);
+        if (_mailbox.Closed is not null)
+            LetGo();
     }
 
     /// <summary>Does what was waiting for a time.</summary>
@@ -124,6 +141,7 @@ internal sealed class RoomDispatcher : IDisposable
         _cycles.RefuseOverdue(now, _turns.Current, _mailbox);
         if (!_mailbox.MayAct())
             return;
+        _watchers?.Check(now);
         if (now >= _answerWakesAt)
         {
             _answerWakesAt = CheckTimer.Never;
@@ -134,11 +152,11 @@ internal sealed class RoomDispatcher : IDisposable
             ConfirmMessages();
     }
 
-    /// <summary>Has the next instance start without a call, if there are one-way calls to deliver or subscribers to serve.</summary>
+    /// <summary>Has the next instance start without a call, if there are jobs to run, one-way calls to deliver or subscribers to serve.</summary>
     public void PrepareMove()
     {
         Instance.IsMoving = true;
-        if (Instance.Relations.NeedsWake)
+        if (Instance.MustContinue)
             Outbox.RequestWrite();
         if (_parent.MovesRooms && Instance is { IsStarted: true, Type.IsStartedBySubscribers: true })
             _ = SubscribedRooms.RestartAsync(_runtime, Instance.Key);
@@ -151,12 +169,13 @@ internal sealed class RoomDispatcher : IDisposable
         if (_turns.Current?.Request is { } request)
             _mailbox.Recent.Refuse(request, _mailbox.Closed!);
         Outbox.Interrupt();
+        LetGo();
     }
 
     public void Dispose()
     {
         _due.Dispose();
-        _courier?.Dispose();
+        _chores?.Dispose();
         if (_turns.Current is { } turn)
             Instance.Abandon(turn);
         Instance.Dispose();
@@ -181,12 +200,17 @@ internal sealed class RoomDispatcher : IDisposable
         }
     }
 
-    private void ServeRelations()
+    private void ServeChores()
     {
-        if ((!Instance.Relations.NeedsWake && _courier is null) || !_mailbox.MayAct())
-            return;
-        (_courier ??= new RoomCourier(_runtime, Instance, _actor)).Continue();
-        _subscribers.Continue();
+        if ((_chores is not null || Instance.MustContinue || Instance.History.IsInUse) && _mailbox.MayAct())
+            (_chores ??= new RoomChores(_runtime, Instance, _actor)).Continue();
+    }
+
+    /// <summary>Leaves the watchers and the jobs of a room that has closed to its next instance.</summary>
+    private void LetGo()
+    {
+        _watchers?.Close(_mailbox.Closed!);
+        _chores?.Jobs.Cancel();
     }
 
     private void RunNext()
@@ -194,7 +218,11 @@ internal sealed class RoomDispatcher : IDisposable
         // Alarms and timers take turns with calls, so that neither can starve the other. A deletion makes them pointless.
         var next = _mailbox.Next;
         var request = _due.IsDue && !_lastTurnWasDue && next?.Kind != RoomRequestKind.Delete ? null : next;
-        if (request is not null && !NeedsObject(request) && TryAnswerWithoutTurn(request))
+        if (Instance.IsStarted && _watchers is { HasStaleViews: true })
+        {
+            _turns.Start(Instance.NewViewTurn(_watchers.TakeStale(), Outbox.Durable));
+        }
+        else if (request is not null && !NeedsObject(request) && TryAnswerWithoutTurn(request))
         {
             _mailbox.Dequeue();
             _lastTurnWasDue = false;
@@ -215,17 +243,21 @@ internal sealed class RoomDispatcher : IDisposable
         }
     }
 
-    /// <summary>Whether a request that runs no code itself is there to start the user's object.</summary>
+    /// <summary>Whether a request that runs no code itself is there to start the user's object. A job is useless if that fails.</summary>
     private bool NeedsObject(RoomRequest request) => request.Kind switch
     {
         RoomRequestKind.Wake => Instance.MustStart,
-        RoomRequestKind.Start => Instance is { IsStarted: false, IsDeleted: false },
+        RoomRequestKind.Start or RoomRequestKind.BeginJob => Instance is { IsStarted: false, IsDeleted: false },
         _ => false,
     };
 
     private bool TryAnswerWithoutTurn(RoomRequest request)
     {
-        if (request.Kind is RoomRequestKind.Wake or RoomRequestKind.Start)
+        if (request.Kind == RoomRequestKind.Watch)
+        {
+            (_watchers ??= new RoomWatchers(Instance.Type, _mailbox.Recent)).Accept(request);
+        }
+        else if (request.Kind is RoomRequestKind.Wake or RoomRequestKind.Start)
         {
             if (request.Kind == RoomRequestKind.Wake)
             {
@@ -244,11 +276,16 @@ internal sealed class RoomDispatcher : IDisposable
         {
             _mailbox.Recent.Refuse(request, RoomStatus.Retry, "The deadline had passed on the clock of the room's worker. If this repeats, check the clocks.");
         }
+        else if (request.IsFromJob && Job.Decide(Instance.Jobs, request, _runtime.Node.Now, _runtime.Options.MaxJobFailures) is (var jobs, { } decided))
+        {
+            AnswerJob(request, decided, jobs);
+        }
         else if (request.Kind == RoomRequestKind.Delete)
         {
             _turns.AbandonForDeletion();
             Instance.Delete(isForced: request.Json.Length > 0);
             WatchNextDue(force: false);
+            _watchers?.MarkStale();
             Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);
         }
         else if (request.Kind == RoomRequestKind.Resolve)
@@ -271,9 +308,25 @@ internal sealed class RoomDispatcher : IDisposable
         return true;
     }
 
+    private void AnswerJob(RoomRequest request, RoomReply reply, ImmutableDictionary<string, Job> jobs)
+    {
+        var before = Instance.Jobs;
+        Instance.Jobs = jobs;
+        if (jobs.Count != before.Count)
+            _watchers?.MarkStale();
+        if (reply.Status == RoomStatus.Retry)
+            _mailbox.Recent.Refuse(request, reply);
+        else
+            Outbox.Answer(request, reply, changesRecord: jobs != before);
+    }
+
     private void EndTurn(RoomTurn turn, bool isAbandoned)
     {
         _turns.End(turn, isAbandoned);
+        if (turn.Kind != TurnKind.View)
+            _watchers?.MarkStale();
+        else if (_mailbox.Closed is null)
+            _watchers!.Hold(isAbandoned ? ViewMethod.Abandoned(turn) : turn.Views!, Outbox.Durable);
         WatchNextDue(force: turn.Kind is TurnKind.Alarm or TurnKind.Timer);
     }
 

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Storage;
 
@@ -51,8 +53,25 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         set => _record = _record with { Relations = value };
     }
 
-    /// <summary>The relations of the last write whose messages have been sent.</summary>
-    public RoomRelations Committed { get; set; } = loaded.Record.Relations;
+    /// <summary>The history, whether or not it is written yet.</summary>
+    public HistoryLog History
+    {
+        get => _record.History;
+        set => _record = _record with { History = value };
+    }
+
+    /// <summary>The jobs, whether or not they are written yet.</summary>
+    public ImmutableDictionary<string, Job> Jobs
+    {
+        get => _record.Jobs;
+        set => _record = _record with { Jobs = value };
+    }
+
+    /// <inheritdoc cref="RoomRecord.MustContinue"/>
+    public bool MustContinue => _record.MustContinue;
+
+    /// <summary>The record of the last write whose messages have been sent.</summary>
+    public RoomRecord Committed { get; set; } = loaded.Record;
 
     /// <summary>Whether the next write makes the alarm index wake the room's next instance immediately.</summary>
     public bool IsMoving { get; set; }
@@ -79,6 +98,13 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     /// <summary>Creates the turn of a call or, for <see langword="null"/>, the turn that creates and starts the user's object.</summary>
     public RoomTurn NewTurn(RoomRequest? request, RoomKey[] callers, Task earlierSaves) =>
         NewTurn(request is null ? TurnKind.Start : TurnKind.Call, request?.Name ?? "", request, callers, earlierSaves);
+
+    public RoomTurn NewViewTurn(string[] topics, Task earlierSaves)
+    {
+        var turn = NewTurn(TurnKind.View, "", null, [], earlierSaves);
+        turn.Topics = topics;
+        return turn;
+    }
 
     /// <summary>Creates the turn of the alarm or timer that is due first.</summary>
     public RoomTurn NewDueTurn(Task earlierSaves)
@@ -121,6 +147,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         var changesRecord = changesAlarms || turn.State is not null;
         if (changesAlarms)
             _record = _record with { Alarms = turn.Alarms };
+        changesRecord |= ApplyHistoryAndJobs(turn);
         if (turn.State is { } state)
         {
             _record = _record with { State = state, StateVersion = type.State!.Version, Naming = type.State.NamingOf(_layout) };
@@ -172,13 +199,13 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         Dispose();
     }
 
-    /// <summary>Removes the state, the alarms and the user's object. The receipts and the relations remain.</summary>
+    /// <summary>Removes the state, alarms, history and jobs, and the user's object. The receipts and the relations remain.</summary>
     /// <param name="isForced">Whether an operator asks for it. That also drops the undelivered one-way calls, which may be stuck.</param>
     public void Delete(bool isForced = false)
     {
         if (isForced)
             Relations = Relations with { Outgoing = [], Subscriptions = type.State is null ? [] : Relations.Subscriptions };
-        _record = RoomRecord.Empty with { Indexed = _record.Indexed, PublishedAt = _record.PublishedAt, Relations = Relations };
+        _record = RoomRecord.Empty with { Indexed = _record.Indexed, PublishedAt = _record.PublishedAt, Relations = Relations, History = History.Deleted() };
         (_loadedState, _layout, Problem, MustStart, IsDeleted) = (null, null, null, false, true);
         Dispose();
         FindNextDue();
@@ -232,11 +259,12 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         if (batch.NeedsWrite)
         {
             var before = _record.Indexed;
-            batch.Relations = Relations = Relations.Trimmed(RoomRuntime.RealNow);
+            Relations = Relations.Trimmed(RoomRuntime.RealNow);
             _record = _record.Reindexed(runtime.Node.Now, _recheckAt, IsMoving);
             if (batch.Publications.Exists(publication => publication.Joins is null))
                 _record = _record with { PublishedAt = RoomRuntime.RealNow };
             Receipts.Trim(RoomRuntime.RealNow - (long)runtime.Options.CurrentCallTimeout.TotalMilliseconds - ReceiptMargin);
+            batch.Record = _record;
             var started = Stopwatch.GetTimestamp();
             var isWritten = await TryWriteAsync(batch, _record, RoomRecordJson.Write(_record, Receipts), before).ConfigureAwait(false);
             if (batch.Traces is { } calls)
@@ -297,7 +325,21 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         EarlierSaves = earlierSaves,
         Alarms = _record.Alarms,
         Timers = _timers,
+        Jobs = _record.Jobs,
     };
+
+    private bool ApplyHistoryAndJobs(RoomTurn turn)
+    {
+        var (history, changesJobs) = (turn.Change(History), turn.Jobs != Jobs);
+        if (ReferenceEquals(history, History) && !changesJobs)
+            return false;
+        _record = _record with { History = history, Jobs = turn.Jobs };
+        if (turn.Appended > 0)
+            Monitor.Appended(type, turn.Appended);
+
+        // The limits of an empty history need no write of their own, if each start sets them.
+        return changesJobs || history.IsInUse || turn.Kind != TurnKind.Start;
+    }
 
     // Only the first object gets it, because that object may change it in place.
     private object? TakeLoadedState()

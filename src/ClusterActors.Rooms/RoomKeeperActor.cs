@@ -1,11 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms;
 
 /// <summary>Does a worker's periodic work for rooms.</summary>
-/// <remarks>It keeps the alarm scanners and subscribed rooms running, stops idle rooms and finds disconnected subscribers.</remarks>
+/// <remarks>It keeps the alarm scanners, schedules and subscribed rooms running, stops idle rooms and finds disconnected subscribers.</remarks>
 internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWithTimers
 {
     private sealed record KeepScannersAlive : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -16,12 +17,15 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
 
     private sealed record FindDisconnected : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    private sealed record RefreshSchedules : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DisconnectedInterval = TimeSpan.FromMilliseconds(200);
 
     // A pass does not start while the previous one is running.
     private Task _stopping = Task.CompletedTask;
     private Task _starting = Task.CompletedTask;
+    private Task _refreshing = Task.CompletedTask;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -35,6 +39,8 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
             Timers.StartPeriodicTimer(nameof(StartSubscribed), new StartSubscribed(), SubscribedRooms.StartInterval);
         if (runtime.Types.Any(type => type.KnowsSubscribers))
             Timers.StartPeriodicTimer(nameof(FindDisconnected), new FindDisconnected(), DisconnectedInterval);
+        if (runtime.FindType(ScheduleRoom.TypeName) is not null)
+            Timers.StartPeriodicTimer(nameof(RefreshSchedules), new RefreshSchedules(), TimeSpan.Zero, ScheduleRoom.RefreshInterval);
     }
 
     protected override void OnReceive(object message)
@@ -50,6 +56,9 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
                 break;
             case StartSubscribed:
                 _starting = _starting.IsCompleted ? SubscribedRooms.StartAllAsync(runtime) : _starting;
+                break;
+            case RefreshSchedules:
+                _refreshing = _refreshing.IsCompleted ? ScheduleRoom.RefreshAllAsync(runtime) : _refreshing;
                 break;
             case FindDisconnected:
                 _ = runtime.Subscriptions.RemoveDisconnectedAsync();

@@ -46,9 +46,6 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
     /// <summary>A page ends after this many records, so that the empty records of deleted rooms cannot make it time out.</summary>
     public const int MaxRecords = 10_000;
 
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan LastRetry = TimeSpan.FromSeconds(1);
-
     /// <inheritdoc cref="IRooms.ListAsync"/>
     public static Task<RoomPage<TState>> ListAsync<TState>(
         RoomRuntime runtime, RoomType type, string prefix, string? after, int limit, CancellationToken cancellation)
@@ -97,29 +94,13 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
     /// <summary>Reads the page, and waits for the node and the store as long as a call would.</summary>
     private async Task<RoomPage<TState>> ReadStatesAsync<TState>(RoomRuntime runtime, RoomType type, CancellationToken cancellation)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(runtime.Options.CurrentCallTimeout);
-        var problem = "The store did not reply.";
-        for (var failures = 0; !timeout.IsCancellationRequested; failures++)
-        {
-            if (runtime.WhyUnavailable is { } reason)
-                throw Failure(runtime, RoomError.Unavailable, reason);
-            try
-            {
-                var (rooms, next) = await ReadAsync(runtime, room => room.State is not null || room.Problem is not null, timeout.Token)
-                    .WaitAsync(timeout.Token).ConfigureAwait(false);
-                return PageOf<TState>(runtime, type, rooms, next);
-            }
-            catch (Exception failure) when (failure is not NotSupportedException)
-            {
-                problem = failure is OperationCanceledException ? problem : failure.Message;
-            }
-
-            await Task.Delay(Backoff.Pause(FirstRetry, LastRetry, failures), timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        cancellation.ThrowIfCancellationRequested();
-        throw Failure(runtime, RoomError.Timeout, $"RoomOptions.CallTimeout has passed. {problem}");
+        var (rooms, next) = await StoreReads.RetryAsync(
+            runtime,
+            Type,
+            $"list the rooms of the type {Type}",
+            token => ReadAsync(runtime, room => room.State is not null || room.Problem is not null, token),
+            cancellation).ConfigureAwait(false);
+        return PageOf<TState>(runtime, type, rooms, next);
     }
 
     private static RoomPage<TState> PageOf<TState>(RoomRuntime runtime, RoomType type, List<InspectedRoom> rooms, string? next)
@@ -133,11 +114,5 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
             Unreadable = unreadable,
             Next = next,
         };
-    }
-
-    private RoomException Failure(RoomRuntime runtime, RoomError error, string reason)
-    {
-        runtime.Monitor?.CallFailed(Type, error);
-        return new RoomException(error, $"Cannot list the rooms of the type {Type}. {reason}");
     }
 }

@@ -38,7 +38,7 @@ internal sealed class RoomMailbox(RoomRuntime runtime, IRoomParent parent, Actio
             ReplyToDuplicate(request, known, outbox);
         else if (Closed is not null)
             RefuseAsClosed(request);
-        else if (request.Kind is RoomRequestKind.KeepAlive or > RoomRequestKind.Resolve || (request.IsCall && !type!.MethodsByName.ContainsKey(request.Call)))
+        else if (request.Kind is RoomRequestKind.KeepAlive or > RoomRequestKind.JobCall || (request.IsCall && !type!.MethodsByName.ContainsKey(request.Call)))
             Recent.Refuse(request, RoomStatus.Unknown, type!.State is null ? NotRegistered : DoesNotHandle(type));
         else
             return true;

@@ -24,6 +24,7 @@ internal sealed class RoomMonitor : IDisposable
     private readonly LogThrottle _byRoom = new(TimeProvider.System);
     private readonly Counter<long> _failures;
     private readonly Counter<long> _callErrors;
+    private readonly Counter<long> _appended;
     private readonly Histogram<double> _duration;
 
     public RoomMonitor(RoomRuntime runtime, Meter meter, ILoggingAdapter log, LogThrottle throttle)
@@ -37,6 +38,14 @@ internal sealed class RoomMonitor : IDisposable
             () => runtime.Hosting.State.Problem is null ? 0 : 1,
             unit: null,
             "1 while this worker cannot use the store of its rooms, or has another one than the fleet.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.rooms.watchers",
+            () => ByType(counts => runtime.Feeds.Watchers.Where(room => room.Key.Type == counts.Type).Sum(room => room.Value)),
+            "{watcher}",
+            "Watchers of views and histories on this worker.");
+        meter.CreateObservableUpDownCounter("clusteractors.rooms.jobs.running", () => runtime.Jobs.Running, "{job}", "Jobs that are running on this worker.");
+        meter.CreateObservableUpDownCounter("clusteractors.rooms.jobs.waiting", () => runtime.Jobs.Waiting, "{job}", "Jobs that wait for others to end.");
+        _appended = meter.CreateCounter<long>("clusteractors.rooms.history.entries", "{entry}", "Entries that rooms on this worker have appended.");
         runtime.Hosting.Changed += LogHosting;
         _failures = meter.CreateCounter<long>("clusteractors.rooms.failures", "{failure}", "Failures in the rooms on this worker, by what failed.");
         _callErrors = meter.CreateCounter<long>("clusteractors.rooms.call.errors", "{call}", "Calls from this worker that ended with an exception, by error.");
@@ -59,6 +68,13 @@ internal sealed class RoomMonitor : IDisposable
         ? Activities.StartActivity($"{request.Room.Type} {request.Name}", ActivityKind.Server, request.TraceParent)?.SetTag(
             "clusteractors.room.id", request.Room.Id)
         : null;
+
+    /// <summary>Starts the span of a job's attempt under the call that has started the job, if anything listens.</summary>
+    public static Activity? StartActivity(string type, RoomJobContext job, string? parent) => Activities
+        .StartActivity($"{type} job", ActivityKind.Consumer, parent)
+        ?.SetTag("clusteractors.room.id", job.Room.Id)
+        .SetTag("clusteractors.job.name", job.Name)
+        .SetTag("clusteractors.job.attempt", job.Attempt);
 
     /// <summary>Records a write that has ended as a span under each call that shares it.</summary>
     /// <param name="type">The room type.</param>
@@ -87,6 +103,8 @@ internal sealed class RoomMonitor : IDisposable
             _duration.Record(duration.TotalSeconds, Tag(TypeTag, type.Name));
     }
 
+    public void Appended(RoomType type, int entries) => _appended.Add(entries, Tag(TypeTag, type.Name));
+
     /// <summary>Counts an exception that a caller gets.</summary>
     public void CallFailed(string type, RoomError error) => _callErrors.Add(1, Tag(TypeTag, type), Tag("error.type", error.ToString()));
 
@@ -113,6 +131,14 @@ internal sealed class RoomMonitor : IDisposable
         $"{problem} After {call.Failures} attempts it is set aside as {call.Key}, and later calls go on. Use 'clusteractors rooms retry' or 'rooms drop'.",
         _byRoom,
         call.Key);
+
+    /// <summary>Counts and logs an attempt of a job that has thrown. Each job that is given up gets a line of its own.</summary>
+    public void JobFailed(RoomType type, string id, string name, Exception failure, bool isLast)
+    {
+        Failed(type, id, "job", failure);
+        if (isLast)
+            Report(type, id, "finish", $"The job {name} has thrown too often, and is given up: {failure.Message}", _byRoom, $"{type.Name}/{id} {name}");
+    }
 
     /// <summary>Logs that a state has a member that this code does not know. After a rename, it explains the missing value.</summary>
     public void KeepsUnknown(RoomKey room, string member) => _throttle.Log(
@@ -155,7 +181,7 @@ internal sealed class RoomMonitor : IDisposable
         _failures.Add(1, Tag(TypeTag, type.Name), Tag("clusteractors.room.operation", operation));
         throttle.Log(
             _log,
-            operation is "read" or "deliver" ? LogLevel.ErrorLevel : LogLevel.WarningLevel,
+            operation is "read" or "deliver" or "finish" ? LogLevel.ErrorLevel : LogLevel.WarningLevel,
             kind,
             "Room {RoomType}/{RoomId}: {Operation} failed: {Problem}",
             type.Name, id, operation, (problem as RefusedException)?.Message ?? problem);

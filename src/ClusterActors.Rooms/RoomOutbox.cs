@@ -85,7 +85,7 @@ internal sealed class RoomOutbox(RoomRuntime runtime, RoomType type, RoomInstanc
         Writing = null;
         if (batch.Outcome == BatchOutcome.Committed)
         {
-            instance.Committed = batch.Relations ?? instance.Committed;
+            instance.Committed = batch.Record ?? instance.Committed;
             foreach (var reply in batch.Replies)
                 Release(reply);
         }

@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.Text;
+using System.Text.Json;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Json;
 
 namespace ClusterActors.Actors.Rooms;
@@ -34,6 +36,9 @@ internal sealed class RoomRef : IRoomRef
 
     /// <inheritdoc cref="RoomType.KnowsSubscribers"/>
     public bool KnowsSubscribers => _type.KnowsSubscribers;
+
+    /// <summary>The attempt of the job that has this reference; the default for any other caller.</summary>
+    public (long Run, long Number) Attempt { get; init; }
 
     private RoomKey Key => new(_type.Name, Id);
 
@@ -84,6 +89,44 @@ internal sealed class RoomRef : IRoomRef
         _ = _runtime.Subscriptions.UnsubscribeAsync(Key, client);
     }
 
+    public IAsyncEnumerable<TView> WatchAsync<TView>(string? viewer = null, CancellationToken cancellation = default)
+    {
+        CheckView(viewer, typeof(TView));
+        return _runtime.Feeds.WatchViewsAsync<TView>(Key, viewer, cancellation);
+    }
+
+    public IAsyncEnumerable<RoomChange> WatchChangesAsync(string? viewer = null, CancellationToken cancellation = default)
+    {
+        CheckView(viewer, typeof(JsonElement));
+        return _runtime.Feeds.WatchChangesAsync(Key, viewer, cancellation);
+    }
+
+    public Task<IReadOnlyList<HistoryEntry<T>>> ReadHistoryAsync<T>(long? before = null, int limit = 50, CancellationToken cancellation = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(before ?? 0, nameof(before));
+        ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, HistoryReader.MaxLimit);
+        return new HistoryReader(_runtime, _type, Key).ReadAsync<T>(before, limit, cancellation);
+    }
+
+    public IAsyncEnumerable<HistoryEntry<T>> WatchHistoryAsync<T>(long after = 0, CancellationToken cancellation = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(after);
+        return new HistoryReader(_runtime, _type, Key).FollowAsync<T>(after, cancellation);
+    }
+
+    /// <summary>Checks that the room has a view that can be read as a type, and that the viewer is valid.</summary>
+    public void CheckView(string? viewer, Type view)
+    {
+        if (_type.View is not { Type: var own })
+            throw new InvalidOperationException($"The room {_type.Class.Name} has no view. Implement IRoomView<T> in it.");
+        if (view != own && view != typeof(JsonElement))
+            throw new InvalidOperationException($"The view of the room {_type.Class.Name} is {own.Name}, not {view.Name}.");
+        if (!string.IsNullOrEmpty(viewer) && !IsId(viewer))
+            throw new ArgumentException(
+                $"The viewer {Wording.Quote(viewer)} must have at most {MaxIdBytes} bytes of UTF-8 without control characters.", nameof(viewer));
+    }
+
     /// <summary>Returns the name and the JSON of a call.</summary>
     /// <exception cref="RoomException">The room does not handle the call, or it cannot be sent.</exception>
     public (string Name, byte[] Json) Serialize(object call)
@@ -125,7 +168,8 @@ internal sealed class RoomRef : IRoomRef
         {
             var method = MethodOf(call);
             var shared = method.Call.TryShare(call, _runtime.Options.MaxCallBytes);
-            return Send<TReply>(RoomRequestKind.Call, method.Name, shared is null ? Serialize(method, call) : [], shared, cancellation);
+            var kind = Attempt == default ? RoomRequestKind.Call : RoomRequestKind.JobCall;
+            return Send<TReply>(kind, method.Name, shared is null ? Serialize(method, call) : [], shared, cancellation);
         }
         catch (RoomException failure)
         {
@@ -136,7 +180,12 @@ internal sealed class RoomRef : IRoomRef
     private Task<TReply> Send<TReply>(RoomRequestKind kind, string name, byte[] json, SharedValue? shared, CancellationToken cancellation)
     {
         var now = RoomRuntime.RealNow;
-        var call = new OutgoingCall(Key, kind, name, json, now, _runtime.DeadlineAfter(now)) { Shared = shared, TraceParent = Activity.Current?.Id };
+        var call = new OutgoingCall(Key, kind, name, json, now, _runtime.DeadlineAfter(now))
+        {
+            Shared = shared,
+            TraceParent = Activity.Current?.Id,
+            OneWay = Attempt,
+        };
         if (RoomTurn.Current is not { IsOver: false } turn)
             return _runtime.Caller.Start<TReply>(call, cancellation);
 

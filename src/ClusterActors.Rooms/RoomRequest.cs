@@ -44,6 +44,18 @@ internal enum RoomRequestKind : byte
 
     /// <summary>Retries or drops one-way calls that are set aside, as the JSON says. The reply is their number.</summary>
     Resolve = 9,
+
+    /// <summary>Waits for changes of what a worker watches. The JSON is a <see cref="Watching.WatchPoll"/>.</summary>
+    Watch = 10,
+
+    /// <summary>Begins the next attempt of a job. The reply is its number.</summary>
+    BeginJob = 11,
+
+    /// <summary>Ends an attempt of a job. In place of JSON it has the text of the error, or nothing if the job has completed.</summary>
+    EndJob = 12,
+
+    /// <summary>Runs the handler of a call that a job makes, unless its attempt has ended.</summary>
+    JobCall = 13,
 }
 
 /// <summary>One attempt to call a room.</summary>
@@ -71,11 +83,16 @@ internal sealed record RoomRequest(RoomKey Room, RoomRequestKind Kind, string Ca
     /// <summary>The W3C <c>traceparent</c> of the caller.</summary>
     public string? TraceParent { get; init; }
 
-    /// <summary>The position of a one-way call, or of the end of its stream.</summary>
+    /// <summary>The position of a one-way call, or of the end of its stream. In a request of a job, it is the <see cref="Attempt"/>.</summary>
     public (long Stream, long Sequence) OneWay { get; init; }
 
+    /// <summary>The job that sends the request, and its attempt.</summary>
+    public (long Run, long Number) Attempt => OneWay;
+
+    public bool IsFromJob => Kind >= RoomRequestKind.BeginJob || (Kind == RoomRequestKind.Delete && OneWay != default);
+
     /// <summary>Whether it runs the handler that <see cref="Call"/> names.</summary>
-    public bool IsCall => Kind is RoomRequestKind.Call or RoomRequestKind.OneWay;
+    public bool IsCall => Kind is RoomRequestKind.Call or RoomRequestKind.OneWay or RoomRequestKind.JobCall;
 
     /// <summary>The name for logs and traces.</summary>
     public string Name => IsCall ? Call : Kind.ToString();

@@ -7,8 +7,11 @@ using Akka.Event;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Worker;
+using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Watching;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
@@ -31,8 +34,11 @@ internal sealed record RoomNode(IRoomStore Store, IRoomAudience Audience, TimePr
 /// <param name="State">The state as JSON; <see langword="null"/> if the room has only alarms or its record cannot be read.</param>
 /// <param name="Alarms">When each alarm is due.</param>
 /// <param name="Problem">Why the record or the state cannot be read.</param>
-/// <param name="Relations">Its one-way calls and subscribers.</param>
-internal sealed record RoomSnapshot(string? State, IReadOnlyDictionary<string, DateTimeOffset> Alarms, string? Problem, RoomRelations Relations);
+/// <param name="Record">The whole record.</param>
+internal sealed record RoomSnapshot(string? State, IReadOnlyDictionary<string, DateTimeOffset> Alarms, string? Problem, RoomRecord Record)
+{
+    public RoomRelations Relations => Record.Relations;
+}
 
 /// <summary>
 /// The rooms of one worker. The container creates it, so that services can depend on <see cref="IRooms"/> before the node
@@ -47,7 +53,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     private volatile IRoomRouter? _router;
     private volatile RoomNode? _node;
     private volatile bool _isStopped;
-    private int _senders;
+    private int _busy;
 
     /// <exception cref="InvalidOperationException">An option is invalid, or a room's constructor or types cannot be used.</exception>
     public RoomRuntime(IServiceProvider services, IEnumerable<RoomClass> classes, IOptions<RoomOptions> options)
@@ -64,6 +70,9 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         _byClass = _byName.Values.ToFrozenDictionary(type => type.Class);
         Caller = new RoomCaller(this);
         Subscriptions = new LocalSubscriptions(this);
+        Feeds = new RoomFeeds(this);
+        Segments = new SegmentStore(this);
+        Jobs = new JobRunner(this, services.GetServices<JobClass>());
     }
 
     /// <summary>The real time in Unix milliseconds, as in the deadlines of requests.</summary>
@@ -81,8 +90,14 @@ internal sealed class RoomRuntime : IRooms, IDisposable
 
     public LocalSubscriptions Subscriptions { get; }
 
-    /// <summary>Whether a room on this worker has one-way calls to deliver, apart from those that wait after a failure.</summary>
-    public bool IsSending => Volatile.Read(ref _senders) > 0;
+    public RoomFeeds Feeds { get; }
+
+    public SegmentStore Segments { get; }
+
+    public JobRunner Jobs { get; }
+
+    /// <summary>Whether a room here is delivering one-way calls or storing its history. Calls that wait after a failure do not count.</summary>
+    public bool IsBusy => Volatile.Read(ref _busy) > 0;
 
     public RoomHosting Hosting { get; } = new();
 
@@ -121,6 +136,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     {
         Monitor = new RoomMonitor(this, meter, Logging.GetLogger(system, typeof(Room)), LogThrottle.Of(system));
         _node = node;
+        Feeds.Attach(system);
     }
 
     /// <summary>Lets calls go out.</summary>
@@ -140,7 +156,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
             return;
         if (_router is { } router)
             router.Send(request);
-        else if (StartNodeAsync().Exception?.InnerException is { } failure)
+        else if (_startNode?.Invoke().Exception?.InnerException is { } failure)
             request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Refused, failure.Message));
         else
             request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Retry, "This node has not started."));
@@ -173,8 +189,8 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         return Caller.Start<NoReply>(call, cancellation);
     }
 
-    /// <summary>Counts a room for <see cref="IsSending"/>.</summary>
-    public void CountSender(int change) => Interlocked.Add(ref _senders, change);
+    /// <summary>Counts a room for <see cref="IsBusy"/>.</summary>
+    public void CountBusy(int change) => Interlocked.Add(ref _busy, change);
 
     /// <summary>Returns the deadline of work that begins at a time, both in Unix milliseconds.</summary>
     public long DeadlineAfter(long start) => start + (long)Options.CurrentCallTimeout.TotalMilliseconds;
@@ -186,7 +202,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public void ReportOverdue(int shard, int count) => Volatile.Write(ref _overdue[shard], count);
 
     /// <summary>Reads what is stored for a room, without starting it.</summary>
-    /// <returns><see langword="null"/> if the room has no state, alarms or one-way calls.</returns>
+    /// <returns><see langword="null"/> if the room has no state, alarms, history, jobs or one-way calls.</returns>
     public async Task<RoomSnapshot?> InspectAsync(RoomKey room, CancellationToken cancellation)
     {
         if (await Node.Store.ReadAsync(room, cancellation).ConfigureAwait(false) is not { } stored
@@ -196,32 +212,24 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         }
 
         var alarms = record.Alarms.ToDictionary(alarm => alarm.Key, alarm => DateTimeOffset.FromUnixTimeMilliseconds(alarm.Value.Due), StringComparer.Ordinal);
-        return new RoomSnapshot(record.State is null ? null : Encoding.UTF8.GetString(record.State), alarms, problem, record.Relations);
+        return new RoomSnapshot(record.State is null ? null : Encoding.UTF8.GetString(record.State), alarms, problem, record);
     }
 
     public Task<RoomPage<TState>> ListAsync<TRoom, TState>(string prefix = "", string? after = null, int limit = 100, CancellationToken cancellation = default)
         where TRoom : Room<TState>
-        where TState : notnull
-    {
-        var type = TypeOf(typeof(TRoom));
-        return _node is null ? ListAfterStartAsync() : RoomListing.ListAsync<TState>(this, type, prefix, after, limit, cancellation);
+        where TState : notnull => RoomListing.ListAsync<TState>(this, TypeOf(typeof(TRoom)), prefix, after, limit, cancellation);
 
-        async Task<RoomPage<TState>> ListAfterStartAsync()
-        {
-            await StartNodeAsync().WaitAsync(cancellation).ConfigureAwait(false);
-            return await RoomListing.ListAsync<TState>(this, type, prefix, after, limit, cancellation).ConfigureAwait(false);
-        }
-    }
+    /// <summary>Starts the node of an application that uses rooms before it runs. The task completes when <see cref="Node"/> can be used.</summary>
+    public Task StartNodeAsync() => (_node is null ? _startNode?.Invoke() : null) ?? Task.CompletedTask;
 
     /// <summary>Fails the calls in flight and all later ones.</summary>
     public void Dispose()
     {
         _isStopped = true;
         Caller.Dispose();
+        Feeds.Dispose();
         Monitor?.Dispose();
     }
-
-    private Task StartNodeAsync() => _startNode?.Invoke() ?? Task.CompletedTask;
 
     private LiveRoom? FindLive(RoomKey room) => _byName.TryGetValue(room.Type, out var type) && type.Live.TryGetValue(room.Id, out var live) ? live : null;
 }

@@ -1,12 +1,16 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
+using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Watching;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms;
@@ -18,6 +22,7 @@ internal enum TurnKind
     Call,
     Alarm,
     Timer,
+    View,
 }
 
 /// <summary>An in-memory timer. Times are in the ticks of <see cref="RoomNode.NowTicks"/>, and a period of 0 means that it fires once.</summary>
@@ -40,6 +45,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 {
     private const int MaxNameLength = 64;
     private const int MaxNames = 100;
+    private const string KeepTimes = "Keep further times in the state, and use one for the earliest.";
 
     private static readonly AsyncLocal<RoomTurn?> Running = new();
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
@@ -49,6 +55,9 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     private CancellationToken _cancel;
     private IServiceScope? _scope;
     private ImmutableStack<NestedCall> _calls = [];
+    private TurnHistory? _history;
+    private List<string>? _removed;
+    private IReadOnlyList<Subscriber>? _subscribers;
     private volatile bool _isOver;
     private volatile bool _isAbandoned;
 
@@ -100,6 +109,21 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 
     public required ImmutableDictionary<string, RoomTimer> Timers { get; set; }
 
+    public required ImmutableDictionary<string, Job> Jobs { get; set; }
+
+    public IRoomJobs JobsApi => field ??= new TurnJobs(runtime, this);
+
+    public TurnHistory History => _history ??= new TurnHistory(runtime, this);
+
+    /// <summary>The number of entries that the turn has appended.</summary>
+    public int Appended => _history?.Count ?? 0;
+
+    /// <summary>The views that a turn of that kind computes.</summary>
+    public string[] Topics { get; set; } = [];
+
+    /// <summary>Their values.</summary>
+    public Dictionary<string, TopicValue>? Views { get; private set; }
+
     public bool Saves { get; set; }
 
     public bool Deletes { get; set; }
@@ -109,8 +133,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     /// <summary>The one-way calls that the turn has sent.</summary>
     public List<OneWayCall>? Sent { get; private set; }
 
-    public IReadOnlyList<Subscriber> Subscribers => field ??= type.KnowsSubscribers
-        ? [.. Record.Relations.After(Request).Subscriptions.Select(each => each.Subscriber)]
+    public IReadOnlyList<Subscriber> Subscribers => _subscribers ??= type.KnowsSubscribers && Change(Record.Relations) is var relations
+        ? [.. relations.Subscriptions.Where(each => !relations.IsRemoved(each)).Select(each => each.Subscriber)]
         : throw new InvalidOperationException($"{type.Class.Name} does not know its subscribers. Override OnSubscribedAsync or OnUnsubscribedAsync.");
 
     /// <summary>The reply of a call's handler; <see langword="null"/> if the turn has run other code.</summary>
@@ -123,7 +147,9 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 
     /// <summary>The <see cref="Failure"/>, if it is a refusal that has a recipient.</summary>
     public RoomException? Refusal =>
-        Request is { Kind: not RoomRequestKind.Unsubscribe } && Failure is RoomException { Error: RoomError.Refused } refusal ? refusal : null;
+        Request is { Kind: not (RoomRequestKind.Unsubscribe or RoomRequestKind.EndJob) } && Failure is RoomException { Error: RoomError.Refused } refusal
+            ? refusal
+            : null;
 
     /// <summary>The span of the call, if anything listens.</summary>
     public Activity? Activity { get; private set; }
@@ -136,7 +162,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     public DateTimeOffset Now => runtime.Node.Clock.GetUtcNow();
 
     /// <summary>Names the turn in the log and in errors.</summary>
-    public override string ToString() => kind == TurnKind.Start ? "The start" : $"The {kind.ToString().ToLowerInvariant()} {name}";
+    public override string ToString() => $"The {kind.ToString().ToLowerInvariant()} {name}".TrimEnd();
 
     /// <summary>Begins to run the room's code, and sends the turn to an actor when that has ended.</summary>
     public void Start(IActorRef actor, CancellationToken cancel)
@@ -166,11 +192,52 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     public IEnumerable<NestedCall> PendingCallsTo(RoomKey room) => Volatile.Read(ref _calls).Where(call => call.Room == room && !call.Reply.IsCompleted);
 
     /// <summary>Returns relations with the changes of this turn.</summary>
-    public RoomRelations Change(RoomRelations relations) =>
-        Sent?.Aggregate(relations.After(Request), (all, call) => all.WithOutgoing(call)) ?? relations.After(Request);
+    public RoomRelations Change(RoomRelations relations)
+    {
+        relations = relations.After(Request);
+        relations = Sent?.Aggregate(relations, (all, call) => all.WithOutgoing(call)) ?? relations;
+        return _removed?.Aggregate(relations, (all, connection) => all.WithRemoved(connection)) ?? relations;
+    }
+
+    /// <summary>Returns a history with the changes of this turn.</summary>
+    public HistoryLog Change(HistoryLog history) => _history?.Change(history) ?? history;
+
+    /// <summary>Throws if the room's code may not change anything now.</summary>
+    public void CheckMayChange()
+    {
+        if (_isOver)
+            throw new InvalidOperationException("The call in which Alarms, Timers, History or Jobs was read has completed. Do not keep them in a field.");
+        if (kind == TurnKind.View)
+            throw new InvalidOperationException("A view cannot change its room or publish. Do that in a call.");
+    }
+
+    /// <summary>Sets an alarm, a timer or a job by its name.</summary>
+    /// <param name="items">Those that the room has.</param>
+    /// <param name="name">The name.</param>
+    /// <param name="item">The new one.</param>
+    /// <param name="whenFull">Continues "A room can have 100".</param>
+    public ImmutableDictionary<string, T> With<T>(ImmutableDictionary<string, T> items, string name, T item, string whenFull)
+    {
+        CheckMayChange();
+        ArgumentNullException.ThrowIfNull(name);
+        if (name.Length > MaxNameLength || !RoomRef.IsId(name))
+            throw new ArgumentException($"The name {Wording.Quote(name)} must have 1-{MaxNameLength} characters, and no control characters.", nameof(name));
+        return items.Count < MaxNames || items.ContainsKey(name)
+            ? items.SetItem(name, item)
+            : throw new InvalidOperationException($"A room can have {MaxNames} {whenFull}");
+    }
+
+    public void RemoveSubscriber(string connectionId)
+    {
+        CheckMayChange();
+        (_removed ??= []).Add(connectionId);
+        (Publications ??= []).Add(new Publication(default, [], connectionId, Joins: false));
+        _subscribers = null;
+    }
 
     public void Send(Type room, string id, IRoomCall call)
     {
+        CheckMayChange();
         var target = runtime.TypeOf(room);
         var (callName, json) = new RoomRef(runtime, target, id).Serialize(call);
         var added = new OneWayCall(target.Name, id, callName, json);
@@ -193,6 +260,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 
     public void Publish(MessageKind messageKind, byte[] payload, string? recipient = null)
     {
+        CheckMayChange();
         if (payload.Length > runtime.Node.Audience.MaxBytes)
             throw new ArgumentException(
                 $"The message has {payload.Length} bytes; the limit is {runtime.Node.Audience.MaxBytes} (connection.maxMessageBytes less the header).");
@@ -205,7 +273,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 
     bool IRoomAlarms.Cancel(string name)
     {
-        CheckRunning();
+        CheckMayChange();
         return Alarms != (Alarms = Alarms.Remove(name));
     }
 
@@ -215,12 +283,12 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     {
         if (period < TimeSpan.FromMilliseconds(1))
             throw new ArgumentOutOfRangeException(nameof(period), period, "The period must be at least 1 ms, or null for one tick.");
-        Timers = With(Timers, "timers", name, new RoomTimer(After(delay), Math.Min(period?.Ticks ?? 0, MaxTicks)));
+        Timers = With(Timers, name, new RoomTimer(After(delay), Math.Min(period?.Ticks ?? 0, MaxTicks)), $"timers. {KeepTimes}");
     }
 
     bool IRoomTimers.Stop(string name)
     {
-        CheckRunning();
+        CheckMayChange();
         return Timers != (Timers = Timers.Remove(name));
     }
 
@@ -236,10 +304,14 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
             {
                 if (Request is { IsCall: true })
                     Reply = await type.MethodsByName[name].InvokeAsync(Room!, Request, runtime.Options.MaxCallBytes, _cancel).ConfigureAwait(false);
+                else if (Request is { Kind: RoomRequestKind.EndJob })
+                    await GiveUpJobAsync(Job.Find(Jobs, Request).Key, Encoding.UTF8.GetString(Request.Json)).ConfigureAwait(false);
                 else if (Request is not null)
                     await ChangeSubscriptionAsync(Subscription.Of(Request), begins: Request.Kind == RoomRequestKind.Subscribe).ConfigureAwait(false);
                 else if (kind == TurnKind.Start)
                     await StartObjectAsync().ConfigureAwait(false);
+                else if (kind == TurnKind.View)
+                    Views = Topics.ToDictionary(topic => topic, topic => type.View!.Compute(runtime, type, this, topic), StringComparer.Ordinal);
                 else if (kind == TurnKind.Alarm)
                     await Room!.RunAlarmAsync(name, _cancel).ConfigureAwait(false);
                 else
@@ -289,6 +361,12 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         await Room.RunStartAsync(_cancel).ConfigureAwait(false);
     }
 
+    private ValueTask GiveUpJobAsync(string job, string error)
+    {
+        Jobs = Jobs.Remove(job);
+        return Room!.RunJobFailedAsync(job, error, _cancel);
+    }
+
     private ValueTask ChangeSubscriptionAsync(Subscription subscription, bool begins)
     {
         if (begins && Record.Relations.Subscriptions.Count >= RoomRelations.MaxSubscriptions)
@@ -316,24 +394,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         ? throw new ArgumentOutOfRangeException(nameof(delay), "The delay must not be infinite. Cancel the alarm or stop the timer instead.")
         : Math.Min(runtime.Node.NowTicks + Math.Clamp(delay.Ticks, 0, MaxTicks), MaxTicks);
 
-    private void SetAlarm(string alarm, long due) => Alarms = With(Alarms, "alarms", alarm, new Alarm(due));
-
-    private ImmutableDictionary<string, T> With<T>(ImmutableDictionary<string, T> items, string plural, string name, T item)
-    {
-        CheckRunning();
-        ArgumentNullException.ThrowIfNull(name);
-        if (name.Length > MaxNameLength || !RoomRef.IsId(name))
-            throw new ArgumentException($"The name {Wording.Quote(name)} must have 1-{MaxNameLength} characters, and no control characters.", nameof(name));
-        return items.Count < MaxNames || items.ContainsKey(name)
-            ? items.SetItem(name, item)
-            : throw new InvalidOperationException($"A room can have {MaxNames} {plural}. Keep further times in the state, and use one for the earliest.");
-    }
-
-    private void CheckRunning()
-    {
-        if (_isOver)
-            throw new InvalidOperationException("The call in which Alarms or Timers was read has completed. Do not keep them in a field.");
-    }
+    private void SetAlarm(string alarm, long due) => Alarms = With(Alarms, alarm, new Alarm(due), $"alarms. {KeepTimes}");
 
     private void CheckSizes()
     {
@@ -342,11 +403,17 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
             throw new RefusedException(RoomStatus.TooLarge, $"The state has {State.Length} bytes; RoomOptions.MaxStateBytes is {options.MaxStateBytes}.");
         if (Reply is { Shared: null } && Reply.Json.Length > options.MaxCallBytes)
             throw new RefusedException(RoomStatus.TooLarge, $"The reply has {Reply.Json.Length} bytes; RoomOptions.MaxCallBytes is {options.MaxCallBytes}.");
-        var grows = State is not null || Sent is not null || Request?.Kind is RoomRequestKind.OneWay or RoomRequestKind.Subscribe;
-        var bytes = grows && Change(Record.Relations) is { IsInUse: true } relations ? relations.ToJson().Length + (State ?? Record.State ?? []).Length : 0;
+        var grows = State is not null || Sent is not null || Appended > 0 || Jobs != Record.Jobs
+            || Request?.Kind is RoomRequestKind.OneWay or RoomRequestKind.Subscribe;
+        if (!grows)
+            return;
+        var bytes = (State ?? Record.State ?? []).Length
+            + (Change(Record.Relations) is { IsInUse: true } relations ? relations.ToJson().Length : 0)
+            + (Jobs.IsEmpty ? 0 : Jobs.Sum(job => job.Value.Bytes))
+            + Record.History.RecentBytes + (_history?.Bytes ?? 0);
         if (bytes > RoomRelations.MaxBytesWithState)
             throw new RefusedException(
                 RoomStatus.TooLarge,
-                $"The state, the one-way calls and the subscribers have {bytes} bytes together; the limit is {RoomRelations.MaxBytesWithState}.");
+                $"The state, one-way calls, subscribers, jobs and new history have {bytes} bytes together; the limit is {RoomRelations.MaxBytesWithState}.");
     }
 }

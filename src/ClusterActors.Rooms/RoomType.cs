@@ -3,6 +3,7 @@ using System.Collections.Frozen;
 using Akka.Actor;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Watching;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms;
@@ -55,6 +56,7 @@ internal sealed class RoomType
         MethodsByCall = MethodsByName.Values.ToFrozenDictionary(method => method.Call.Contract.Type);
         _factory = ActivatorUtilities.CreateFactory(room.Type, []);
         State = new StateFormat(room, json);
+        View = room.View is null ? null : new ViewMethod(room.View);
     }
 
     /// <summary>Stands for a type whose code this worker does not have. Its rooms can only be deleted.</summary>
@@ -66,6 +68,9 @@ internal sealed class RoomType
 
     /// <summary>Reads and writes the states; <see langword="null"/> if the type is not registered.</summary>
     public StateFormat? State { get; }
+
+    /// <summary>Computes the views; <see langword="null"/> if its rooms have none.</summary>
+    public ViewMethod? View { get; }
 
     /// <summary>Whether the constructor has parameters, so that an object needs a scope.</summary>
     public bool NeedsServices { get; }

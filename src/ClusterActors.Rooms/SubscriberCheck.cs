@@ -6,7 +6,7 @@ namespace ClusterActors.Rooms;
 
 /// <summary>
 /// Ends the subscriptions whose worker has not done so, because it has died or could not reach the room. It asks the workers for the
-/// members of the room's group. It belongs to one <see cref="RoomActor"/>.
+/// members of the room's group. It also ends those that the room has removed. It belongs to one <see cref="RoomActor"/>.
 /// </summary>
 internal sealed class SubscriberCheck(RoomRuntime runtime, RoomInstance instance, IActorRef actor)
 {
@@ -31,10 +31,11 @@ internal sealed class SubscriberCheck(RoomRuntime runtime, RoomInstance instance
     public void Continue()
     {
         // A subscriber is in the group only after the commit of its subscription.
-        if (_isRunning || instance.Committed.Subscriptions is not { IsEmpty: false } subscriptions || runtime.Node.Now < _due)
+        var relations = instance.Committed.Relations;
+        if (_isRunning || relations.Subscriptions.IsEmpty || runtime.Node.Now < _due)
             return;
         (_isRunning, _due) = (true, runtime.Node.Now + RoomRecord.SubscriberCheckDelay);
-        RunAsync(subscriptions).PipeTo(actor, success: isComplete => new Ended(isComplete), failure: _ => new Ended(IsComplete: true));
+        RunAsync(relations).PipeTo(actor, success: isComplete => new Ended(isComplete), failure: _ => new Ended(IsComplete: true));
     }
 
     public void End(Ended ended)
@@ -44,11 +45,11 @@ internal sealed class SubscriberCheck(RoomRuntime runtime, RoomInstance instance
             Request();
     }
 
-    private async Task<bool> RunAsync(IReadOnlyList<Subscription> subscriptions)
+    private async Task<bool> RunAsync(RoomRelations relations)
     {
-        var (gone, isComplete) = await runtime.Node.Audience.FindGoneAsync(instance.Key, subscriptions).ConfigureAwait(false);
+        var (gone, isComplete) = await runtime.Node.Audience.FindGoneAsync(instance.Key, relations.Subscriptions).ConfigureAwait(false);
         await Parallel.ForEachAsync(
-            gone,
+            gone.Union(relations.Subscriptions.Where(relations.IsRemoved)),
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrent },
             (subscription, _) => new(runtime.Subscriptions.EndAsync(instance.Key, subscription))).ConfigureAwait(false);
         if (!isComplete)

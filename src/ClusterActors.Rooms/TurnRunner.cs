@@ -58,15 +58,15 @@ internal sealed class TurnRunner(RoomRuntime runtime, RoomInstance instance, Liv
             return;
         }
 
-        if (turn.Kind != TurnKind.Timer)
+        if (turn.Kind is not (TurnKind.Timer or TurnKind.View))
             live.NoteUse();
         var failure = isAbandoned
             ? new RefusedException(RoomStatus.Retry, $"{turn} ignores its cancellation, so it is abandoned together with the room's object.")
             : turn.Failure;
-        if (failure is null)
-            outbox.Add(turn, changesRecord: instance.Apply(turn));
-        else
+        if (failure is not null)
             EndFailed(turn, failure, wasLate);
+        else if (turn.Kind != TurnKind.View)
+            outbox.Add(turn, changesRecord: instance.Apply(turn));
     }
 
     public void AbandonForDeletion()

@@ -89,6 +89,15 @@ public sealed class TestFleet : IAsyncDisposable
     public static Task<TestFleet> StartAsync<THandler>(int workers = 3, Action<IServiceCollection>? services = null, params string[] settings)
         where THandler : class, IBusinessHandler => StartAsync(HandlerServices.OfTest<THandler>(TimeProvider.System, services), workers, settings);
 
+    /// <summary>Starts a fleet for rooms, jobs and schedules, which needs no handler, and waits until all workers are ready.</summary>
+    /// <inheritdoc cref="StartAsync{THandler}"/>
+    public static Task<TestFleet> StartAsync(int workers, Action<IServiceCollection> services, params string[] settings) =>
+        StartAsync<EchoHandler>(workers, services ?? throw new ArgumentNullException(nameof(services)), settings);
+
+    /// <summary>Starts three workers for rooms, jobs and schedules, and waits until they are ready.</summary>
+    /// <inheritdoc cref="StartAsync{THandler}"/>
+    public static Task<TestFleet> StartAsync(Action<IServiceCollection> services) => StartAsync(workers: 3, services);
+
     /// <summary>Adds a worker with a new name and an empty disk, and waits until it is ready.</summary>
     /// <param name="settings">Overrides for this worker only.</param>
     /// <exception cref="ConfigurationException">The settings are invalid. The exception lists all errors.</exception>

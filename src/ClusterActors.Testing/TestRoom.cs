@@ -6,6 +6,7 @@ using ClusterActors.Actors.Rooms;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Watching;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 
@@ -31,6 +32,7 @@ public sealed class TestRoom : IAsyncDisposable
     private readonly RoomKey _key;
     private readonly RoomRef _room;
     private readonly RecordingAudience _recorder;
+    private readonly RoomFeeds _views;
     private readonly ActorSystem _system;
     private readonly IActorRef _parent;
     private readonly MemoryRoomStore _store = new();
@@ -48,6 +50,10 @@ public sealed class TestRoom : IAsyncDisposable
             "test-room", "akka { stdout-loglevel = OFF, loglevel = OFF, loggers = [], coordinated-shutdown.run-by-clr-shutdown-hook = off }");
         _runtime.Attach(new RoomNode(_store, _recorder, clock), _system, NodeMetrics.Of(_system).Meter);
         _runtime.Monitor!.OnFailure = NoteFailure;
+
+        // The test's own watchers may not have the newest view yet, so GetViewAsync does not share their feed.
+        _views = new RoomFeeds(_runtime);
+        _views.Attach(_system);
         _parent = _system.ActorOf(LocalRoomsActor.Props(_runtime), "rooms");
         _runtime.Start(new LocalRoomsActor.Router(_parent));
     }
@@ -61,11 +67,14 @@ public sealed class TestRoom : IAsyncDisposable
     /// <summary>Reaches the other rooms of the test. They share the clock and the store.</summary>
     public IRooms Rooms => _runtime;
 
+    /// <summary>The room itself, for example to watch it.</summary>
+    public IRoomRef Room => _room;
+
     /// <summary>Sets up a room. It starts with its first call.</summary>
     /// <typeparam name="TRoom">The room to test.</typeparam>
     /// <param name="id">The room's id.</param>
     /// <param name="services">
-    /// Adds the services that the room needs, and the rooms that it calls. The defaults are <c>ILogger&lt;T&gt;</c>,
+    /// Adds the services that the room needs, its jobs, and the rooms that it calls. The defaults are <c>ILogger&lt;T&gt;</c>,
     /// <see cref="IRooms"/> and the fake <see cref="TimeProvider"/>.
     /// </param>
     /// <exception cref="ArgumentException">The class is not a valid room, or the id is invalid.</exception>
@@ -124,6 +133,49 @@ public sealed class TestRoom : IAsyncDisposable
             ? (TState?)_runtime.Json.Dialects.Read(Encoding.UTF8.GetBytes(json), typeof(TState)).Value
             : default;
 
+    /// <summary>Returns what a viewer sees now.</summary>
+    /// <exception cref="InvalidOperationException">The room has no view of that type.</exception>
+    /// <exception cref="RoomException">The view has thrown or refused, or is too large.</exception>
+    public async Task<TView> GetViewAsync<TView>(string? viewer = null)
+    {
+        _room.CheckView(viewer, typeof(TView));
+        return await _views.WatchViewsAsync<TView>(_key, viewer, CancellationToken.None).FirstAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Reads all entries that the history keeps, oldest first.</summary>
+    public async Task<IReadOnlyList<T>> GetHistoryAsync<T>()
+    {
+        var history = (await ReadRecordAsync().ConfigureAwait(false)).History;
+        List<T> values = [];
+        if (history.First <= history.Last)
+        {
+            await foreach (var entry in _room.WatchHistoryAsync<T>(history.First - 1).Take((int)(history.Last - history.First + 1)).ConfigureAwait(false))
+                values.Add(entry.Value);
+        }
+
+        return values;
+    }
+
+    /// <summary>Returns the names of the room's active jobs, in order. They run in the background, as in a fleet.</summary>
+    public async Task<IReadOnlyList<string>> GetJobsAsync() => [.. (await ReadRecordAsync().ConfigureAwait(false)).Jobs.Keys.Order(StringComparer.Ordinal)];
+
+    /// <summary>Waits until the room's jobs have ended. It advances the clock over the pauses between their attempts.</summary>
+    /// <exception cref="TimeoutException">A job is still active after <see cref="RoomOptions.CallTimeout"/>.</exception>
+    public async Task WaitForJobsAsync()
+    {
+        var deadline = _runtime.DeadlineAfter(RoomRuntime.RealNow);
+        while ((await ReadRecordAsync().ConfigureAwait(false)).Jobs is { IsEmpty: false } jobs)
+        {
+            if (RoomRuntime.RealNow > deadline)
+                throw new TimeoutException(
+                    $"The jobs {string.Join(", ", jobs.Keys)} are active after RoomOptions.CallTimeout. If they wait for the clock, call AdvanceAsync.");
+            var pause = jobs.Values.Min(job => job.RetryAt) - _runtime.Node.Now;
+            await (pause > 0 ? AdvanceAsync(TimeSpan.FromMilliseconds(pause)) : Task.Delay(1)).ConfigureAwait(false);
+        }
+
+        await DeliverAfterAsync(Task.CompletedTask).ConfigureAwait(false);
+    }
+
     /// <summary>Stops all rooms, and stores a state as another release of your code would have. Use it to test a migration.</summary>
     /// <param name="json">The state as JSON.</param>
     /// <param name="stateVersion">The <see cref="IMigrateState.StateVersion"/> of that release.</param>
@@ -132,7 +184,7 @@ public sealed class TestRoom : IAsyncDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(stateVersion, 1);
         var state = Encoding.UTF8.GetBytes(JsonElement.Parse(json).GetRawText());
-        await RestartAsync().ConfigureAwait(false);
+        await StopRoomsAsync(forGood: false).ConfigureAwait(false);
         var stored = await _store.ReadAsync(_key, CancellationToken.None).ConfigureAwait(false);
         var record = (stored is null ? RoomRecord.Empty : RoomRecordJson.Read(stored.Json, out _)) with { State = state, StateVersion = stateVersion };
         if (await _store.TryWriteAsync(
@@ -164,8 +216,14 @@ public sealed class TestRoom : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops all rooms, as a move to another worker does. State and alarms remain; fields and timers are lost.</summary>
-    public Task RestartAsync() => StopRoomsAsync(forGood: false);
+    /// <summary>Stops all rooms, as a move to another worker does. State, history and alarms remain; fields and timers are lost.</summary>
+    /// <remarks>The room's jobs are cancelled, and begin their next attempt.</remarks>
+    public async Task RestartAsync()
+    {
+        await StopRoomsAsync(forGood: false).ConfigureAwait(false);
+        if (await _runtime.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false) is { Record.Jobs.IsEmpty: false })
+            await _runtime.WakeAsync(_key, token: 0).ConfigureAwait(false);
+    }
 
     /// <summary>Stops the rooms and disposes of the services.</summary>
     public async ValueTask DisposeAsync()
@@ -174,8 +232,12 @@ public sealed class TestRoom : IAsyncDisposable
             return;
         await StopRoomsAsync(forGood: true).ConfigureAwait(false);
         await _system.Terminate().ConfigureAwait(false);
+        _views.Dispose();
         await _services.DisposeAsync().ConfigureAwait(false);
     }
+
+    private async Task<RoomRecord> ReadRecordAsync() =>
+        (await _runtime.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false))?.Record ?? RoomRecord.Empty;
 
     private Task StopRoomsAsync(bool forGood)
     {
@@ -190,11 +252,17 @@ public sealed class TestRoom : IAsyncDisposable
     private Task NotifyAsync(RoomRequestKind kind, Subscriber subscriber) =>
         DeliverAfterAsync(_runtime.SendAsync(_key, kind, new Subscription(subscriber.ConnectionId, subscriber.User, Ticket: 0).ToJson()));
 
-    /// <summary>Waits for a request, and then until each one-way call is delivered or has failed.</summary>
+    /// <summary>Waits for a request, and then until each one-way call is delivered or has failed, and the history is stored.</summary>
     private async Task DeliverAfterAsync(Task request)
     {
         await request.ConfigureAwait(false);
-        for (var deadline = _runtime.DeadlineAfter(RoomRuntime.RealNow); _runtime.IsSending;)
+
+        // In a fleet, the worker of a client that the room has removed does this.
+        var stored = _room.KnowsSubscribers ? await _store.ReadAsync(_key, CancellationToken.None).ConfigureAwait(false) : null;
+        var relations = stored is null ? RoomRelations.None : InspectedRoom.Of(_key.Id, stored, type: null).Record.Relations;
+        foreach (var removed in relations.Subscriptions.Where(relations.IsRemoved))
+            await _runtime.Subscriptions.EndAsync(_key, removed).ConfigureAwait(false);
+        for (var deadline = _runtime.DeadlineAfter(RoomRuntime.RealNow); _runtime.IsBusy;)
         {
             if (RoomRuntime.RealNow > deadline + RoomActor.GracePeriod + (2 * RoomActor.ClockTolerance))
                 throw new TimeoutException(

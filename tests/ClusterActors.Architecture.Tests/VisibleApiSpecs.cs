@@ -10,7 +10,7 @@ public class VisibleApiSpecs
     private static readonly string[] NotReferenced = ["ClusterActors.Client", "ClusterActors.Node"];
 
     // A feature with a namespace of its own appears only after a using directive, and has its own limit.
-    private static readonly Dictionary<string, int> Features = new() { ["ClusterActors.Rooms"] = 20, ["ClusterActors.SignalR"] = 8 };
+    private static readonly Dictionary<string, int> Features = new() { ["ClusterActors.Rooms"] = 28, ["ClusterActors.SignalR"] = 8 };
 
     private static ILookup<string, string> ByFeature { get; } = Assemblies.Product
         .Where(type => !NotReferenced.Contains(type.Module.Assembly.Name.Name))

@@ -11,6 +11,8 @@ public sealed record Look : IRoomCall<Match>;
 
 public sealed record Finish : IRoomCall;
 
+public sealed record Eject(string? User) : IRoomCall<int>;
+
 /// <summary>Publishes each move, sends a new subscriber the number of moves, and saves who has come and gone.</summary>
 [Room("match")]
 public sealed class MatchRoom(Script script) : Room<Match>
@@ -25,6 +27,15 @@ public sealed class MatchRoom(Script script) : Room<Match>
     public Task<Match> HandleAsync(Look look) => Task.FromResult(State);
 
     public void Handle(Finish finish) => Delete();
+
+    public int Handle(Eject eject)
+    {
+        PublishText("before");
+        foreach (var subscriber in Subscribers.Where(each => each.User == eject.User))
+            RemoveSubscriber(subscriber);
+        PublishText("after");
+        return Subscribers.Count;
+    }
 
     protected override Match Initial() => new(0, []);
 

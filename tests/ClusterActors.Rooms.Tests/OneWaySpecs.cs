@@ -145,7 +145,7 @@ public sealed class OneWaySpecs : IAsyncLifetime
         Assert.Equal("", await TextOfAsync(rooms["b"]));
         gate.SetResult();
         await call;
-        await Eventually.HoldsAsync(() => !rooms.Runtime.IsSending, "the call is delivered");
+        await Eventually.HoldsAsync(() => !rooms.Runtime.IsBusy, "the call is delivered");
         Assert.Equal("1", await TextOfAsync(rooms["b"]));
     }
 
@@ -158,7 +158,7 @@ public sealed class OneWaySpecs : IAsyncLifetime
 
         await rooms.RunAsync(room => room.Send("b", Append("once")));
 
-        await Eventually.HoldsAsync(() => !rooms.Runtime.IsSending, "the call is delivered");
+        await Eventually.HoldsAsync(() => !rooms.Runtime.IsBusy, "the call is delivered");
         Assert.Equal("once", await TextOfAsync(rooms["b"]));
         Assert.False(RelationsOf((MemoryRoomStore)rooms.Store.Inner, "b").IsInUse);
     }

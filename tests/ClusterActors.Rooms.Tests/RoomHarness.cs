@@ -81,13 +81,18 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
     private readonly IActorRef _parent;
 
     public RoomHarness(
-        IRoomStore? store = null, Action<RoomOptions>? options = null, TimeProvider? clock = null, Func<IRoomRouter, IRoomRouter>? route = null, Script? script = null)
+        IRoomStore? store = null,
+        Action<RoomOptions>? options = null,
+        TimeProvider? clock = null,
+        Func<IRoomRouter, IRoomRouter>? route = null,
+        Script? script = null,
+        Action<IServiceCollection>? services = null)
     {
         Script = script ?? new Script();
         Store = new FaultyStore(store ?? new MemoryRoomStore());
-        _services = new ServiceCollection()
-            .AddSingleton(Script)
-            .AddRoom<ScriptRoom>()
+        var collection = new ServiceCollection();
+        (services ?? Script.AddTo)(collection);
+        _services = collection
             .Configure<RoomOptions>(defaults => defaults.CallTimeout = TimeSpan.FromMinutes(2))
             .Configure(options ?? (_ => { }))
             .BuildServiceProvider();

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Tests;
 
@@ -20,6 +21,19 @@ public sealed record Run(string Step, string Padding = "") : IRoomCall<string>;
 /// <summary>Like <see cref="Run"/>, without a reply.</summary>
 public sealed record RunOneWay(string Step) : IRoomCall;
 
+/// <summary>The input of a <see cref="ScriptJob"/>.</summary>
+public sealed record Work(string Text = "");
+
+/// <summary>Runs <see cref="Script.OnJob"/>.</summary>
+public sealed class ScriptJob(Script script) : IRoomJob<Work>
+{
+    public Task RunAsync(Work input, RoomJobContext job, CancellationToken cancel)
+    {
+        script.Events.Enqueue($"job {job.Name} {job.Attempt}");
+        return script.OnJob(job, cancel);
+    }
+}
+
 /// <summary>The code that a test wants to run inside a <see cref="ScriptRoom"/>, and what has happened there.</summary>
 public sealed class Script
 {
@@ -34,6 +48,15 @@ public sealed class Script
     public Func<string, CancellationToken, Task> BeforeDue { get; set; } = (_, _) => Task.CompletedTask;
 
     public Action OnDispose { get; set; } = () => { };
+
+    public Func<ScriptRoom, string?, Tally> OnView { get; set; } = (room, _) => room.State;
+
+    public Func<RoomJobContext, CancellationToken, Task> OnJob { get; set; } = (_, _) => Task.CompletedTask;
+
+    public Action<ScriptRoom> OnJobFailed { get; set; } = _ => { };
+
+    /// <summary>Registers the room and the job that run this script.</summary>
+    public void AddTo(IServiceCollection services) => services.AddSingleton(this).AddRoom<ScriptRoom>().AddRoomJob<ScriptJob>();
 
     public int CountOf(string what) => Events.Count(each => each == what);
 
@@ -55,7 +78,8 @@ public sealed class Script
 
 /// <summary>A counter that also opens its protected members to a <see cref="Script"/>.</summary>
 [Room("script")]
-public sealed class ScriptRoom(Script script, IRooms rooms) : Room<Tally>, IHandle<Increment, int>, IHandle<Count, int>, IHandle<Run, string>, IDisposable
+public sealed class ScriptRoom(Script script, IRooms rooms)
+    : Room<Tally>, IHandle<Increment, int>, IHandle<Count, int>, IHandle<Run, string>, IRoomView<Tally>, IDisposable
 {
     public new Tally State => base.State;
 
@@ -64,6 +88,12 @@ public sealed class ScriptRoom(Script script, IRooms rooms) : Room<Tally>, IHand
     public new IRoomTimers Timers => base.Timers;
 
     public new DateTimeOffset Now => base.Now;
+
+    public new IRoomHistory History => base.History;
+
+    public new IRoomJobs Jobs => base.Jobs;
+
+    public Tally View(string? viewer) => script.OnView(this, viewer);
 
     public IRoomRef Other(string id) => rooms.Get<ScriptRoom>(id);
 
@@ -114,6 +144,13 @@ public sealed class ScriptRoom(Script script, IRooms rooms) : Room<Tally>, IHand
     protected override ValueTask OnAlarmAsync(string name, CancellationToken cancel) => OnDueAsync($"alarm {name}", cancel);
 
     protected override ValueTask OnTimerAsync(string name, CancellationToken cancel) => OnDueAsync($"timer {name}", cancel);
+
+    protected override ValueTask OnJobFailedAsync(string name, string error, CancellationToken cancel)
+    {
+        script.Events.Enqueue($"failed {name}: {error}");
+        script.OnJobFailed(this);
+        return default;
+    }
 
     private async ValueTask OnDueAsync(string what, CancellationToken cancel)
     {

@@ -11,6 +11,43 @@ public class SubscriberSpecs
     private readonly Script _script = new();
 
     [Fact]
+    public async Task A_room_removes_a_subscriber_in_order_with_its_messages_and_is_told_afterwards()
+    {
+        await using var room = TestRoom.Start<MatchRoom>(services: AddMatch);
+        var (ann, bo) = (await room.SubscribeAsync("ann"), await room.SubscribeAsync("bo"));
+
+        Assert.Equal(1, await room.CallAsync(new Eject("ann")));
+
+        Assert.Equal(["0", "\"before\""], room.ReceivedBy(ann));
+        Assert.Equal(["0", "\"before\"", "\"after\""], room.ReceivedBy(bo));
+        Assert.Equal(["+ann 1", "+bo 2", "-ann 1"], (await room.CallAsync(new Look())).Events);
+    }
+
+    [Fact]
+    public async Task A_client_that_a_room_has_removed_can_subscribe_again()
+    {
+        RoomRuntime? rooms = null;
+        await using var worker = await TestWorker.StartAsync<MatchHandler>(services =>
+        {
+            AddMatch(services);
+            services.AddSingleton<IRooms>(provider => rooms = provider.GetRequiredService<RoomRuntime>());
+        });
+        var room = rooms!.Get<MatchRoom>("a");
+        await using var client = await worker.ConnectAsync();
+        await client.SendAsync("watch a");
+        Assert.Equal(["0", "ok"], new[] { await client.ReceiveAsync(), await client.ReceiveAsync() }.Order(StringComparer.Ordinal));
+
+        Assert.Equal(0, await room.CallAsync(new Eject(null)));
+        while ((await room.CallAsync(new Look())).Events.Length < 2)
+            await Task.Delay(10);
+        await room.CallAsync(new Play());
+        await client.SendAsync("watch a");
+
+        Assert.Equal("\"before\"", await client.ReceiveAsync());
+        Assert.Equal(["1", "ok"], new[] { await client.ReceiveAsync(), await client.ReceiveAsync() }.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
     public async Task A_subscriber_gets_the_state_and_then_every_message_until_it_leaves()
     {
         await using var room = TestRoom.Start<MatchRoom>(services: AddMatch);

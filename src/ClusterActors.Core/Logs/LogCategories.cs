@@ -36,6 +36,7 @@ internal static class LogCategories
         ["ClusterActors.Rooms"] = "ClusterActors.Actors.Rooms",
         ["ClusterActors.Rooms.Sharding"] = "ClusterActors.Actors.Rooms.Sharding",
         ["ClusterActors.Rooms.Storage"] = "ClusterActors.Actors.Rooms.Storage",
+        ["ClusterActors.Rooms.Watching"] = "ClusterActors.Actors.Rooms",
         ["ClusterActors.Worker"] = "ClusterActors.Actors.Worker",
         ["ClusterActors.Worker.Clients"] = "ClusterActors.Actors.Gateway.Clients",
         ["ClusterActors.Worker.Clients.ReaderWriterActor"] = "ClusterActors.Actors.Gateway",

@@ -22,7 +22,7 @@ public interface IRoomRef
     /// <inheritdoc cref="CallAsync{TReply}"/>
     Task CallAsync(IRoomCall call, CancellationToken cancellation = default);
 
-    /// <summary>Deletes the room's state and alarms, even if they cannot be read. A later call finds the initial state.</summary>
+    /// <summary>Deletes the room's state, history, jobs and alarms, even if they cannot be read. A later call finds the initial state.</summary>
     /// <param name="cancellation">Stops waiting. The room may still be deleted.</param>
     /// <exception cref="RoomException">The deletion failed. See <see cref="RoomException.MayHaveHappened"/>.</exception>
     Task DeleteAsync(CancellationToken cancellation = default);
@@ -37,4 +37,35 @@ public interface IRoomRef
     /// <summary>Ends a client's subscription. Has no effect if it has none.</summary>
     /// <param name="client">A client of this worker.</param>
     void Unsubscribe(IClient client);
+
+    /// <summary>Gives the room's current view, and then each one that differs. A slow reader skips to the newest.</summary>
+    /// <remarks>
+    /// It pauses while the room moves or its worker has failed, and then continues. It costs no write, and keeps the room running.
+    /// It ends with a <see cref="RoomException"/> if the view throws, refuses or is too large, or if the room cannot start.
+    /// </remarks>
+    /// <typeparam name="TView">The type in the room's <see cref="IRoomView{TView}"/>, or <see cref="System.Text.Json.JsonElement"/>.</typeparam>
+    /// <param name="viewer">Passed to <see cref="IRoomView{TView}.View"/>; at most 256 bytes. Take it from the server's knowledge of the user.</param>
+    /// <param name="cancellation">Ends the watch.</param>
+    /// <exception cref="InvalidOperationException">The room has no view of that type.</exception>
+    IAsyncEnumerable<TView> WatchAsync<TView>(string? viewer = null, CancellationToken cancellation = default) => throw NotImplemented();
+
+    /// <summary>Like <see cref="WatchAsync"/>, as a snapshot and then patches. Return it from a hub method.</summary>
+    /// <inheritdoc cref="WatchAsync"/>
+    IAsyncEnumerable<RoomChange> WatchChangesAsync(string? viewer = null, CancellationToken cancellation = default) => throw NotImplemented();
+
+    /// <summary>Reads a page of the room's history, newest first, without starting the room.</summary>
+    /// <param name="before">Reads only entries with a lower number; <see langword="null"/> to begin with the newest.</param>
+    /// <param name="limit">The maximum number of entries, 1 to 1,000.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    /// <exception cref="RoomException">The store is unavailable. Or, as a refusal with the code <c>trimmed</c>, all those entries were trimmed.</exception>
+    Task<IReadOnlyList<HistoryEntry<T>>> ReadHistoryAsync<T>(long? before = null, int limit = 50, CancellationToken cancellation = default) =>
+        throw NotImplemented();
+
+    /// <summary>Gives each entry after a number once and in order, and then the new ones, also through a move or a crash of the room.</summary>
+    /// <remarks>It ends with a <see cref="RoomException"/> of the code <c>trimmed</c> if the next entry was trimmed, or the room was deleted.</remarks>
+    /// <param name="after">The number of the last entry that the reader has; 0 for none.</param>
+    /// <param name="cancellation">Ends the watch.</param>
+    IAsyncEnumerable<HistoryEntry<T>> WatchHistoryAsync<T>(long after = 0, CancellationToken cancellation = default) => throw NotImplemented();
+
+    private NotSupportedException NotImplemented() => new($"{GetType().Name} does not implement the views and the history of IRoomRef.");
 }

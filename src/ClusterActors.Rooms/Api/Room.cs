@@ -29,6 +29,12 @@ public abstract class Room
     /// <summary>The room's in-memory timers.</summary>
     protected IRoomTimers Timers => Turn;
 
+    /// <summary>The room's history.</summary>
+    protected IRoomHistory History => Turn.History;
+
+    /// <summary>The room's durable jobs.</summary>
+    protected IRoomJobs Jobs => Turn.JobsApi;
+
     /// <summary>The subscribed clients, oldest first. It includes the one that is arriving, and not the one that is leaving.</summary>
     /// <exception cref="InvalidOperationException">The room overrides neither <see cref="OnSubscribedAsync"/> nor
     /// <see cref="OnUnsubscribedAsync"/>.</exception>
@@ -101,6 +107,17 @@ public abstract class Room
             Turn.PublishValue(value, subscriber.ConnectionId);
     }
 
+    /// <summary>Ends a subscription with the current call's changes. The client receives what was published before, and stays connected.</summary>
+    /// <remarks><see cref="OnUnsubscribedAsync"/> is called afterwards. To keep the client out, refuse it in <see cref="OnSubscribedAsync"/>.</remarks>
+    /// <returns>False if it was not one of the <see cref="Subscribers"/>.</returns>
+    protected bool RemoveSubscriber(Subscriber subscriber)
+    {
+        if (!IsSubscribed(subscriber))
+            return false;
+        Turn.RemoveSubscriber(subscriber.ConnectionId);
+        return true;
+    }
+
     /// <summary>
     /// Sends a one-way call. It is saved with the current call's changes and then takes effect once, after this room's earlier
     /// one-way calls to the same room. This room does not wait for it.
@@ -117,7 +134,7 @@ public abstract class Room
         where TRoom : Room => Turn.Send(typeof(TRoom), id, call);
 
     /// <summary>
-    /// Deletes the room's state, alarms and timers when the current call has completed, including those that the call sets.
+    /// Deletes the room's state, history, jobs, alarms and timers when the current call has completed, including those that the call sets.
     /// The next call gets a new object with the initial state. Subscriptions remain, and one-way calls are still delivered.
     /// </summary>
     /// <exception cref="InvalidOperationException">Called in <see cref="OnStartAsync"/>.</exception>
@@ -125,6 +142,7 @@ public abstract class Room
     {
         if (Turn.Kind == TurnKind.Start)
             throw new InvalidOperationException("A room cannot delete itself in OnStartAsync. Set an alarm, and delete it there.");
+        Turn.CheckMayChange();
         Turn.Deletes = true;
     }
 
@@ -145,6 +163,13 @@ public abstract class Room
     /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the instance is discarded.</param>
     protected virtual ValueTask OnTimerAsync(string name, CancellationToken cancel) =>
         throw new NotSupportedException($"{GetType().Name} has the timer \"{name}\" but does not override OnTimerAsync.");
+
+    /// <summary>Called when a job has thrown <see cref="RoomOptions.MaxJobFailures"/> times. The job ends in the same write.</summary>
+    /// <remarks>If this method throws, it is called again after 1 s, then 2 s, and so on.</remarks>
+    /// <param name="name">The job's name.</param>
+    /// <param name="error">The type and the message of the last exception.</param>
+    /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the instance is discarded.</param>
+    protected virtual ValueTask OnJobFailedAsync(string name, string error, CancellationToken cancel) => default;
 
     /// <summary>
     /// Called when a client subscribes. It receives what the room publishes from this method on, so pass it the state with
@@ -175,6 +200,8 @@ public abstract class Room
     internal ValueTask RunAlarmAsync(string name, CancellationToken cancel) => OnAlarmAsync(name, cancel);
 
     internal ValueTask RunTimerAsync(string name, CancellationToken cancel) => OnTimerAsync(name, cancel);
+
+    internal ValueTask RunJobFailedAsync(string name, string error, CancellationToken cancel) => OnJobFailedAsync(name, error, cancel);
 
     internal ValueTask RunSubscriptionAsync(Subscriber subscriber, bool begins, CancellationToken cancel) =>
         begins ? OnSubscribedAsync(subscriber, cancel) : OnUnsubscribedAsync(subscriber, cancel);
@@ -222,6 +249,7 @@ public abstract class Room<TState> : Room
     {
         if (state is null)
             throw new ArgumentNullException(nameof(state), "The state must not be null. Call Delete to remove it.");
+        Turn.CheckMayChange();
         Turn.Saves = true;
         State = state;
     }

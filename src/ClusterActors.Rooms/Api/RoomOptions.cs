@@ -18,7 +18,7 @@ public sealed class RoomOptions
     /// <summary>How many calls may wait for one room, 1 to 10,000. The default is 1,000.</summary>
     public int MailboxSize { get; set; } = 1000;
 
-    /// <summary>The maximum size of a call or a reply as JSON, 1 to 100,000 bytes. The default is 64 KiB.</summary>
+    /// <summary>The maximum size of a call, reply, view, history entry or job input as JSON, 1 to 100,000 bytes. The default is 64 KiB.</summary>
     public int MaxCallBytes { get; set; } = 64 * 1024;
 
     /// <summary>The maximum size of a room's state as JSON, 1 byte to 512 KiB. The default is 512 KiB.</summary>
@@ -28,6 +28,12 @@ public sealed class RoomOptions
     /// <remarks>Attempts that do not reach the target are not counted. With <see cref="int.MaxValue"/>, later calls always keep their order.</remarks>
     public int MaxSendAttempts { get; set; } = 10;
 
+    /// <summary>How often a job may throw before it ends and its room is told, at least 1. The default is 5, with 15 seconds of pauses.</summary>
+    public int MaxJobFailures { get; set; } = 5;
+
+    /// <summary>How many jobs run on one worker at a time, at least 1. The others wait. The default is 256.</summary>
+    public int MaxRunningJobs { get; set; } = 256;
+
     /// <summary>Serializes state, calls and replies. The default is a copy of <see cref="JsonSerializerOptions.Web"/>.</summary>
     /// <remarks>
     /// Rooms add fields, private setters, get-only properties and derived types to these options. A saved state keeps its names when you change
@@ -35,7 +41,7 @@ public sealed class RoomOptions
     /// </remarks>
     public JsonSerializerOptions Json { get; set; } = new(JsonSerializerOptions.Web);
 
-    /// <summary>Serializes published values, exactly as you set it. It has no effect on what is stored.</summary>
+    /// <summary>Serializes published values and views, exactly as you set it. It has no effect on what is stored.</summary>
     /// <remarks>
     /// The default, <see langword="null"/>, stands for the options of the hubs' JSON protocol. Without hubs, or if you have changed
     /// <see cref="Json"/>, it stands for <see cref="Json"/>. Public fields are added to both.
@@ -57,6 +63,8 @@ public sealed class RoomOptions
         Check(nameof(MaxCallBytes), MaxCallBytes, 1, 100_000),
         Check(nameof(MaxStateBytes), MaxStateBytes, 1, 512 * 1024),
         Check(nameof(MaxSendAttempts), MaxSendAttempts, 1, int.MaxValue),
+        Check(nameof(MaxJobFailures), MaxJobFailures, 1, int.MaxValue),
+        Check(nameof(MaxRunningJobs), MaxRunningJobs, 1, int.MaxValue),
         Json is null ? "RoomOptions.Json must not be null." : null,
     }.OfType<string>();
 

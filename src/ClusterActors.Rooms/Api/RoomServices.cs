@@ -1,10 +1,11 @@
 using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Jobs;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace ClusterActors.Rooms;
 
-/// <summary>Registers rooms with a container.</summary>
+/// <summary>Registers rooms, their jobs and schedules with a container.</summary>
 public static class RoomServices
 {
     /// <summary>Registers a room type, and <see cref="IRooms"/>. Register the same types on every worker of the fleet.</summary>
@@ -16,10 +17,7 @@ public static class RoomServices
     {
         ArgumentNullException.ThrowIfNull(services);
         var room = RoomClass.Of(typeof(TRoom));
-        var namesake = services
-            .Where(service => service.ServiceType == typeof(RoomClass))
-            .Select(service => (RoomClass)service.ImplementationInstance!)
-            .FirstOrDefault(other => other.Name == room.Name);
+        var namesake = Registered<RoomClass>(services).FirstOrDefault(other => other.Name == room.Name);
         if (namesake is null)
             services.AddSingleton(room);
         else if (namesake.Type != room.Type)
@@ -29,4 +27,51 @@ public static class RoomServices
         services.TryAddSingleton<IRooms>(provider => provider.GetRequiredService<RoomRuntime>());
         return services;
     }
+
+    /// <summary>Registers a job that rooms can start. Register the same jobs on every worker of the fleet.</summary>
+    /// <typeparam name="TJob">A class that implements <see cref="IRoomJob{TInput}"/>. Its constructor can take any service.</typeparam>
+    /// <param name="services">The services to which you add the rooms.</param>
+    /// <exception cref="ArgumentException">The class is not a valid job, or another job takes an input of the same name.</exception>
+    public static IServiceCollection AddRoomJob<TJob>(this IServiceCollection services)
+        where TJob : class
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        foreach (var job in JobClass.AllOf(typeof(TJob)))
+        {
+            var namesake = Registered<JobClass>(services).FirstOrDefault(other => other.Name == job.Name);
+            if (namesake is null)
+                services.AddSingleton(job);
+            else if (namesake != job)
+                throw new ArgumentException($"{namesake.Type.Name} and {job.Type.Name} both take an input named {job.Name}. Give each job its own input.");
+        }
+
+        services.TryAddScoped<TJob>();
+        return services;
+    }
+
+    /// <summary>Runs a job on one instance of the fleet at the times of a cron expression. Register the same schedules on every instance.</summary>
+    /// <remarks>Runs do not overlap. The times that pass during an outage or a long run become one run.</remarks>
+    /// <typeparam name="TJob">The job. Its constructor can take any service.</typeparam>
+    /// <param name="services">The services of the host, or those passed to the <c>ConfigureServices</c> of a loaded assembly.</param>
+    /// <param name="cron">Five fields, as in <c>0 3 * * *</c>, or six that begin with the second.</param>
+    /// <param name="timeZone">The time zone of the expression. The default is UTC.</param>
+    /// <param name="name">The name under which the schedule is stored and shown. The default is the name of the class.</param>
+    /// <exception cref="ArgumentException">The expression is invalid, or another schedule has the same name.</exception>
+    public static IServiceCollection AddFleetSchedule<TJob>(this IServiceCollection services, string cron, TimeZoneInfo? timeZone = null, string? name = null)
+        where TJob : class, IScheduledJob
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(cron);
+        var schedule = Schedule.Of(name ?? typeof(TJob).Name, typeof(TJob), cron, timeZone ?? TimeZoneInfo.Utc);
+        var namesake = Registered<Schedule>(services).FirstOrDefault(other => other.Name == schedule.Name);
+        if (namesake is null)
+            services.AddSingleton(schedule);
+        else if (namesake != schedule)
+            throw new ArgumentException($"Two schedules are named {schedule.Name}. Pass another name for one of them.", nameof(name));
+        services.TryAddScoped<TJob>();
+        return services.AddRoom<ScheduleRoom>().AddRoomJob<ScheduleRoom.RunJob>();
+    }
+
+    private static IEnumerable<T> Registered<T>(IServiceCollection services) =>
+        services.Where(service => service.ServiceType == typeof(T)).Select(service => (T)service.ImplementationInstance!);
 }

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace ClusterActors.Rooms.Json;
 
-/// <summary>Writes the values that rooms publish. See <see cref="RoomOptions.PublishJson"/>. Thread-safe.</summary>
+/// <summary>Writes the values that rooms publish, and their views. See <see cref="RoomOptions.PublishJson"/>. Thread-safe.</summary>
 internal sealed class PublishedJson
 {
     private readonly JsonSerializerOptions _options;
@@ -30,6 +30,18 @@ internal sealed class PublishedJson
         {
             // A field can be a delegate, close a cycle or share its name with a property. Such a type is published without its fields.
             return JsonSerializer.SerializeToUtf8Bytes(value, type, _options);
+        }
+    }
+
+    public T Read<T>(byte[] json)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<T>(json, _withFields ?? _options)!;
+        }
+        catch (Exception failure) when (failure is InvalidOperationException or NotSupportedException or JsonException)
+        {
+            throw new RoomException(RoomError.Failed, $"The view cannot be read as {typeof(T).Name}: {failure.Message}");
         }
     }
 

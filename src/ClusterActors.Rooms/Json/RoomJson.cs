@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -18,8 +19,10 @@ internal sealed class RefusedException(RoomStatus status, string message) : Exce
 /// <summary>The serializer of a worker's states, calls and replies. Thread-safe.</summary>
 internal sealed class RoomJson
 {
-    // The serializer's own limit applies when the nodes are converted.
-    private static readonly JsonDocumentOptions Deep = new() { MaxDepth = 1024 };
+    /// <summary>Parses what the serializer has written. Its own limit applies when the nodes are converted.</summary>
+    public static readonly JsonDocumentOptions Deep = new() { MaxDepth = 1024 };
+
+    private readonly ConcurrentDictionary<Type, JsonCarrier> _entries = new();
 
     /// <param name="configured">The user's options, which must be read-only.</param>
     /// <param name="rooms">The room classes. Derived types are looked for in their assemblies and in those of their states and calls.</param>
@@ -57,6 +60,14 @@ internal sealed class RoomJson
 
     public static JsonNode? Parse(byte[] json) => JsonNode.Parse(json, documentOptions: Deep);
 
+    /// <summary>Returns the carrier of history entries. It writes a derived class with its name, so that it can be read as any of its bases.</summary>
+    public JsonCarrier EntryCarrierOf(Type entry) => _entries.GetOrAdd(entry, static (type, json) => new(json, json.RootOf(type), "history entry"), this);
+
+    private Type RootOf(Type type) =>
+        type.BaseType is { } parent && !RoomContracts.IsFramework(parent) && Options.GetTypeInfo(parent).PolymorphismOptions is not null
+            ? RootOf(parent)
+            : type;
+
     private static Assembly[] AssembliesOf(IEnumerable<RoomClass> rooms) =>
     [
         .. rooms
@@ -78,7 +89,7 @@ internal sealed class JsonCarrier
 
     /// <param name="json">The serializer.</param>
     /// <param name="type">The declared type.</param>
-    /// <param name="role">What the values are, for errors: <c>state</c>, <c>call</c> or <c>reply</c>.</param>
+    /// <param name="role">What the values are, for errors, such as <c>state</c>, <c>call</c> or <c>reply</c>.</param>
     /// <param name="checksEveryValue">Whether to read back even the values of a plain type, whose constructor may reject them.</param>
     public JsonCarrier(RoomJson json, Type type, string role, bool checksEveryValue = false)
     {
@@ -113,6 +124,13 @@ internal sealed class JsonCarrier
             ? bytes
             : throw new RefusedException(RoomStatus.Failed, $"The {_role} {Contract.Type.Name}{difference.Path} {difference.Problem}.");
     }
+
+    /// <summary>Writes a value that is limited by <see cref="RoomOptions.MaxCallBytes"/>.</summary>
+    /// <exception cref="RefusedException">The value cannot be written, or is too large.</exception>
+    public byte[] Write(object value, int maxBytes) => Write(value) is var bytes && bytes.Length <= maxBytes
+        ? bytes
+        : throw new RefusedException(
+            RoomStatus.TooLarge, $"The {_role} {value.GetType().Name} has {bytes.Length} bytes; RoomOptions.MaxCallBytes is {maxBytes}.");
 
     /// <summary>Reads a value.</summary>
     /// <param name="bytes">The JSON.</param>

@@ -188,10 +188,13 @@ internal static class RoomCodec
             IsResend = (flags & IsResend) != 0,
             TraceParent = trace,
             Callers = callers,
-            OneWay = item.IsAtEnd || kind is not (RoomRequestKind.OneWay or RoomRequestKind.EndOfStream) ? default : (item.Int64(), item.Int64()),
+            OneWay = item.IsAtEnd || !HasPosition(kind) ? default : (item.Int64(), item.Int64()),
         };
         return new RoutedRequest(request, (flags & WantsReply) != 0 ? sender : null);
     }
+
+    private static bool HasPosition(RoomRequestKind kind) =>
+        kind is RoomRequestKind.Delete or RoomRequestKind.OneWay or RoomRequestKind.EndOfStream or (>= RoomRequestKind.BeginJob and <= RoomRequestKind.JobCall);
 
     private static ShardReply ReadReply(ref Reader item)
     {

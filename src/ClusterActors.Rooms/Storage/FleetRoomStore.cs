@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Rooms.History;
 
 namespace ClusterActors.Rooms.Storage;
 
@@ -27,8 +28,14 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
     private const int TokenDigits = 16;
 
     /// <summary>Returns the room whose record has a key; null for any other key.</summary>
-    public static RoomKey? RoomOf(string key) =>
-        key.Split('/', 4) is ["$rooms", "state", var type, var id] ? new RoomKey(type, Uri.UnescapeDataString(id)) : null;
+    public static RoomKey? RoomOf(string key) => key.Split('/', 4) is ["$rooms", "state", var type, var id]
+        ? new RoomKey(type, type == SegmentStore.Type ? id : Uri.UnescapeDataString(id))
+        : null;
+
+    /// <summary>Returns the key of a record. Braces in an id are escaped, because as a tag they would put many rooms into one partition.</summary>
+    public static string KeyOf(RoomKey room) => room.Type == SegmentStore.Type
+        ? $"$rooms/state/{room}"
+        : $"$rooms/state/{room.Type}/{room.Id.Replace("%", "%25", StringComparison.Ordinal).Replace("{", "%7B", StringComparison.Ordinal)}";
 
     /// <summary>Returns the entry of the alarm index that has a key and a value; null if there can be none.</summary>
     public static AlarmEntry? AlarmOf(string key, string value) =>
@@ -86,10 +93,6 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
 
         return entries;
     }
-
-    // A brace in an id would be read as a tag, and put many rooms into one partition.
-    private static string KeyOf(RoomKey room) =>
-        $"$rooms/state/{room.Type}/{room.Id.Replace("%", "%25", StringComparison.Ordinal).Replace("{", "%7B", StringComparison.Ordinal)}";
 
     private static string PrefixOf(int shard) => string.Create(CultureInfo.InvariantCulture, $"$rooms/alarms/{{{shard}}}/");
 

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
 
 namespace ClusterActors.Rooms.Storage;
@@ -17,7 +19,7 @@ internal sealed record IndexPosition(long Due, long Token);
 /// <param name="Indexed">The index entry that wakes the room no later than its first alarm needs.</param>
 internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Alarm> Alarms, IndexPosition? Indexed)
 {
-    /// <summary>After this many milliseconds, a room with undelivered one-way calls is woken, and tries again.</summary>
+    /// <summary>After this many milliseconds, a room with jobs or undelivered one-way calls is woken, and tries again.</summary>
     public const long OneWayRetryDelay = 5000;
 
     /// <summary>After this many milliseconds, a room with subscribers is woken, and checks them.</summary>
@@ -37,33 +39,42 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>Its one-way calls and subscribers.</summary>
     public RoomRelations Relations { get; init; } = RoomRelations.None;
 
-    /// <summary>Whether the room has neither state nor alarms.</summary>
-    public bool IsEmpty => State is null && Alarms.IsEmpty;
+    public HistoryLog History { get; init; } = HistoryLog.Empty;
+
+    /// <summary>Its jobs by name.</summary>
+    public ImmutableDictionary<string, Job> Jobs { get; init; } = Job.None;
+
+    /// <summary>Whether the room has no state, alarms, history or jobs.</summary>
+    public bool IsEmpty => State is null && Alarms.IsEmpty && History.Last == 0 && Jobs.IsEmpty;
 
     /// <summary>Whether the record is needed only as a fence and for its receipts.</summary>
-    public bool Expires => IsEmpty && !Relations.IsInUse;
+    public bool Expires => IsEmpty && !Relations.IsInUse && !History.IsInUse;
+
+    /// <summary>Whether the next instance must start right after a move.</summary>
+    public bool MustContinue => Relations.NeedsWake || !Jobs.IsEmpty;
 
     /// <summary>Whether the room needs an entry in the alarm index.</summary>
-    public bool NeedsWake => !Alarms.IsEmpty || Relations.NeedsWake;
+    public bool NeedsWake => !Alarms.IsEmpty || MustContinue || History.NeedsWake;
 
     /// <summary>When the first alarm is due; <see cref="long.MaxValue"/> if there is none.</summary>
     public long FirstDue => Alarms.IsEmpty ? long.MaxValue : Alarms.Min(alarm => alarm.Value.Due);
 
-    /// <summary>Returns the milliseconds until an alarm or a one-way call is tried again: 1 s, then 2 s, and so on up to 5 minutes.</summary>
+    /// <summary>Returns the milliseconds until an alarm, a job or a one-way call is tried again: 1 s, then 2 s, and so on up to 5 minutes.</summary>
     public static long RetryDelay(int earlierFailures) => Math.Min(1000L << Math.Clamp(earlierFailures, 0, 16), 5 * 60 * 1000);
 
-    /// <summary>Returns the record with the index entry that its alarms, one-way calls and subscribers need.</summary>
+    /// <summary>Returns the record with the index entry that its alarms and its unfinished work need.</summary>
     /// <remarks>An entry that is too early is kept until it is due, so that postponing an alarm costs no further write.</remarks>
     /// <param name="now">The current time.</param>
     /// <param name="recheckAt">When to wake the room for an alarm that is due already. The past means immediately.</param>
-    /// <param name="isMoving">Whether the instance is stopping, so that the next one must take over its relations.</param>
+    /// <param name="isMoving">Whether the instance is stopping, so that the next one must take over its work.</param>
     public RoomRecord Reindexed(long now, long recheckAt, bool isMoving = false)
     {
         if (!NeedsWake)
             return Indexed is null ? this : this with { Indexed = null };
         var needed = FirstDue > now ? FirstDue : Math.Max(recheckAt, now);
-        if (Relations.NeedsWake)
-            needed = Math.Min(needed, isMoving ? now : Relations.NextWake(now));
+        if (MustContinue)
+            needed = Math.Min(needed, isMoving ? now : Jobs.Values.Select(job => job.NextWake(now)).Append(Relations.NextWake(now)).Min());
+        needed = Math.Min(needed, History.NextWake(now));
         var isUseful = Indexed is { } entry && entry.Due <= needed && (entry.Due > now || needed == now);
         return isUseful ? this : this with { Indexed = new IndexPosition(needed, Random.Shared.NextInt64(1, long.MaxValue)) };
     }

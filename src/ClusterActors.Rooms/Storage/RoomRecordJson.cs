@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
 
 namespace ClusterActors.Rooms.Storage;
@@ -10,7 +12,8 @@ namespace ClusterActors.Rooms.Storage;
 /// <code>
 /// { "format": 1, "state": ..., "stateVersion": 1, "naming": sample, "published": time,
 ///   "alarms": { "name": [due, failures] }, "indexed": [due, token],
-///   "relations": { "outgoing": [...], "incoming": [...], "forgottenUpTo": time, "subscriptions": [...] },
+///   "relations": { "outgoing": [...], "incoming": [...], "forgottenUpTo": time, "subscriptions": [...], "removed": [...] },
+///   "history": { "id": ..., "recent": [...], ... }, "jobs": { "name": { ... } },
 ///   "forgotten": [sentAt, resentAt],
 ///   "calls": [[caller, slot, sequence, sentAt, resentAt, 0, reply], [..., status, error, errorType]],
 ///   "dropped": { "forgotten": [sentAt, resentAt], "calls": [[caller, slot, sequence, sentAt, resentAt]] } }
@@ -19,25 +22,24 @@ namespace ClusterActors.Rooms.Storage;
 /// <para>
 /// Version 0.7 drops the properties that it does not know. A record with a migrated state or with relations in use therefore has
 /// format 2, which it refuses. The outer <c>forgotten</c> also covers the calls in <c>dropped</c>, so that it never runs one of them again.
+/// In the same way, a record with a history or jobs has format 3, which version 0.8 refuses.
 /// </para>
 /// </remarks>
 internal static class RoomRecordJson
 {
     private const int Format = 1;
     private const int ExtendedFormat = 2;
+    private const int LiveFormat = 3;
 
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
-    // The serializer's own limit applies to the state and the replies.
-    private static readonly JsonDocumentOptions Reading = new() { MaxDepth = 1024 };
-
     public static ReadOnlyMemory<byte> Write(RoomRecord record, CallReceipts receipts)
     {
-        var buffer = new ArrayBufferWriter<byte>(512 + (record.State?.Length ?? 0));
+        var buffer = new ArrayBufferWriter<byte>(512 + (record.State?.Length ?? 0) + record.History.RecentBytes);
         using (var json = new Utf8JsonWriter(buffer, new JsonWriterOptions { SkipValidation = true }))
         {
             json.WriteStartObject();
-            json.WriteNumber("format"u8, record.StateVersion > StateFormat.FirstVersion || record.Relations.IsInUse ? ExtendedFormat : Format);
+            json.WriteNumber("format"u8, FormatOf(record));
             if (record.State is { } state)
             {
                 json.WritePropertyName("state"u8);
@@ -60,12 +62,9 @@ internal static class RoomRecordJson
 
             if (record.Indexed is { } indexed)
                 WritePair(json, "indexed", indexed.Due, indexed.Token);
-            if (record.Relations != RoomRelations.None)
-            {
-                json.WritePropertyName("relations"u8);
-                json.WriteRawValue(record.Relations.ToJson(), skipInputValidation: true);
-            }
-
+            WriteUnless(json, "relations", record.Relations, RoomRelations.None);
+            WriteUnless(json, "history", record.History, HistoryLog.Empty);
+            WriteUnless(json, "jobs", record.Jobs.IsEmpty ? Job.None : record.Jobs, Job.None);
             WriteReceipts(json, receipts);
             json.WriteEndObject();
         }
@@ -79,10 +78,10 @@ internal static class RoomRecordJson
         var part = "format";
         try
         {
-            using var document = JsonDocument.Parse(bytes, Reading);
+            using var document = JsonDocument.Parse(bytes, RoomJson.Deep);
             var root = document.RootElement;
-            if (root.GetProperty(part).GetInt32() is not (Format or ExtendedFormat) and var format)
-                throw new JsonException($"The record has format {format}, and this version reads only formats {Format} and {ExtendedFormat}.");
+            if (root.GetProperty(part).GetInt32() is (< Format or > LiveFormat) and var format)
+                throw new JsonException($"The record has format {format}, and this version reads only formats {Format} to {LiveFormat}.");
             var record = RoomRecord.Empty;
             receipts = new CallReceipts();
             if (root.TryGetProperty(part = "state", out var state))
@@ -98,7 +97,11 @@ internal static class RoomRecordJson
             if (root.TryGetProperty(part = "indexed", out var indexed))
                 record = record with { Indexed = new IndexPosition(Time(indexed[0]), indexed[1].GetInt64()) };
             if (root.TryGetProperty(part = "relations", out var relations))
-                record = record with { Relations = relations.Deserialize<RoomRelations>(RoomRelations.Format) ?? throw new FormatException("It is null.") };
+                record = record with { Relations = Read<RoomRelations>(relations) };
+            if (root.TryGetProperty(part = "history", out var history))
+                record = record with { History = Read<HistoryLog>(history) };
+            if (root.TryGetProperty(part = "jobs", out var jobs))
+                record = record with { Jobs = Job.None.SetItems(jobs.EnumerateObject().Select(job => KeyValuePair.Create(job.Name, Read<Job>(job.Value)))) };
             ReadReceipts(root, receipts, ref part);
             if (root.TryGetProperty(part = "dropped", out var dropped))
                 ReadReceipts(dropped, receipts, ref part);
@@ -109,6 +112,22 @@ internal static class RoomRecordJson
             throw new JsonException($"The property \"{part}\" of the record is missing or invalid: {failure.Message}", failure);
         }
     }
+
+    private static int FormatOf(RoomRecord record) =>
+        record.History.IsInUse || !record.Jobs.IsEmpty ? LiveFormat
+        : record.StateVersion > StateFormat.FirstVersion || record.Relations.IsInUse ? ExtendedFormat
+        : Format;
+
+    private static void WriteUnless<T>(Utf8JsonWriter json, string name, T value, T none)
+        where T : class
+    {
+        if (value.Equals(none))
+            return;
+        json.WritePropertyName(name);
+        JsonSerializer.Serialize(json, value, RoomRelations.Format);
+    }
+
+    private static T Read<T>(JsonElement value) => value.Deserialize<T>(RoomRelations.Format) ?? throw new FormatException("It is null.");
 
     private static void WritePair(Utf8JsonWriter json, string name, long first, long second)
     {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ClusterActors.Rooms.Json;
 
 namespace ClusterActors.Rooms.Storage;
 
@@ -41,7 +42,7 @@ internal sealed record RoomRelations(
     public const int MaxOutgoing = 1000;
     public const int MaxSubscriptions = 1000;
 
-    /// <summary>The limit for the relations and the state together. The rest of a record's 1 MiB is for receipts and alarms.</summary>
+    /// <summary>The limit for the state, relations, jobs and recent history together. The rest of a record's 1 MiB is for receipts and alarms.</summary>
     public const int MaxBytesWithState = 576 * 1024;
 
     // The calls to failing targets leave the rest of the record to the state and the other targets.
@@ -58,9 +59,14 @@ internal sealed record RoomRelations(
     {
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
+        MaxDepth = RoomJson.Deep.MaxDepth,
     };
 
     public static RoomRelations None { get; } = new([], [], 0, []);
+
+    /// <summary>The connections whose subscription the room has ended, until it has run its code for that; <see langword="null"/> for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ImmutableList<string>? Removed { get; init; }
 
     /// <summary>Whether the room has work to do even if nothing calls it.</summary>
     [JsonIgnore]
@@ -75,6 +81,10 @@ internal sealed record RoomRelations(
     public bool IsInUse => !Outgoing.IsEmpty || !Subscriptions.IsEmpty || Incoming.Exists(position => position.EndedAt == 0);
 
     public Subscription? FindSubscription(string connectionId) => Subscriptions.Find(each => each.ConnectionId == connectionId);
+
+    public bool IsRemoved(Subscription subscription) => Removed?.Contains(subscription.ConnectionId) == true;
+
+    public RoomRelations WithRemoved(string connectionId) => this with { Removed = (Removed ?? []).Add(connectionId) };
 
     /// <summary>Returns when the room must be woken for its one-way calls and subscribers.</summary>
     public long NextWake(long now) => Heads
@@ -119,7 +129,7 @@ internal sealed record RoomRelations(
             this with { Incoming = Incoming.RemoveAll(each => each.Stream == request.OneWay.Stream).Add(new(request.OneWay.Stream, request.OneWay.Sequence)) },
         RoomRequestKind.EndOfStream => WithEnded(request.OneWay.Stream, request.SentAt),
         RoomRequestKind.Subscribe => this with { Subscriptions = Subscriptions.Add(Subscription.Of(request)) },
-        RoomRequestKind.Unsubscribe => this with { Subscriptions = Subscriptions.Remove(Subscription.Of(request)) },
+        RoomRequestKind.Unsubscribe => Without(Subscription.Of(request)),
         _ => this,
     };
 
@@ -176,6 +186,12 @@ internal sealed record RoomRelations(
         if (Outgoing.Contains(null!) || Incoming.Contains(null!) || Subscriptions.Contains(null!))
             throw new FormatException("A list contains null.");
     }
+
+    private RoomRelations Without(Subscription subscription) => this with
+    {
+        Subscriptions = Subscriptions.Remove(subscription),
+        Removed = Removed?.Remove(subscription.ConnectionId) is { IsEmpty: false } rest ? rest : null,
+    };
 
     private OneWayCall Fitted(OneWayCall before, OneWayCall failed) =>
         before.Problem is not null || Outgoing.Count(each => each.Problem is not null) < MaxProblems ? failed : failed with { Problem = null };

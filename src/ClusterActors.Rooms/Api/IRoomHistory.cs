@@ -1,0 +1,28 @@
+namespace ClusterActors.Rooms;
+
+/// <summary>
+/// The history of a room: numbered entries that are saved with the state, and whose number does not affect the cost of a save.
+/// See <see cref="IRoomRef.ReadHistoryAsync"/> and <see cref="IRoomRef.WatchHistoryAsync"/>.
+/// </summary>
+[EditorBrowsable(Advanced)]
+public interface IRoomHistory
+{
+    /// <summary>The number of the newest entry, including those of the current call; 0 if there has been none.</summary>
+    long Last { get; }
+
+    /// <summary>Adds an entry in the same write as the state. If the call throws, neither is saved.</summary>
+    /// <param name="value">The entry. It is serialized before this method returns, and is limited by <see cref="RoomOptions.MaxCallBytes"/>.</param>
+    /// <returns>Its number. Entries are numbered from 1 without holes.</returns>
+    long Append<T>(T value)
+        where T : notnull;
+
+    /// <summary>Sets how much of the history is kept. Call it in <see cref="Room.OnStartAsync"/>. By default, everything is kept.</summary>
+    /// <param name="count">The number of newest entries to keep, at least 1; <see langword="null"/> for any number.</param>
+    /// <param name="age">How long to keep an entry, at least 1 s; <see langword="null"/> for ever. It can stay up to a minute longer.</param>
+    void Keep(int? count = null, TimeSpan? age = null);
+}
+
+/// <summary>An entry of a room's history.</summary>
+/// <param name="Number">Its position, from 1.</param>
+/// <param name="Value">What the room has appended.</param>
+public sealed record HistoryEntry<T>(long Number, T Value);

@@ -1,0 +1,58 @@
+namespace ClusterActors.Rooms;
+
+/// <summary>Long work beside a room. Register it with <c>services.AddRoomJob</c>, and start it with <see cref="IRoomJobs.Start"/>.</summary>
+/// <remarks>Each attempt gets a new object in a scope of its own. A job runs at least once, so its effects outside the room must be safe to repeat.</remarks>
+/// <typeparam name="TInput">
+/// What the room passes to it. It is stored as JSON under the name of its type; keep that name with <see cref="RoomCallAttribute"/> when you rename it.
+/// </typeparam>
+public interface IRoomJob<in TInput>
+{
+    /// <summary>Runs one attempt. The job ends when this returns. If it throws, it is tried again after 1 s, then 2 s, and so on.</summary>
+    /// <param name="input">What the room has passed.</param>
+    /// <param name="job">Reaches the room.</param>
+    /// <param name="cancel">Cancelled when the room stops the job, is deleted or moves. After a move, the job starts again beside the room.</param>
+    Task RunAsync(TInput input, RoomJobContext job, CancellationToken cancel);
+}
+
+/// <summary>One attempt of a room's job.</summary>
+/// <param name="room">The room.</param>
+/// <param name="name">The job's name.</param>
+/// <param name="attempt">The number of the attempt.</param>
+public sealed class RoomJobContext(IRoomRef room, string name, int attempt)
+{
+    /// <summary>The room that has started the job. Once the job was stopped or has started again, calls are refused with the code <c>job-ended</c>.</summary>
+    public IRoomRef Room => room;
+
+    /// <summary>The name under which the room has started the job.</summary>
+    public string Name => name;
+
+    /// <summary>1 at first, and higher after each failure, move or crash.</summary>
+    public int Attempt => attempt;
+}
+
+/// <summary>The named jobs of a room. They are saved in the same write as the state, and start again after a move or a crash.</summary>
+[EditorBrowsable(Advanced)]
+public interface IRoomJobs
+{
+    /// <summary>Starts a job once the current call is durable. It replaces the job of that name.</summary>
+    /// <param name="name">1 to 64 characters. A room can have 100 jobs.</param>
+    /// <param name="input">Its type selects the <see cref="IRoomJob{TInput}"/>. It is limited by <see cref="RoomOptions.MaxCallBytes"/>.</param>
+    /// <exception cref="InvalidOperationException">No registered job takes this input.</exception>
+    void Start(string name, object input);
+
+    /// <summary>Removes a job, and cancels it once the current call is durable. It does not start again.</summary>
+    /// <returns>False if it was not active.</returns>
+    bool Stop(string name);
+
+    /// <summary>Whether a job was started and has not ended. It may be running, or waiting for its next attempt.</summary>
+    bool IsActive(string name);
+}
+
+/// <summary>Work that runs on one instance of the fleet at the times of a cron expression. Register it with <c>services.AddFleetSchedule</c>.</summary>
+public interface IScheduledJob
+{
+    /// <summary>Runs in a scope of its own. After a failure, a move or a crash, it runs again for the same time.</summary>
+    /// <param name="due">The time that has come. If several were missed, there is one run for the last of them.</param>
+    /// <param name="cancel">Cancelled when the schedule moves to another instance.</param>
+    Task RunAsync(DateTimeOffset due, CancellationToken cancel);
+}

@@ -1,0 +1,52 @@
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Storage;
+
+namespace ClusterActors.Rooms.History;
+
+/// <summary>Collects what one turn does to the history. The <see cref="HistoryArchivist"/> can change the log meanwhile.</summary>
+internal sealed class TurnHistory(RoomRuntime runtime, RoomTurn turn) : IRoomHistory
+{
+    private static readonly TimeSpan MaxAge = TimeSpan.FromDays(36_500);
+
+    private readonly List<HistoryItem> _appended = [];
+    private (int Count, long Age)? _limits;
+
+    public long Last => turn.Record.History.Last + _appended.Count;
+
+    /// <summary>The number of appended entries.</summary>
+    public int Count => _appended.Count;
+
+    /// <summary>Their size in the record.</summary>
+    public long Bytes { get; private set; }
+
+    public long Append<T>(T value)
+        where T : notnull
+    {
+        turn.CheckMayChange();
+        ArgumentNullException.ThrowIfNull(value);
+        var json = runtime.Json.EntryCarrierOf(typeof(T)).Write(value, runtime.Options.MaxCallBytes);
+        var item = new HistoryItem(runtime.Node.Now, json);
+        if (Bytes + item.Bytes > RoomRelations.MaxBytesWithState)
+        {
+            throw new RefusedException(
+                RoomStatus.TooLarge, $"The call appends more than {RoomRelations.MaxBytesWithState} bytes to the history. Use several calls.");
+        }
+
+        _appended.Add(item);
+        Bytes += item.Bytes;
+        return Last;
+    }
+
+    public void Keep(int? count = null, TimeSpan? age = null)
+    {
+        turn.CheckMayChange();
+        if (count < 1)
+            throw new ArgumentOutOfRangeException(nameof(count), count, "The count must be at least 1, or null to keep any number of entries.");
+        if (age < TimeSpan.FromSeconds(1) || age > MaxAge)
+            throw new ArgumentOutOfRangeException(nameof(age), age, "The age must be from 1 s to 100 years, or null to keep entries for ever.");
+        _limits = (count ?? 0, (long)(age?.TotalMilliseconds ?? 0));
+    }
+
+    /// <summary>Returns a log with the changes of the turn.</summary>
+    public HistoryLog Change(HistoryLog log) => (_limits is var (count, age) ? log.WithLimits(count, age) : log).WithAppended(_appended);
+}

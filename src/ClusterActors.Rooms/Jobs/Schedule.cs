@@ -1,0 +1,41 @@
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Protocol;
+using Cronos;
+
+namespace ClusterActors.Rooms.Jobs;
+
+/// <summary>A registered schedule.</summary>
+/// <param name="Name">The id of its <see cref="ScheduleRoom"/>.</param>
+/// <param name="Type">Its <see cref="IScheduledJob"/>.</param>
+/// <param name="Cron">The expression, with single spaces.</param>
+/// <param name="Zone">The time zone of the expression.</param>
+internal sealed record Schedule(string Name, Type Type, string Cron, TimeZoneInfo Zone)
+{
+    private const string Examples = "Use five fields, as in \"0 3 * * *\" for 03:00 each day, or six that begin with the second.";
+
+    private readonly CronExpression _times = Parse(Cron, Name);
+
+    /// <exception cref="ArgumentException">The name or the expression is invalid.</exception>
+    public static Schedule Of(string name, Type type, string cron, TimeZoneInfo zone) => RoomRef.IsId(name)
+        ? new(name, type, string.Join(' ', cron.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)), zone)
+        : throw new ArgumentException(
+            $"The name {Wording.Quote(name)} of a schedule must have 1-{RoomRef.MaxIdBytes} bytes of UTF-8 without control characters.", nameof(name));
+
+    public DateTimeOffset? NextAfter(DateTimeOffset time) => _times.GetNextOccurrence(time, Zone);
+
+    public DateTimeOffset? LastUpTo(DateTimeOffset time) => _times.GetPreviousOccurrence(time, Zone, inclusive: true);
+
+    private static CronExpression Parse(string cron, string name)
+    {
+        try
+        {
+            var times = CronExpression.Parse(cron, cron.Count(' ') == 5 ? CronFormat.IncludeSeconds : CronFormat.Standard);
+            return times.GetNextOccurrence(DateTime.UnixEpoch) is null ? throw new CronFormatException("No such day exists.") : times;
+        }
+        catch (Exception failure) when (failure is CronFormatException or ArgumentException or MissingSeedException)
+        {
+            throw new ArgumentException(
+                $"The cron expression {Wording.Quote(cron)} of the schedule {name} is invalid. {failure.Message} {Examples}", nameof(cron), failure);
+        }
+    }
+}

@@ -1,0 +1,56 @@
+using System.Text.Json;
+using ClusterActors.Protocol;
+
+namespace ClusterActors.Rooms.Storage;
+
+/// <summary>Reads the store of the rooms on behalf of a user, without a room.</summary>
+internal static class StoreReads
+{
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan LastRetry = TimeSpan.FromSeconds(1);
+
+    /// <summary>Repeats a read, and so waits for the node and the store as long as a call would.</summary>
+    /// <param name="runtime">The worker's rooms.</param>
+    /// <param name="type">The room type, for the metric.</param>
+    /// <param name="purpose">Continues the word "Cannot" in an error.</param>
+    /// <param name="read">Reads once.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    public static async Task<T> RetryAsync<T>(
+        RoomRuntime runtime, string type, string purpose, Func<CancellationToken, Task<T>> read, CancellationToken cancellation)
+    {
+        await runtime.StartNodeAsync().WaitAsync(cancellation).ConfigureAwait(false);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(runtime.Options.CurrentCallTimeout);
+        var problem = "The store did not reply.";
+        for (var failures = 0; !timeout.IsCancellationRequested; failures++)
+        {
+            if (runtime.WhyUnavailable is { } reason)
+                throw Failure(RoomError.Unavailable, reason);
+            try
+            {
+                return runtime.Hosting.State.Conflict is { } conflict
+                    ? throw new InvalidOperationException(conflict)
+                    : await read(timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (failure is JsonException or InvalidDataException)
+            {
+                throw Failure(RoomError.UnreadableState, failure.Message);
+            }
+            catch (Exception failure) when (failure is not NotSupportedException)
+            {
+                problem = failure is OperationCanceledException ? problem : failure.Message;
+            }
+
+            await Task.Delay(Backoff.Pause(FirstRetry, LastRetry, failures), timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        cancellation.ThrowIfCancellationRequested();
+        throw Failure(RoomError.Timeout, $"RoomOptions.CallTimeout has passed. {problem}");
+
+        RoomException Failure(RoomError error, string reason)
+        {
+            runtime.Monitor?.CallFailed(type, error);
+            return new RoomException(error, $"Cannot {purpose}. {reason}");
+        }
+    }
+}

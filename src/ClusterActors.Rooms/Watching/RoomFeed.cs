@@ -1,0 +1,156 @@
+using System.Diagnostics.CodeAnalysis;
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Protocol;
+
+namespace ClusterActors.Rooms.Watching;
+
+/// <summary>Polls one room for all of this worker's watchers of it. It belongs to the <see cref="RoomFeedsActor"/>.</summary>
+/// <remarks>
+/// One poll is always in flight. A second one carries a change of the topics, and makes the room answer the first. Replies are applied
+/// in the order of their polls, because each builds on the one before.
+/// </remarks>
+[SuppressMessage("Design", "CA1001", Justification = "The source has no timer.")]
+internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef actor)
+{
+    /// <summary>Tells the actor that the oldest poll has ended or, with neither a reply nor a failure, that a pause has.</summary>
+    public sealed record Ended(RoomFeed Feed, long Id, RoomReply? Reply, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    // JSON may need six bytes for a character, and a request has at most 100,000.
+    private const int MaxAddedLength = 12_000;
+    private const int MaxRemoved = 1000;
+
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LastPause = TimeSpan.FromSeconds(2);
+
+    private readonly Dictionary<string, WatchedTopic> _byName = new(StringComparer.Ordinal);
+    private readonly Dictionary<long, WatchedTopic> _byNumber = [];
+    private readonly HashSet<WatchedTopic> _added = [];
+    private readonly HashSet<long> _removed = [];
+    private readonly Queue<Task<RoomReply>> _polls = new();
+    private CancellationTokenSource _cancel = new();
+    private long _id = Random.Shared.NextInt64();
+    private long _sequence;
+    private long _lastNumber;
+    private int _failures;
+    private bool _isPaused;
+
+    public RoomKey Room => room;
+
+    public int Watchers { get; private set; }
+
+    public bool IsFinished => _byName.Count == 0 && _polls.Count == 0 && !_isPaused;
+
+    private bool HasChanges => _added.Count > 0 || _removed.Count > 0;
+
+    public WatchedTopic Join(string name)
+    {
+        if (!_byName.TryGetValue(name, out var topic))
+        {
+            _byName[name] = _byNumber[++_lastNumber] = topic = new WatchedTopic(_lastNumber, name);
+            _added.Add(topic);
+        }
+
+        topic.Watchers++;
+        Watchers++;
+        return topic;
+    }
+
+    public void Leave(WatchedTopic topic)
+    {
+        if (_byName.GetValueOrDefault(topic.Name) != topic)
+            return;
+        Watchers--;
+        if (--topic.Watchers == 0)
+            Remove(topic);
+    }
+
+    /// <summary>Sends the polls that are needed.</summary>
+    public void Continue()
+    {
+        while (!_isPaused && (_polls.Count == 0 ? HasChanges || _byName.Count > 0 : HasChanges && _polls.Count == 1))
+        {
+            var length = 0;
+            var added = _added.TakeWhile(topic => (length += topic.Name.Length + 4) <= MaxAddedLength).ToList();
+            var poll = new WatchPoll(_id, ++_sequence, added.ToDictionary(topic => topic.Number, topic => topic.Name), [.. _removed.Take(MaxRemoved)]);
+            _added.ExceptWith(added);
+            _removed.ExceptWith(poll.Removed);
+            var now = RoomRuntime.RealNow;
+            var call = new OutgoingCall(room, RoomRequestKind.Watch, "", poll.ToJson(), now, now + WatchPoll.Timeout);
+            _polls.Enqueue(runtime.Caller.Start<RoomReply>(call, _cancel.Token));
+            if (_polls.Count == 1)
+                AwaitOldest();
+        }
+    }
+
+    public void End(Ended ended)
+    {
+        if (ended.Id != _id)
+            return;
+        if (ended is { Reply: null, Failure: null })
+        {
+            _isPaused = false;
+        }
+        else if (ended.Reply is { Json: [_, ..] reply })
+        {
+            _failures = 0;
+            _polls.Dequeue();
+            foreach (var (number, value) in WatchReply.Read(reply, number => _byNumber.GetValueOrDefault(number)?.Current.Value.Bytes))
+                Show(_byNumber[number], value);
+            if (_polls.Count > 0)
+                AwaitOldest();
+        }
+        else
+        {
+            BeginAgain(ended.Failure as RoomException);
+        }
+    }
+
+    /// <summary>Ends all watches with a failure.</summary>
+    public void Fail(RoomException failure)
+    {
+        foreach (var topic in _byName.Values.ToList())
+            Show(topic, TopicValue.Of(failure));
+    }
+
+    private void AwaitOldest()
+    {
+        var id = _id;
+        _polls.Peek().PipeTo(actor, success: reply => new Ended(this, id, reply, null), failure: failure => new Ended(this, id, null, failure));
+    }
+
+    private void Show(WatchedTopic topic, TopicValue value)
+    {
+        topic.Show(value);
+        if (value.Error is not null)
+            Remove(topic);
+    }
+
+    private void Remove(WatchedTopic topic)
+    {
+        Watchers -= topic.Watchers;
+        _byName.Remove(topic.Name);
+        _byNumber.Remove(topic.Number);
+        if (!_added.Remove(topic))
+            _removed.Add(topic.Number);
+    }
+
+    /// <summary>Begins a new feed, after a failure or because the room does not know this one.</summary>
+    private void BeginAgain(RoomException? failure)
+    {
+        // An outage or a deployment ends by itself.
+        var waits = failure?.Error is RoomError.Timeout or RoomError.Overloaded or RoomError.Unknown;
+        if (waits)
+            runtime.Monitor!.Failed(runtime.FindType(room.Type)!, room.Id, "watch", $"{failure!.Message} Its {Watchers} watchers on this worker wait.");
+        else if (failure is not null)
+            Fail(failure);
+        _cancel.Cancel();
+        (_cancel, _id, _sequence, _isPaused) = (new CancellationTokenSource(), Random.Shared.NextInt64(), 0, waits);
+        _polls.Clear();
+        _removed.Clear();
+        _added.UnionWith(_byName.Values);
+        var resumed = new Ended(this, _id, null, null);
+        if (waits)
+            Task.Delay(Backoff.Pause(FirstPause, LastPause, _failures++), TimeProvider.System).PipeTo(actor, success: () => resumed);
+    }
+}

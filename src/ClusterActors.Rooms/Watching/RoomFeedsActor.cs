@@ -1,0 +1,56 @@
+using Akka.Actor;
+using Akka.Event;
+
+namespace ClusterActors.Rooms.Watching;
+
+/// <summary>Has a <see cref="RoomFeed"/> for each room that is watched on this worker. It has no children and one behavior.</summary>
+/// <remarks>Its mailbox has at most one message for each watcher and each feed.</remarks>
+internal sealed class RoomFeedsActor(RoomRuntime runtime, RoomFeeds feeds) : UntypedActor
+{
+    public sealed record Join(RoomKey Room, string Topic, TaskCompletionSource<WatchedTopic> Joined)
+        : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    public sealed record Leave(RoomKey Room, WatchedTopic Topic) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private readonly Dictionary<RoomKey, RoomFeed> _byRoom = [];
+
+    public static Props Props(RoomRuntime runtime, RoomFeeds feeds) => Akka.Actor.Props.Create(() => new RoomFeedsActor(runtime, feeds));
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Join join:
+                if (!_byRoom.TryGetValue(join.Room, out var joined))
+                    _byRoom[join.Room] = joined = new RoomFeed(runtime, join.Room, Self);
+                join.Joined.SetResult(joined.Join(join.Topic));
+                Continue(joined);
+                break;
+            case Leave leave when _byRoom.TryGetValue(leave.Room, out var left):
+                left.Leave(leave.Topic);
+                Continue(left);
+                break;
+            case RoomFeed.Ended { Feed: var feed } ended when _byRoom.GetValueOrDefault(feed.Room) == feed:
+                feed.End(ended);
+                Continue(feed);
+                break;
+        }
+    }
+
+    protected override void PostStop()
+    {
+        foreach (var feed in _byRoom.Values)
+        {
+            feed.Fail(RoomFeeds.Stopped());
+            feeds.Count(feed.Room, 0);
+        }
+    }
+
+    private void Continue(RoomFeed feed)
+    {
+        feed.Continue();
+        feeds.Count(feed.Room, feed.Watchers);
+        if (feed.IsFinished)
+            _byRoom.Remove(feed.Room);
+    }
+}

@@ -1,0 +1,214 @@
+using System.Text.Json;
+using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Storage;
+
+namespace ClusterActors.Rooms.Watching;
+
+/// <summary>The workers that watch a room, and the durable value of each topic. It is not stored, and belongs to one <see cref="RoomActor"/>.</summary>
+/// <remarks>
+/// A watch takes these steps:
+/// <list type="number">
+/// <item><see cref="RoomFeeds"/> adds the watcher to its worker's <see cref="RoomFeed"/> for the room, which sends a <see cref="WatchPoll"/>.</item>
+/// <item>This class holds the poll. After each turn, it has a turn of the kind <see cref="TurnKind.View"/> compute the views.</item>
+/// <item>When the earlier turns are durable, it replies with the topics that have changed, and the feed sends its next poll.</item>
+/// <item>Each watcher takes the newest <see cref="TopicVersion"/> when it is ready for one. <see cref="JsonDiff"/> makes its patch.</item>
+/// </list>
+/// A poll is routed and repeated like a call, so it starts the room again after a move or a crash.
+/// </remarks>
+internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
+{
+    private sealed class Topic(string name)
+    {
+        public string Name => name;
+
+        public TopicValue? Value { get; set; }
+
+        /// <summary>The <see cref="_clock"/> when the value was last computed.</summary>
+        public long ShownAt { get; set; }
+
+        public int Feeds { get; set; }
+    }
+
+    /// <summary>A topic in one feed. It waits for a value that was computed after it was added.</summary>
+    private sealed class Watch(Topic topic, long addedAt)
+    {
+        public Topic Topic => topic;
+
+        public TopicValue? Sent { get; set; }
+
+        /// <summary>The poll that has carried it. Topics that did not fit into a reply are first in the next.</summary>
+        public long SentIn { get; set; }
+
+        public bool IsDue => topic.ShownAt > addedAt && !ReferenceEquals(topic.Value, Sent);
+    }
+
+    private sealed class Feed
+    {
+        public Dictionary<long, Watch> Watches { get; } = [];
+
+        public long Sequence { get; set; }
+
+        public RoomRequest? Held { get; set; }
+
+        /// <summary>When to answer the held poll or, if there is none, to forget the feed.</summary>
+        public long Due { get; set; }
+    }
+
+    private readonly Dictionary<long, Feed> _feeds = [];
+    private readonly Dictionary<string, Topic> _topics = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _stale = new(StringComparer.Ordinal);
+    private readonly List<(Task Durable, Dictionary<string, TopicValue> Views)> _unsaved = [];
+    private HistoryLog? _shownHistory;
+    private long _clock;
+    private bool _hasNews;
+
+    public bool IsEmpty => _feeds.Count == 0;
+
+    public bool HasStaleViews => _stale.Count > 0;
+
+    /// <summary>When <see cref="Check"/> is due, in real time.</summary>
+    public long NextCheck => IsEmpty ? CheckTimer.Never : _feeds.Values.Min(feed => feed.Due);
+
+    public void Accept(RoomRequest request)
+    {
+        var poll = WatchPoll.Of(request);
+        var feed = _feeds.GetValueOrDefault(poll.Feed) ?? new Feed();
+        if (type.View is null && poll.Added.Values.Any(name => name != Topics.History))
+        {
+            recent.Refuse(request, RoomStatus.Unknown, $"The room's worker has a version of {type.Class.Name} that has no view.");
+            return;
+        }
+
+        if (poll.Sequence != feed.Sequence + 1)
+        {
+            Reply(request, []);
+            return;
+        }
+
+        Answer(feed, []);
+        (_feeds[poll.Feed], feed.Sequence, feed.Held, feed.Due, _hasNews) = (feed, poll.Sequence, request, RoomRuntime.RealNow + WatchPoll.MaxHold, true);
+        foreach (var (number, name) in poll.Added)
+            feed.Watches[number] = Add(name);
+        Remove(feed, poll.Removed);
+        if (feed.Watches.Count > 0)
+            return;
+        Answer(feed, []);
+        _feeds.Remove(poll.Feed);
+    }
+
+    /// <summary>Notes that the room may look different now.</summary>
+    public void MarkStale()
+    {
+        _stale.UnionWith(_topics.Keys);
+        _stale.Remove(Topics.History);
+    }
+
+    /// <summary>Returns the views to compute.</summary>
+    public string[] TakeStale()
+    {
+        string[] stale = [.. _stale];
+        _stale.Clear();
+        return stale;
+    }
+
+    /// <summary>Keeps computed views until the changes that they show are durable.</summary>
+    public void Hold(Dictionary<string, TopicValue> views, Task durable)
+    {
+        if (_unsaved is not [.., var (last, earlier)] || last != durable)
+        {
+            _unsaved.Add((durable, views));
+            return;
+        }
+
+        foreach (var (name, value) in views)
+            earlier[name] = value;
+    }
+
+    /// <summary>Answers the polls for which something has changed.</summary>
+    /// <param name="history">The durable history.</param>
+    public void Continue(HistoryLog history)
+    {
+        if (!ReferenceEquals(history, _shownHistory) && _topics.ContainsKey(Topics.History))
+            Show(Topics.History, new TopicValue(JsonSerializer.SerializeToUtf8Bytes((_shownHistory = history).Head(), RoomRelations.Format)));
+        for (; _unsaved is [({ IsCompletedSuccessfully: true }, var views), ..]; _unsaved.RemoveAt(0))
+        {
+            foreach (var (name, value) in views)
+                Show(name, value);
+        }
+
+        if (!_hasNews)
+            return;
+        _hasNews = false;
+        foreach (var feed in _feeds.Values)
+        {
+            if (feed.Held is not null && feed.Watches.Where(watch => watch.Value.IsDue).OrderBy(watch => watch.Value.SentIn).ToList() is [_, ..] due)
+                Answer(feed, due);
+        }
+    }
+
+    /// <summary>Answers the polls that have been held for long, and forgets the feeds that have sent no further one.</summary>
+    public void Check(long now)
+    {
+        foreach (var (id, feed) in _feeds)
+        {
+            if (now >= feed.Due && feed.Held is null && _feeds.Remove(id))
+                Remove(feed, [.. feed.Watches.Keys]);
+            else if (now >= feed.Due)
+                Answer(feed, []);
+        }
+    }
+
+    /// <summary>Refuses the held polls, which then go to the room's next instance.</summary>
+    public void Close(RoomReply reply)
+    {
+        foreach (var held in _feeds.Values.Select(feed => feed.Held).OfType<RoomRequest>())
+            recent.Refuse(held, reply);
+        _feeds.Clear();
+    }
+
+    private Watch Add(string name)
+    {
+        if (!_topics.TryGetValue(name, out var topic))
+            _topics[name] = topic = new Topic(name);
+        topic.Feeds++;
+        if (name == Topics.History)
+            _shownHistory = null;
+        else
+            _stale.Add(name);
+        return new Watch(topic, _clock);
+    }
+
+    private void Remove(Feed feed, long[] numbers)
+    {
+        foreach (var number in numbers)
+        {
+            if (feed.Watches.Remove(number, out var watch) && --watch.Topic.Feeds == 0 && _topics.Remove(watch.Topic.Name))
+                _stale.Remove(watch.Topic.Name);
+        }
+    }
+
+    private void Show(string name, TopicValue value)
+    {
+        if (_topics.TryGetValue(name, out var topic))
+            (topic.Value, topic.ShownAt, _hasNews) = (value.IsSameAs(topic.Value) ? topic.Value : value, ++_clock, true);
+    }
+
+    private void Answer(Feed feed, List<KeyValuePair<long, Watch>> due)
+    {
+        if (feed.Held is not { } held)
+            return;
+        var reply = WatchReply.Write(due.Select(each => (each.Key, each.Value.Sent, each.Value.Topic.Value!)), out var count);
+        foreach (var (_, watch) in due.Take(count))
+            (watch.Sent, watch.SentIn) = (watch.Topic.Value, feed.Sequence);
+        (feed.Held, feed.Due) = (null, RoomRuntime.RealNow + WatchPoll.Timeout);
+        Reply(held, reply);
+    }
+
+    // It counts as recorded, so that a resend gets the same reply without a write.
+    private void Reply(RoomRequest request, byte[] bytes)
+    {
+        var reply = new RoomReply(request.Id, RoomStatus.Done, bytes) { IsRecorded = true };
+        recent.Set(request, reply);
+        request.ReplyTo!.OnReply(reply);
+    }
+}

@@ -1,0 +1,55 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Storage;
+
+namespace ClusterActors.Rooms.Watching;
+
+/// <summary>One value of a topic, with the work that a worker's watchers share. Thread-safe.</summary>
+/// <remarks>It refers to no other version, so a watcher that stops reading holds only this one.</remarks>
+/// <param name="number">Counts the values of the topic; 0 before the first.</param>
+/// <param name="value">The value.</param>
+internal sealed class TopicVersion(long number, TopicValue value)
+{
+    private ImmutableDictionary<long, RoomChange> _changes = [];
+
+    public long Number => number;
+
+    public TopicValue Value => value;
+
+    /// <summary>Completes when the topic has a newer version.</summary>
+    public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>The value of <see cref="Topics.History"/>.</summary>
+    public HistoryLog History => field ??= JsonSerializer.Deserialize<HistoryLog>(value.Bytes, RoomRelations.Format)!;
+
+    /// <summary>Returns the patch from an earlier version or, for <see langword="null"/>, a snapshot.</summary>
+    public RoomChange ChangeFrom(TopicVersion? earlier) => ImmutableInterlocked.GetOrAdd(
+        ref _changes,
+        earlier?.Number ?? 0,
+        static (_, values) => RoomChange.Of(JsonDiff.Between(values.Before, values.After)),
+        (Before: earlier?.Value.Bytes, After: value.Bytes));
+}
+
+/// <summary>A topic that has watchers on this worker. Its <see cref="RoomFeed"/> changes it, and any thread reads <see cref="Current"/>.</summary>
+/// <param name="number">Its number in the feed.</param>
+/// <param name="name">Its name.</param>
+internal sealed class WatchedTopic(long number, string name)
+{
+    private volatile TopicVersion _current = new(0, new TopicValue([]));
+
+    public long Number => number;
+
+    public string Name => name;
+
+    public TopicVersion Current => _current;
+
+    public int Watchers { get; set; }
+
+    public void Show(TopicValue value)
+    {
+        var before = _current;
+        _current = new TopicVersion(before.Number + 1, value);
+        before.Replaced.SetResult();
+    }
+}

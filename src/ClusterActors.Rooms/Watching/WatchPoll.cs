@@ -1,0 +1,52 @@
+using System.Text;
+using System.Text.Json;
+using ClusterActors.Rooms.Storage;
+
+namespace ClusterActors.Rooms.Watching;
+
+/// <summary>Names what can be watched in a room: the view of each viewer, and the head of the history.</summary>
+internal static class Topics
+{
+    public const string History = "history";
+
+    private const string Anonymous = "view";
+    private const string Prefix = "view:";
+
+    public static string OfViewer(string? viewer) => viewer is null ? Anonymous : Prefix + viewer;
+
+    public static string? ViewerOf(string topic) => topic == Anonymous ? null : topic[Prefix.Length..];
+}
+
+/// <summary>The value of a topic.</summary>
+/// <param name="Bytes">The JSON, or the message of a failure.</param>
+/// <param name="Error">Why the topic's watches end; <see langword="null"/> if it has a value.</param>
+/// <param name="Code">The code of a refusal.</param>
+internal sealed record TopicValue(byte[] Bytes, RoomError? Error = null, string? Code = null)
+{
+    private const int MaxMessageLength = 2000;
+
+    public static TopicValue Of(RoomException failure) =>
+        new(Encoding.UTF8.GetBytes(failure.Message[..Math.Min(failure.Message.Length, MaxMessageLength)]), failure.Error, failure.Code);
+
+    public bool IsSameAs(TopicValue? other) => other is not null && (Error, Code) == (other.Error, other.Code) && Bytes.AsSpan().SequenceEqual(other.Bytes);
+
+    public RoomException ToException() => new(Error!.Value, Encoding.UTF8.GetString(Bytes)) { Code = Code };
+}
+
+/// <summary>A worker's request for the changes of a room's topics. The room holds it until there are any. It is part of the wire format.</summary>
+/// <param name="Feed">A random number that the consecutive polls of one worker share.</param>
+/// <param name="Sequence">Counts them from 1. A room that has missed one replies that the feed must begin again.</param>
+/// <param name="Added">The further topics, by numbers that the feed uses only once.</param>
+/// <param name="Removed">The topics that have no watchers any more.</param>
+internal sealed record WatchPoll(long Feed, long Sequence, Dictionary<long, string> Added, long[] Removed)
+{
+    /// <summary>How many milliseconds a room holds a poll.</summary>
+    public const long MaxHold = 20_000;
+
+    /// <summary>How many milliseconds a worker waits for the reply, and a room for the next poll.</summary>
+    public const long Timeout = 30_000;
+
+    public static WatchPoll Of(RoomRequest request) => JsonSerializer.Deserialize<WatchPoll>(request.Json, RoomRelations.Format)!;
+
+    public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, RoomRelations.Format);
+}

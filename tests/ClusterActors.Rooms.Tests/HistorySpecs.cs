@@ -1,0 +1,265 @@
+using System.Text;
+using System.Text.Json;
+using ClusterActors.Protocol.Partitions;
+using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Storage;
+using ClusterActors.Testing;
+using ClusterActors.TestSupport;
+
+namespace ClusterActors.Rooms.Tests;
+
+public class HistorySpecs
+{
+    public abstract record Event;
+
+    public sealed record Said(string Text) : Event;
+
+    public sealed record Left : Event;
+
+    [Fact]
+    public async Task Pages_have_the_newest_entries_first_and_start_no_room()
+    {
+        await using var rooms = new RoomHarness();
+        Assert.Empty(await rooms.Room.ReadHistoryAsync<long>());
+        await AppendAsync(rooms, 300);
+        await rooms.StopRoomsAsync();
+
+        Assert.Equal(Numbers(251, 300).Reverse(), ValuesOf(await rooms.Room.ReadHistoryAsync<long>()));
+        Assert.Equal(Numbers(30, 199).Reverse(), ValuesOf(await rooms.Room.ReadHistoryAsync<long>(before: 200, limit: 170)));
+        Assert.Equal([2, 1], ValuesOf(await rooms.Room.ReadHistoryAsync<long>(before: 3)));
+        Assert.Empty(await rooms.Room.ReadHistoryAsync<long>(before: 1));
+        Assert.Equal([300], ValuesOf(await rooms.Room.ReadHistoryAsync<long>(before: 999, limit: 1)));
+        Assert.False(rooms.Runtime.IsLive(RoomHarness.Key));
+    }
+
+    [Fact]
+    public async Task A_call_that_throws_appends_nothing_and_leaves_no_hole()
+    {
+        await using var rooms = new RoomHarness();
+        await Assert.ThrowsAsync<RoomException>(() => rooms.RunAsync(room =>
+        {
+            room.History.Append(7L);
+            throw new FormatException();
+        }));
+
+        await AppendAsync(rooms, 1);
+
+        Assert.Equal([1], ValuesOf(await rooms.Room.ReadHistoryAsync<long>()));
+    }
+
+    [Fact]
+    public async Task The_record_stays_small_and_has_a_format_that_version_0_8_refuses()
+    {
+        await using var rooms = new RoomHarness();
+        for (var call = 0; call < 20; call++)
+            await AppendAsync(rooms, 500);
+        await SettleAsync(rooms);
+
+        var record = (await rooms.Store.ReadAsync(RoomHarness.Key, default))!.Json;
+
+        Assert.InRange(record.Length, 1, 4000);
+        Assert.Equal(3, JsonElement.Parse(record.Span).GetProperty("format").GetInt32());
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task A_follower_gets_each_entry_once_through_failed_writes_and_restarts(int seed)
+    {
+        await using var rooms = new RoomHarness();
+        var (random, writes) = (new Random(seed), 0);
+        var (lost, rejected) = (random.Next(20, 90), random.Next(20, 90));
+        rooms.Store.OnWrite = async write => Interlocked.Increment(ref writes) switch
+        {
+            var count when count == lost => throw new TimeoutException(await write()),
+            var count when count == rejected => throw new IOException("The store is down."),
+            _ => await write(),
+        };
+        await using var follower = rooms.Room.WatchHistoryAsync<string>().Read();
+        var (last, following) = (0, FollowAsync(follower));
+
+        for (var call = 0; call < 60; call++)
+        {
+            var sizes = random.GetItems([1, 1, 1, 1, 1, 1, 1, 1, 3000, 60_000], random.Next(1, 6));
+            await rooms.RunAsync(room => Array.ForEach(sizes, size => room.History.Append($"{room.History.Last + 1}".PadRight(size))));
+            last += sizes.Length;
+            if (random.Next(15) == 0)
+                await rooms.StopRoomsAsync();
+        }
+
+        await rooms.RunAsync(room => room.History.Append("end"));
+
+        Assert.Equal(last, await following);
+        await using var late = rooms.Room.WatchHistoryAsync<string>().Read();
+        Assert.Equal(last, await FollowAsync(late));
+
+        static async Task<int> FollowAsync(Reader<HistoryEntry<string>> entries)
+        {
+            var count = 0;
+            while (await entries.NextAsync() is { Value: not "end" } entry)
+                Assert.Equal((++count, $"{count}"), (entry.Number, entry.Value.TrimEnd()));
+            return count;
+        }
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(20, 7)]
+    [InlineData(64, 1)]
+    [InlineData(70, 33)]
+    [InlineData(200, 500)]
+    public async Task A_limit_by_count_keeps_the_newest_entries_and_removes_the_other_segments(int count, int perCall)
+    {
+        await using var rooms = new RoomHarness();
+        await rooms.RunAsync(room => room.History.Keep(count));
+        var last = 0L;
+        for (; last < 600; last += perCall)
+            await AppendAsync(rooms, perCall);
+        await SettleAsync(rooms);
+
+        Assert.Equal(Numbers(last - count + 1, last).Reverse(), ValuesOf(await rooms.Room.ReadHistoryAsync<long>(limit: 1000)));
+        Assert.All(await SegmentsAsync(rooms), segment => Assert.InRange(segment.First, last - count - HistoryLog.BlockSize, last));
+        var older = await Assert.ThrowsAsync<RoomException>(() => rooms.Room.ReadHistoryAsync<long>(before: last - count + 1));
+        var all = await Assert.ThrowsAsync<RoomException>(async () => await rooms.Room.WatchHistoryAsync<long>().FirstAsync());
+        Assert.All([older, all], failure => Assert.Equal("trimmed", failure.Code));
+        Assert.Contains($"begins at entry {last - count + 1}.", all.Message, StringComparison.Ordinal);
+        Assert.Equal(last - count + 1, (await rooms.Room.WatchHistoryAsync<long>(last - count).FirstAsync()).Value);
+    }
+
+    [Fact]
+    public async Task A_limit_by_age_trims_a_room_that_nothing_calls()
+    {
+        var script = new Script { OnStart = room => Keep(room, TimeSpan.FromHours(1)) };
+        await using var room = TestRoom.Start<ScriptRoom>(services: script.AddTo);
+        await room.CallAsync(script.Step(each => Append(each, 100)));
+        await room.AdvanceAsync(TimeSpan.FromMinutes(30));
+        await room.CallAsync(script.Step(each => Append(each, 2)));
+        await room.RestartAsync();
+
+        await room.AdvanceAsync(TimeSpan.FromMinutes(29));
+        Assert.Equal(Numbers(1, 102), await room.GetHistoryAsync<long>());
+        await room.AdvanceAsync(TimeSpan.FromMinutes(2));
+        Assert.Equal([101, 102], await room.GetHistoryAsync<long>());
+        await room.AdvanceAsync(TimeSpan.FromMinutes(30));
+        Assert.Empty(await room.GetHistoryAsync<long>());
+        await room.CallAsync(script.Step(each => Append(each, 1)));
+        Assert.Equal([103], await room.GetHistoryAsync<long>());
+
+        static Task Keep(ScriptRoom room, TimeSpan age)
+        {
+            room.History.Keep(age: age);
+            return Task.CompletedTask;
+        }
+    }
+
+    [Fact]
+    public async Task A_deletion_removes_the_segments_tells_the_followers_and_begins_at_1_again()
+    {
+        await using var rooms = new RoomHarness();
+        await AppendAsync(rooms, 3000);
+        await using var follower = rooms.Room.WatchHistoryAsync<long>(after: 2999).Read();
+        await follower.NextAsync();
+
+        await rooms.Room.DeleteAsync();
+        await AppendAsync(rooms, 2);
+        await SettleAsync(rooms);
+
+        Assert.Empty(await SegmentsAsync(rooms));
+        Assert.Equal([2, 1], ValuesOf(await rooms.Room.ReadHistoryAsync<long>()));
+        Assert.Contains("was deleted", (await Assert.ThrowsAsync<RoomException>(follower.NextAsync)).Message, StringComparison.Ordinal);
+        var returning = await Assert.ThrowsAsync<RoomException>(async () => await rooms.Room.WatchHistoryAsync<long>(after: 3000).FirstAsync());
+        Assert.Contains("begins at entry 1.", returning.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_entry_above_the_limit_fails_its_call_and_loses_nothing()
+    {
+        await using var rooms = new RoomHarness();
+        await AppendAsync(rooms, 1);
+
+        var failure = await Assert.ThrowsAsync<RoomException>(() => rooms.RunAsync(room =>
+        {
+            room.Add();
+            room.History.Append(new string('x', 70_000));
+        }));
+
+        Assert.Equal(RoomError.TooLarge, failure.Error);
+        Assert.Contains("The history entry String has 70002 bytes; RoomOptions.MaxCallBytes is 65536", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(0, await rooms.Room.CallAsync(new Count()));
+        Assert.Equal([1], ValuesOf(await rooms.Room.ReadHistoryAsync<long>()));
+    }
+
+    [Fact]
+    public async Task Entries_of_derived_types_are_read_as_their_base_and_another_type_is_an_error()
+    {
+        await using var rooms = new RoomHarness();
+        await rooms.RunAsync(room =>
+        {
+            room.History.Append(new Said("hello"));
+            room.History.Append(new Left());
+        });
+
+        Assert.Equal([new Left(), new Said("hello")], (await rooms.Room.ReadHistoryAsync<Event>()).Select(entry => entry.Value));
+        Assert.Equal("hello", Assert.Single(await rooms.Room.ReadHistoryAsync<Said>(before: 2)).Value.Text);
+        var failure = await Assert.ThrowsAsync<RoomException>(() => rooms.Room.ReadHistoryAsync<int>());
+        Assert.Contains("Entry 1 of the history of script/a cannot be read as Int32", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_segment_that_the_store_has_lost_is_an_error_and_no_hole()
+    {
+        await using var rooms = new RoomHarness();
+        await AppendAsync(rooms, 200);
+        await SettleAsync(rooms);
+        await rooms.Runtime.Segments.RemoveAsync(RoomHarness.Key, new HistoryRange((await SegmentsAsync(rooms))[0].Id, 65, 128), default);
+
+        var failure = await Assert.ThrowsAsync<RoomException>(() => rooms.Room.ReadHistoryAsync<long>(limit: 200));
+
+        Assert.Equal(RoomError.UnreadableState, failure.Error);
+        Assert.Contains("The store has lost entry 65", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_segments_are_in_the_partition_of_their_room_and_their_keys_survive_an_export()
+    {
+        await using var rooms = new RoomHarness();
+        var room = new RoomKey("script", "50% {of/it");
+        await rooms[room.Id].CallAsync(rooms.Script.Step(each => Append(each, 200)));
+        await Eventually.HoldsAsync(() => !rooms.Runtime.IsBusy, "the history is stored");
+
+        var segments = await rooms.Store.ListRoomsAsync(SegmentStore.Type, "", null, default)
+            .Select(each => new RoomKey(SegmentStore.Type, each.Key))
+            .ToListAsync();
+
+        Assert.Equal(3, segments.Count);
+        Assert.All(segments, segment => Assert.Equal(PartitionOf(room), PartitionOf(segment)));
+        Assert.All(segments, segment => Assert.Equal(segment, FleetRoomStore.RoomOf(FleetRoomStore.KeyOf(segment))));
+
+        static int PartitionOf(RoomKey key) => FleetPartitions.Of(Encoding.UTF8.GetBytes(FleetRoomStore.KeyOf(key)), FleetPartitions.MaxCount);
+    }
+
+    /// <summary>Appends entries whose values are their numbers.</summary>
+    internal static void Append(ScriptRoom room, int count)
+    {
+        for (var index = 0; index < count; index++)
+            room.History.Append(room.History.Last + 1);
+    }
+
+    private static Task<string> AppendAsync(RoomHarness rooms, int count) => rooms.RunAsync(room => Append(room, count));
+
+    private static IEnumerable<long> Numbers(long first, long last) => Enumerable.Sequence(first, last, 1);
+
+    private static IEnumerable<long> ValuesOf(IReadOnlyList<HistoryEntry<long>> page)
+    {
+        Assert.All(page, entry => Assert.Equal(entry.Number, entry.Value));
+        return page.Select(entry => entry.Value);
+    }
+
+    private static Task SettleAsync(RoomHarness rooms) => Eventually.HoldsAsync(() => !rooms.Runtime.IsBusy, "the history is stored");
+
+    private static async Task<List<HistorySegment>> SegmentsAsync(RoomHarness rooms) => await rooms.Store.ListRoomsAsync(SegmentStore.Type, "", null, default)
+        .Select(each => JsonSerializer.Deserialize<HistorySegment>(each.Value.Json.Span, RoomRelations.Format)!)
+        .Where(segment => segment.Items.Count > 0)
+        .ToListAsync();
+}

@@ -1,0 +1,119 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ClusterActors.Rooms.Watching;
+
+namespace ClusterActors.Rooms.Tests;
+
+public class JsonDiffSpecs
+{
+    private const string Long = "\"a text that is long enough to make any patch smaller than a snapshot of the whole value, also one with three operations\"";
+
+    private static readonly string[] Words = ["", "a", "ab", "a/b", "~0", "ä", "😀", "\"", "\\", "__proto__"];
+
+    [Theory]
+    [InlineData("\"he\"", "\"hello\"", """{"op":"append","path":"/v","value":"llo"}""")]
+    [InlineData("\"hello\"", "\"he\"", """{"op":"replace","path":"/v","value":"he"}""")]
+    [InlineData("1", "12", """{"op":"replace","path":"/v","value":12}""")]
+    [InlineData("""{"a":1}""", """{"a/~":1}""", """{"op":"remove","path":"/v/a"},{"op":"add","path":"/v/a~1~0","value":1}""")]
+    [InlineData("[1,2,3]", "[1,9,2,3]", """{"op":"add","path":"/v/1","value":9}""")]
+    [InlineData("[1,2,3]", "[1,3]", """{"op":"remove","path":"/v/1"}""")]
+    [InlineData("[1,2,3,4]", "[2,3,4,5]", """{"op":"remove","path":"/v/0"},{"op":"add","path":"/v/3","value":5}""")]
+    [InlineData("""[{"t":"a"}]""", """[{"t":"ab"}]""", """{"op":"append","path":"/v/0/t","value":"b"}""")]
+    public void A_change_is_a_few_operations(string before, string after, string operations) =>
+        Assert.Equal($"[{operations}]", Between($$"""{"v":{{before}},"w":{{Long}}}""", $$"""{"v":{{after}},"w":{{Long}}}"""));
+
+    [Fact]
+    public void A_patch_that_would_be_larger_than_the_value_is_a_snapshot() =>
+        Assert.Equal("""[{"op":"replace","path":"","value":[4,5,6]}]""", Between("[1,2,3]", "[4,5,6]"));
+
+    [Fact]
+    public void Any_patch_turns_the_earlier_value_into_the_later_one()
+    {
+        var random = new Random(49);
+        for (var round = 0; round < 3000; round++)
+        {
+            var before = new JsonArray(Create(random, depth: 3), new string('x', 2000));
+            var after = new JsonArray(Mutate(random, before[0]), new string('x', 2000));
+
+            var patched = Apply(before.DeepClone(), Between(before.ToJsonString(), after.ToJsonString()));
+
+            Assert.True(JsonNode.DeepEquals(after, patched), $"{before[0]?.ToJsonString()} to {after[0]?.ToJsonString()}");
+        }
+    }
+
+    [Fact]
+    public void Any_reply_to_a_poll_restores_the_new_value_from_the_old_one()
+    {
+        var random = new Random(7);
+        for (var round = 0; round < 3000; round++)
+        {
+            byte[] before = random.GetItems<byte>([1, 2], random.Next(6)), after = random.GetItems<byte>([1, 2], random.Next(6));
+
+            var reply = WatchReply.Write([(9, new TopicValue(before), new TopicValue(after))], out _);
+
+            Assert.Equal(after, Assert.Single(WatchReply.Read(reply, _ => before)).Value.Bytes);
+        }
+    }
+
+    /// <summary>Applies a patch as a client does.</summary>
+    internal static JsonNode? Apply(JsonNode? value, string patch)
+    {
+        var root = new JsonObject { ["root"] = value };
+        foreach (var operation in JsonNode.Parse(patch)!.AsArray())
+        {
+            var steps = $"root{operation!["path"]}".Split('/')
+                .Select(step => step.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal))
+                .ToArray();
+            var parent = steps[..^1].Aggregate((JsonNode)root, (node, step) => ChildOf(node, step)!);
+            var (kind, name, given) = ((string)operation["op"]!, steps[^1], operation["value"]?.DeepClone());
+            given = kind == "append" ? (string)ChildOf(parent, name)! + (string)given! : given;
+            if (parent is JsonArray items)
+            {
+                if (kind != "add")
+                    items.RemoveAt(IndexOf(name));
+                if (kind != "remove")
+                    items.Insert(IndexOf(name), given);
+            }
+            else if (kind == "remove")
+            {
+                Assert.True(parent.AsObject().Remove(name));
+            }
+            else
+            {
+                parent[name] = given;
+            }
+        }
+
+        return root["root"]?.DeepClone();
+
+        static int IndexOf(string step) => int.Parse(step, CultureInfo.InvariantCulture);
+
+        static JsonNode? ChildOf(JsonNode node, string step) => node is JsonArray ? node[IndexOf(step)] : node[step];
+    }
+
+    private static string Between(string before, string after) =>
+        Encoding.UTF8.GetString(JsonDiff.Between(Encoding.UTF8.GetBytes(before), Encoding.UTF8.GetBytes(after)));
+
+    private static JsonNode? Create(Random random, int depth) => random.Next(depth == 0 ? 3 : 7) switch
+    {
+        0 => null,
+        1 => random.Next(3),
+        2 => Words[random.Next(Words.Length)],
+        3 or 4 => new JsonArray([.. Enumerable.Range(0, random.Next(6)).Select(_ => Create(random, depth - 1))]),
+        _ => new JsonObject(random.GetItems(Words, random.Next(4)).Distinct().Select(name => KeyValuePair.Create(name, Create(random, depth - 1)))),
+    };
+
+    private static JsonNode? Mutate(Random random, JsonNode? node) => (random.Next(8), node) switch
+    {
+        (0, _) => Create(random, depth: 1),
+        (1 or 2, _) => node?.DeepClone(),
+        (_, JsonArray items) => new JsonArray(
+            [.. items.Where(_ => random.Next(5) > 0).SelectMany(item => random.Next(5) > 0 ? [Mutate(random, item)] : new[] { item?.DeepClone(), 1 })]),
+        (_, JsonObject members) => new JsonObject(
+            members.Where(_ => random.Next(5) > 0).Select(member => KeyValuePair.Create(member.Key, Mutate(random, member.Value)))),
+        _ when node?.GetValueKind() == JsonValueKind.String => (string)node! + Words[random.Next(Words.Length)],
+        _ => node?.DeepClone(),
+    };
+}

@@ -1,0 +1,48 @@
+using ClusterActors.Testing;
+using ClusterActors.TestSupport;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.Rooms.Tests;
+
+[Trait("Category", "Slow")]
+public class LiveFleetSpecs
+{
+    private const int Steps = 300;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Views_history_jobs_and_schedules_continue_when_the_worker_of_the_room_goes(bool isKilled)
+    {
+        var (script, runs, halfway) = (new Script(), new Runs(), RoomHarness.Gate());
+        var step = script.Step((room, _) => Task.FromResult($"{room.History.Append(room.Add())}"));
+        script.OnJob = async (job, cancel) =>
+        {
+            while (await job.Room.CallAsync(new Count(), cancel) is var count and < Steps)
+            {
+                if (count == Steps / 2 && halfway.TrySetResult())
+                    await Task.Delay(Timeout.Infinite, cancel);
+                await job.Room.CallAsync(step, cancel);
+            }
+        };
+        await using var fleet = await TestFleet.StartAsync(services => script.AddTo(services.AddSingleton(runs).AddFleetSchedule<Cleanup>("* * * * * *")));
+        await fleet.Workers[0].Rooms.Get<ScriptRoom>("a").CallAsync(new Count());
+        var host = fleet.WorkerOf<ScriptRoom>("a");
+        var room = fleet.Workers.First(worker => worker != host).Rooms.Get<ScriptRoom>("a");
+        await using var views = room.WatchAsync<Tally>("ann").Read();
+        var entries = room.WatchHistoryAsync<int>().Take(Steps).Select(entry => entry.Value).ToListAsync().AsTask();
+        await room.CallAsync(script.Step(each => each.Jobs.Start("count", new Work())));
+        await views.UntilAsync(view => view.Count == Steps / 2);
+        await halfway.Task.WaitAsync(Eventually.Limit);
+
+        await (isKilled ? host.KillAsync(loseDisk: true) : host.StopAsync());
+
+        await views.UntilAsync(view => view.Count == Steps);
+        Assert.Equal(Enumerable.Range(1, Steps), await entries.WaitAsync(Eventually.Limit));
+        Assert.Equal(Enumerable.Range(1, Steps).Reverse(), (await room.ReadHistoryAsync<int>(limit: 1000)).Select(entry => entry.Value));
+        Assert.Equal(1, script.CountOf("job count 1"));
+        var before = runs.Times.Count;
+        await Eventually.HoldsAsync(() => runs.Times.Count > before, "the schedule runs again");
+        Assert.Equal(runs.Times.Order(), runs.Times);
+    }
+}

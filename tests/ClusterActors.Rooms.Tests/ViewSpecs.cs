@@ -1,0 +1,272 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ClusterActors.Testing;
+using ClusterActors.TestSupport;
+
+namespace ClusterActors.Rooms.Tests;
+
+public class ViewSpecs
+{
+    [Fact]
+    public async Task A_watcher_gets_the_view_and_then_each_one_that_differs()
+    {
+        await using var rooms = new RoomHarness();
+        await using var views = rooms.Room.WatchAsync<Tally>().Read();
+        Assert.Equal(0, (await views.NextAsync()).Count);
+
+        await rooms.Room.CallAsync(new Count());
+        await rooms.Room.CallAsync(new Increment());
+
+        Assert.Equal(1, (await views.NextAsync()).Count);
+    }
+
+    [Fact]
+    public async Task The_view_runs_once_for_each_distinct_viewer_and_only_while_there_are_watchers()
+    {
+        await using var rooms = new RoomHarness();
+        var runs = new ConcurrentQueue<string?>();
+        rooms.Script.OnView = (room, viewer) =>
+        {
+            runs.Enqueue(viewer);
+            return new Tally { Count = room.State.Count, Text = viewer ?? "nobody" };
+        };
+        await rooms.Room.CallAsync(new Increment());
+        Assert.Empty(runs);
+        List<Reader<Tally>> readers = [];
+        foreach (var viewer in new[] { "ann", "ann", "", null })
+        {
+            readers.Add(rooms.Room.WatchAsync<Tally>(viewer).Read());
+            Assert.Equal(viewer ?? "nobody", (await readers[^1].NextAsync()).Text);
+        }
+
+        runs.Clear();
+        await rooms.Room.CallAsync(new Increment());
+
+        foreach (var reader in readers)
+            Assert.Equal(2, (await reader.NextAsync()).Count);
+        Assert.Equal([null, "", "ann"], runs.Order(StringComparer.Ordinal));
+        Assert.Equal(4, rooms.Runtime.Feeds.Watchers[RoomHarness.Key]);
+        foreach (var reader in readers)
+            await reader.DisposeAsync();
+        await Eventually.HoldsAsync(() => rooms.Runtime.Feeds.Watchers.Count == 0, "the watchers have left");
+        await rooms.Room.CallAsync(new Count());
+        await rooms.Room.CallAsync(new Count());
+        runs.Clear();
+        await rooms.Room.CallAsync(new Increment());
+        await rooms.Room.CallAsync(new Count());
+        Assert.Empty(runs);
+    }
+
+    [Fact]
+    public async Task A_view_of_a_state_that_is_not_saved_never_leaves()
+    {
+        await using var rooms = new RoomHarness();
+        await using var views = rooms.Room.WatchAsync<Tally>().Read();
+        await views.NextAsync();
+        var (seen, wasComputed) = (0, RoomHarness.Gate());
+        rooms.Script.OnView = (room, _) =>
+        {
+            wasComputed.TrySetResult();
+            return room.State;
+        };
+        rooms.Store.OnNextWrite(async _ =>
+        {
+            await wasComputed.Task;
+            throw new IOException("The disk is full.");
+        });
+        var next = views.NextAsync();
+
+        await rooms.RunAsync(room => room.Save(new Tally { Count = ++seen }));
+
+        Assert.Equal(2, (await next).Count);
+    }
+
+    [Fact]
+    public async Task A_slow_reader_skips_to_the_newest_view_with_one_patch()
+    {
+        await using var rooms = new RoomHarness();
+        await rooms.RunAsync(room => room.Save(new Tally { Text = new string('x', 100) }));
+        await using var slow = rooms.Room.WatchChangesAsync().Read();
+        await using var fast = rooms.Room.WatchAsync<Tally>().Read();
+        Assert.StartsWith("""[{"op":"replace","path":"","value":{"count":0,""", (await slow.NextAsync()).Json, StringComparison.Ordinal);
+
+        foreach (var letter in "abc")
+            await rooms.RunAsync(room => room.Save(new Tally { Text = room.State.Text + letter }));
+        await fast.UntilAsync(view => view.Text.EndsWith('c'));
+
+        Assert.Equal("""[{"op":"append","path":"/text","value":"abc"}]""", JsonSerializer.Serialize(await slow.NextAsync()));
+    }
+
+    [Fact]
+    public async Task The_patches_of_a_growing_text_have_a_few_times_its_size()
+    {
+        await using var rooms = new RoomHarness();
+        var text = "";
+        rooms.Script.OnView = (_, _) => new Tally { Text = text };
+        await using var changes = rooms.Room.WatchChangesAsync().Read();
+        var (view, bytes) = (JsonDiffSpecs.Apply(null, (await changes.NextAsync()).Json), 0);
+
+        for (var step = 0; step < 500; step++)
+        {
+            await rooms.RunAsync(_ => text += "ten bytes ");
+            var change = (await changes.NextAsync()).Json;
+            (view, bytes) = (JsonDiffSpecs.Apply(view, change), bytes + change.Length);
+        }
+
+        Assert.Equal(text, (string)view!["text"]!);
+        Assert.InRange(bytes, 1, 6 * text.Length);
+    }
+
+    [Fact]
+    public async Task Thousands_of_viewers_come_and_go_without_a_write()
+    {
+        await using var rooms = new RoomHarness();
+        rooms.Script.OnView = (room, viewer) => new Tally { Count = room.State.Count, Text = viewer! };
+        await rooms.Room.CallAsync(new Increment());
+        var writes = rooms.Store.Writes;
+
+        for (var round = 0; round < 2; round++)
+        {
+            await Task.WhenAll(Enumerable.Range(0, 2000).Select(number => $"{number}".PadRight(100, 'v')).Select(async viewer =>
+                Assert.Equal(viewer, (await rooms.Room.WatchAsync<Tally>(viewer).FirstAsync()).Text))).WaitAsync(Eventually.Limit);
+        }
+
+        Assert.Equal(writes, rooms.Store.Writes);
+    }
+
+    [Fact]
+    public async Task A_watch_starts_its_room_again_with_its_timers()
+    {
+        await using var rooms = new RoomHarness();
+        await using var views = rooms.Room.WatchAsync<Tally>().Read();
+        await views.NextAsync();
+        rooms.Script.OnStart = room =>
+        {
+            room.Timers.Start("tick", TimeSpan.Zero);
+            return Task.CompletedTask;
+        };
+
+        await rooms.StopRoomsAsync();
+
+        Assert.Equal(1, (await views.NextAsync()).Count);
+    }
+
+    [Fact]
+    public async Task A_watched_room_stays_in_memory_and_stops_when_its_watchers_have_left()
+    {
+        await using var rooms = new RoomHarness(options: options => options.IdleTimeout = TimeSpan.FromMilliseconds(100)).WithKeeper();
+        var views = rooms.Room.WatchAsync<Tally>().Read();
+        await views.NextAsync();
+
+        await rooms["other"].CallAsync(new Count());
+        await Eventually.HoldsAsync(() => !rooms.Runtime.IsLive(new RoomKey("script", "other")), "a room that was used later has stopped");
+
+        Assert.Equal(2, rooms.Script.CountOf("start"));
+        Assert.True(rooms.Runtime.IsLive(RoomHarness.Key));
+        await views.DisposeAsync();
+        await Eventually.HoldsAsync(() => !rooms.Runtime.IsLive(RoomHarness.Key), "the room has stopped");
+    }
+
+    [Fact]
+    public async Task A_watch_waits_through_an_outage_of_the_store()
+    {
+        await using var rooms = new RoomHarness();
+        await using var views = rooms.Room.WatchAsync<Tally>().Read();
+        await views.NextAsync();
+        rooms.Store.Outage = new IOException("The store is down.");
+        await rooms.StopRoomsAsync();
+        await Eventually.HoldsAsync(() => rooms.Failures.Contains("load"), "the room cannot load");
+
+        rooms.Store.Outage = null;
+        await rooms.Room.CallAsync(new Increment());
+
+        Assert.Equal(1, (await views.NextAsync()).Count);
+    }
+
+    [Fact]
+    public async Task The_watchers_of_a_deleted_room_see_its_initial_state()
+    {
+        await using var rooms = new RoomHarness();
+        await rooms.Room.CallAsync(new Increment());
+        await using var views = rooms.Room.WatchAsync<JsonElement>().Read();
+        await views.NextAsync();
+
+        await rooms.Room.DeleteAsync();
+
+        Assert.Equal(0, (await views.NextAsync()).GetProperty("count").GetInt32());
+    }
+
+    [Theory]
+    [InlineData("throws", RoomError.Failed, null, "The view of script/a threw FormatException")]
+    [InlineData("refuses", RoomError.Refused, "private", "Players only.")]
+    [InlineData("large", RoomError.Refused, "too-large", "has 70021 bytes; RoomOptions.MaxCallBytes is 65536")]
+    [InlineData("saves", RoomError.Failed, null, "A view cannot change its room")]
+    public async Task A_view_that_fails_ends_only_the_watches_of_its_viewer(string viewer, RoomError error, string? code, string message)
+    {
+        await using var rooms = new RoomHarness();
+        rooms.Script.OnView = (room, name) => (room.State.Count, name) switch
+        {
+            (1, "throws") => throw new FormatException(),
+            (1, "refuses") => throw new RoomException(RoomError.Refused, "Players only.") { Code = "private" },
+            (1, "large") => new Tally { Text = new string('x', 70_000) },
+            (1, "saves") => new Tally { Count = room.Add() },
+            _ => room.State,
+        };
+        await using var failing = rooms.Room.WatchAsync<Tally>(viewer).Read();
+        await using var other = rooms.Room.WatchAsync<Tally>().Read();
+        await Task.WhenAll(failing.NextAsync(), other.NextAsync());
+
+        Assert.Equal(1, await rooms.Room.CallAsync(new Increment()));
+
+        var failure = await Assert.ThrowsAsync<RoomException>(failing.NextAsync);
+        Assert.Equal((error, code), (failure.Error, failure.Code));
+        Assert.Contains(message, failure.Message, StringComparison.Ordinal);
+        Assert.Equal(1, (await other.NextAsync()).Count);
+        Assert.Equal(code == "private" ? [] : ["view"], rooms.Failures.Distinct());
+        await rooms.Room.CallAsync(new Increment());
+        Assert.Equal(2, (await rooms.Room.WatchAsync<Tally>(viewer).FirstAsync()).Count);
+    }
+
+    [Fact]
+    public async Task A_watch_ends_with_the_reason_if_its_room_cannot_start_or_its_node_stops()
+    {
+        var rooms = new RoomHarness();
+        await using var views = rooms.Room.WatchAsync<Tally>().Read();
+        await views.NextAsync();
+        rooms.Script.OnStart = _ => throw new FormatException("No configuration.");
+
+        var failure = await Assert.ThrowsAsync<RoomException>(async () => await rooms["b"].WatchAsync<Tally>().FirstAsync());
+        await rooms.DisposeAsync();
+
+        Assert.Contains("No configuration.", failure.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<RoomException>(views.NextAsync);
+        Assert.Equal(RoomError.Unavailable, (await Assert.ThrowsAsync<RoomException>(async () => await rooms.Room.WatchAsync<Tally>().FirstAsync())).Error);
+    }
+
+    [Fact]
+    public async Task A_room_without_a_view_exposes_nothing_and_a_wrong_type_or_viewer_is_named()
+    {
+        var script = new Script();
+        await using var room = TestRoom.Start<MatchRoom>(services: script.AddTo);
+        var other = room.Rooms.Get<ScriptRoom>("a");
+
+        Assert.Contains("MatchRoom has no view", Assert.Throws<InvalidOperationException>(() => room.Room.WatchChangesAsync()).Message);
+        Assert.Contains("is Tally, not JsonNode", Assert.Throws<InvalidOperationException>(() => other.WatchAsync<JsonNode>()).Message);
+        Assert.Contains("at most 256 bytes", Assert.Throws<ArgumentException>(() => other.WatchChangesAsync(new string('x', 257))).Message);
+    }
+
+    [Fact]
+    public async Task A_test_room_shows_the_newest_view_also_beside_a_watcher()
+    {
+        await using var room = TestRoom.Start<ScriptRoom>(services: new Script().AddTo);
+        await using var views = room.Room.WatchAsync<Tally>().Read();
+        await views.NextAsync();
+
+        for (var count = 1; count <= 100; count++)
+        {
+            await room.CallAsync(new Increment());
+            Assert.Equal(count, (await room.GetViewAsync<Tally>()).Count);
+        }
+    }
+}
