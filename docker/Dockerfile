@@ -4,9 +4,9 @@
 # Only the project files, so that the restore below stays cached when the code changes.
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS projects
 WORKDIR /source
-COPY Directory.Build.props Directory.Packages.props ./
+COPY Directory.Build.props Directory.Build.targets Directory.Packages.props ./
 COPY src ./src
-RUN find . -type f ! -name '*.csproj' ! -name '*.props' -delete && find . -type d -empty -delete
+RUN find . -type f ! -name '*.csproj' ! -name '*.props' ! -name '*.targets' -delete && find . -type d -empty -delete
 
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
