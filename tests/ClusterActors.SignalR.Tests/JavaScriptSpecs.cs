@@ -63,6 +63,44 @@ public class JavaScriptSpecs(JavaScriptClient client) : IClassFixture<JavaScript
     }
 
     [SkippableFact]
+    public async Task The_JavaScript_client_connects_and_reconnects_without_sticky_sessions()
+    {
+        Skip.If(client.Problem is not null, client.Problem);
+        await using var fleet = new BalancedFleet();
+        await fleet.InitializeAsync();
+        using var proxy = new RoundRobinProxy(fleet.Worker(0), fleet.Worker(1));
+        var script = client.Files.Write("balanced.js", """
+            const { HubConnectionBuilder, HttpTransportType, LogLevel } = require("@microsoft/signalr");
+            const [url, token] = process.argv.slice(2);
+            async function connect(path, options) {
+                const hub = new HubConnectionBuilder().withUrl(url + path, { accessTokenFactory: () => token, ...options })
+                    .withAutomaticReconnect().configureLogging(LogLevel.None).build();
+                hub.serverTimeoutInMilliseconds = 600000;
+                await hub.start();
+                return hub;
+            }
+            (async () => {
+                const test = await connect("/base/test");
+                const seen = [await test.invoke("Node")];
+                const reconnected = new Promise(resolve => test.onreconnected(resolve));
+                await test.send("Note", "cut");
+                await reconnected;
+                const secure = await connect("/secure");
+                const direct = await connect("/test", { skipNegotiation: true, transport: HttpTransportType.WebSockets });
+                console.log([...seen, await test.invoke("Node"), await secure.invoke("User"), await direct.invoke("Node")].join(" "));
+                process.exit(0);
+            })();
+            """);
+
+        var run = Tools.RunAsync("node", client.Files.Root, script, proxy.Url, HubFleet.TokenOf("ann"));
+        await Eventually.HoldsAsync(() => run.IsCompleted || fleet.Events.All.Contains("cut"), "the script has connected");
+        proxy.Cut();
+
+        var (_, output) = await run;
+        Assert.Contains("worker-2 worker-2 ann worker-1", output, StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
     public async Task A_page_of_another_origin_connects_through_the_manager_with_a_token()
     {
         Skip.If(client.Problem is not null, client.Problem);

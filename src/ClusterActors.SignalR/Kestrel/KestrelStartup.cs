@@ -4,9 +4,11 @@ using ClusterActors.Actors.Worker;
 using ClusterActors.SignalR.Delivery;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace ClusterActors.SignalR.Kestrel;
 
@@ -56,6 +58,12 @@ internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs
                     $"{hub.Name} is mapped at {path} with app.MapHub, and {twice.HubType.Name} at {twice.Path} in AddClusterActorsHubs. "
                         + "Map each hub and path in one way only.");
             }
+        }
+
+        if (!services.GetRequiredService<IOptions<KestrelHubOptions>>().Value.HasStickySessions)
+        {
+            foreach (var endpoint in services.GetService<EndpointDataSource>()?.Endpoints.Where(StatelessNegotiation.AppliesTo) ?? [])
+                StatelessNegotiation.CheckOptions(endpoint);
         }
 
         hubs.CheckIdentities();

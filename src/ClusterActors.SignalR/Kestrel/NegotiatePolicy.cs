@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Matching;
 using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.Options;
 
 namespace ClusterActors.SignalR.Kestrel;
 
@@ -17,7 +18,7 @@ namespace ClusterActors.SignalR.Kestrel;
 /// Wraps the endpoints of hubs, inside all middleware. A negotiate reply gets the connection id of the fleet, which names this
 /// worker. A worker that is full or draining refuses new connections with 503, so that the load balancer tries another one.
 /// </summary>
-internal sealed class NegotiatePolicy(IBusinessHost host, HubSessions sessions) : MatcherPolicy, IEndpointSelectorPolicy
+internal sealed class NegotiatePolicy(IBusinessHost host, HubSessions sessions, IOptions<KestrelHubOptions> options) : MatcherPolicy, IEndpointSelectorPolicy
 {
     public const string Full = "This server has no room for more connections (worker.maxClientCount).";
 
@@ -42,12 +43,25 @@ internal sealed class NegotiatePolicy(IBusinessHost host, HubSessions sessions) 
     private RouteEndpoint Wrap(RouteEndpoint endpoint)
     {
         var (next, negotiates) = (endpoint.RequestDelegate!, endpoint.Metadata.GetMetadata<NegotiateMetadata>() is not null);
-        return new RouteEndpoint(InvokeAsync, endpoint.RoutePattern, endpoint.Order, endpoint.Metadata, endpoint.DisplayName);
+        var invoke = options.Value.HasStickySessions || !StatelessNegotiation.AppliesTo(endpoint) ? InvokeAsync : WrapStateless(endpoint, next);
+        return new RouteEndpoint(invoke, endpoint.RoutePattern, endpoint.Order, endpoint.Metadata, endpoint.DisplayName);
 
         // A request with an id belongs to a connection that this server has accepted.
         Task InvokeAsync(HttpContext http) =>
             !negotiates && http.Request.Query.ContainsKey("id") ? next(http)
             : TryRefuse(http) ?? (negotiates ? NegotiateAsync(http, next) : next(http));
+    }
+
+    // A full or draining instance still negotiates, because the WebSocket may go to another one.
+    private RequestDelegate WrapStateless(RouteEndpoint endpoint, RequestDelegate next)
+    {
+        if (endpoint.Metadata.GetMetadata<NegotiateMetadata>() is not null && StatelessNegotiation.CheckOptions(endpoint) is { } negotiation)
+            return http => StatelessNegotiation.NegotiateAsync(http, negotiation, next);
+        return http =>
+        {
+            StatelessNegotiation.RemoveToken(http.Request);
+            return TryRefuse(http) ?? next(http);
+        };
     }
 
     private Task? TryRefuse(HttpContext http)

@@ -39,6 +39,29 @@ public static class SignalRBuilderExtensions
     }
 
     /// <summary>
+    /// Lets clients connect through a load balancer without sticky sessions. Hubs then offer only WebSockets, and a client can
+    /// negotiate with one instance and connect to another. Call it on every instance.
+    /// </summary>
+    /// <remarks>
+    /// The client's <c>connectionId</c> then differs from <see cref="HubCallerContext.ConnectionId"/>. The application does not start if a
+    /// hub allows stateful reconnect or excludes WebSockets. Blazor Server is not affected, and still needs sticky sessions.
+    /// </remarks>
+    /// <param name="builder">The result of <see cref="AddClusterActors"/>.</param>
+    /// <exception cref="InvalidOperationException"><see cref="AddClusterActors"/> has not been called.</exception>
+    public static ISignalRServerBuilder WithoutStickySessions(this ISignalRServerBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        if (!builder.Services.Any(service => service.ServiceType == typeof(KestrelHubs)))
+        {
+            throw new InvalidOperationException(
+                "Call AddClusterActors first: AddSignalR().AddClusterActors().WithoutStickySessions(). The hubs of AddClusterActorsHubs need neither.");
+        }
+
+        builder.Services.Configure<KestrelHubOptions>(options => options.HasStickySessions = false);
+        return builder;
+    }
+
+    /// <summary>
     /// Sets the path that identifies a hub in the fleet. By default that is the first path at which this application maps it. Use this
     /// for a hub with several paths, for two hubs at one path, and in an application that sends to a hub without mapping it.
     /// </summary>

@@ -71,6 +71,10 @@ public class WebFleet : HubServers
         _files.Dispose();
     }
 
+    protected virtual void Configure(WebApplicationBuilder builder) => builder.Services.AddSignalR().AddClusterActors();
+
+    protected virtual void Map(WebApplication app) => MapHubs(app);
+
     private async Task StartAsync(string node, int clusterPort, int role, int? ownPort)
     {
         var builder = CreateBuilder(
@@ -82,12 +86,12 @@ public class WebFleet : HubServers
         if (HasRooms)
             builder.Services.AddRoom<LotRoom>();
         if (ownPort is null)
-            builder.Services.AddSignalR().AddClusterActors();
+            Configure(builder);
         else
             builder.Services.AddClusterActorsHubs(builder.Configuration, HubFleet.MapHubs);
         var app = builder.Build();
         if (ownPort is null)
-            MapHubs(app);
+            Map(app);
         if (HasRooms)
             app.MapHub<LotHub>("/lots");
         await app.StartAsync().WaitAsync(Eventually.Limit);
