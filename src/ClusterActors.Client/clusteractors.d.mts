@@ -86,4 +86,55 @@ export class FleetStore {
   close(): void;
 }
 
+/** The members of `HubConnection` from `@microsoft/signalr` that the functions below use. */
+export interface HubConnectionLike {
+  readonly state: string;
+  start(): Promise<void>;
+  stream(methodName: string, ...args: any[]): {
+    subscribe(subscriber: { next(item: any): void; error(error: any): void; complete(): void }): { dispose(): void };
+  };
+}
+
+export interface WatchOptions {
+  /** Called when the stream fails or your callback throws, but not for a lost connection. The default writes to the console. */
+  onError?: (error: Error) => void;
+}
+
+export interface FollowOptions extends WatchOptions {
+  /** The number of the last entry that you already have. The default is 0. */
+  after?: number;
+  /**
+   * Called when the next entries are no longer stored. The entries continue at `first`. If you have already seen that number,
+   * the history was deleted and has begun again. The default reports an error to `onError`.
+   */
+  onTrimmed?: (first: number) => void;
+}
+
+/**
+ * Calls `onView` with the newest view of a room, through any reconnect. The hub method returns the result of `WatchChangesAsync`.
+ * Views are frozen, and share their unchanged parts. You can call this before `start()`. A failed stream is opened again.
+ * Returns a function that ends the watch.
+ */
+export function watch<TView = any>(
+  connection: HubConnectionLike, method: string, args: readonly unknown[], onView: (view: TView) => void, options?: WatchOptions): () => void;
+
+/**
+ * Calls `onValue` for each entry of a room's history, once and in order, through any reconnect. The hub method gets the number of
+ * the last entry after `args`, and returns the result of `WatchHistoryAsync`. You can call this before `start()`. A failed stream is
+ * opened again. Returns a function that ends it.
+ */
+export function follow<TValue = any>(
+  connection: HubConnectionLike, method: string, args: readonly unknown[], onValue: (value: TValue, number: number) => void,
+  options?: FollowOptions): () => void;
+
+/** A policy for `withAutomaticReconnect` that never gives up. Each delay is random, and at most 5 seconds. */
+export const retryForever: { nextRetryDelayInMilliseconds(retry: { readonly previousRetryCount: number }): number };
+
+/**
+ * Calls `start()` until it succeeds, with the delays of `retryForever`. Each failure goes to `onError`, or else to the console.
+ * Rejects before the next attempt if `signal` is aborted. If the negotiation gets the status 401 or 403, it rejects with an error
+ * that has this `statusCode`.
+ */
+export function startWithRetry(connection: HubConnectionLike, options?: { onError?: (error: Error) => void; signal?: AbortSignal }): Promise<void>;
+
 export default FleetClient;

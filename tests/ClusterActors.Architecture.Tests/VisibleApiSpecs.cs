@@ -6,8 +6,8 @@ namespace ClusterActors.Architecture.Tests;
 /// <summary>What IntelliSense offers to the author of a handler.</summary>
 public class VisibleApiSpecs
 {
-    // The operator's client library and the console are not referenced by a handler or its tests.
-    private static readonly string[] NotReferenced = ["ClusterActors.Client", "ClusterActors.Node"];
+    // The operator's client library, the client for hubs and the console are not referenced by a handler or its tests.
+    private static readonly string[] NotReferenced = ["ClusterActors.Client", "ClusterActors.Node", "ClusterActors.SignalR.Client"];
 
     // A feature with a namespace of its own appears only after a using directive, and has its own limit.
     private static readonly Dictionary<string, int> Features = new() { ["ClusterActors.Rooms"] = 28, ["ClusterActors.SignalR"] = 8 };

@@ -30,6 +30,7 @@ internal static class ProjectReferenceRule
         ["ClusterActors.Rooms.PostgreSql"] = Names("Actors"),
         ["ClusterActors.PostgreSql"] = Names("Actors Rooms.PostgreSql"),
         ["ClusterActors.SignalR"] = Names("Actors"),
+        ["ClusterActors.SignalR.Client"] = [],
         ["ClusterActors.Testing"] = Names("Actors"),
         ["ClusterActors.Web"] = Names("Actors Client"),
         ["ClusterActors.Node"] = Names("Actors Client PostgreSql Web"),

@@ -35,7 +35,7 @@ public sealed partial class ClientReadmeSpecs : IDisposable
     public ClientReadmeSpecs()
     {
         var package = Directory.CreateDirectory(Path.Combine(_files.Root, "node_modules/clusteractors")).FullName;
-        foreach (var file in new[] { "clusteractors.js", "clusteractors.mjs", "npm/clusteractors.cjs", "npm/package.json" })
+        foreach (var file in new[] { "clusteractors.js", "live.js", "clusteractors.mjs", "npm/clusteractors.cjs", "npm/package.json" })
             File.Copy(Path.Combine(Source, file), Path.Combine(package, Path.GetFileName(file)));
     }
 
@@ -50,7 +50,8 @@ public sealed partial class ClientReadmeSpecs : IDisposable
     [Fact]
     public void Every_example_has_a_test_here()
     {
-        Assert.Equal(["js", "html", "js", "js"], Examples("npm/README.md").Select(example => example.Language));
+        // The pages of the samples run the code of the first one.
+        Assert.Equal(["js", "js", "html", "js", "js"], Examples("npm/README.md").Select(example => example.Language));
         Assert.Equal(["csharp"], Examples("README.md").Select(example => example.Language));
     }
 
@@ -60,7 +61,7 @@ public sealed partial class ClientReadmeSpecs : IDisposable
         Skip.IfNot(Tools.Has("node"), "needs Node.js");
         await using var node = await StartNodeAsync();
 
-        using var script = Tools.Start("node", _files.Root, "--experimental-websocket", WriteNpmExample(0, "example.mjs", node));
+        using var script = Tools.Start("node", _files.Root, "--experimental-websocket", WriteNpmExample(1, "example.mjs", node));
 
         Assert.Equal("Hello hello", await FirstLineAsync(script));
     }
@@ -72,7 +73,7 @@ public sealed partial class ClientReadmeSpecs : IDisposable
         await using var node = await StartNodeAsync();
         await using var browser = Browser.Start();
 
-        using var tab = await browser.OpenAsync(new Uri(WriteNpmExample(1, "example.html", node)).ToString());
+        using var tab = await browser.OpenAsync(new Uri(WriteNpmExample(2, "example.html", node)).ToString());
 
         await tab.HoldsAsync("document.title === 'Hello hello'");
     }
@@ -88,7 +89,7 @@ public sealed partial class ClientReadmeSpecs : IDisposable
         Skip.IfNot(installed.ExitCode == 0, $"npm cannot install ws: {installed.Output}");
         await using var node = await StartNodeAsync();
 
-        using var script = Tools.Start("node", _files.Root, WriteNpmExample(2, "app/example.cjs", node));
+        using var script = Tools.Start("node", _files.Root, WriteNpmExample(3, "app/example.cjs", node));
 
         Assert.Equal("Hello hello", await FirstLineAsync(script));
     }
@@ -99,7 +100,7 @@ public sealed partial class ClientReadmeSpecs : IDisposable
         Skip.IfNot(Tools.Has("node"), "needs Node.js");
         await using var node = await StartNodeAsync(RequireTokens);
 
-        var (exitCode, output) = await Tools.RunAsync("node", _files.Root, "--experimental-websocket", WriteNpmExample(3, "example.mjs", node));
+        var (exitCode, output) = await Tools.RunAsync("node", _files.Root, "--experimental-websocket", WriteNpmExample(4, "example.mjs", node));
 
         Assert.True(exitCode == 0, output);
         Assert.Matches(@"^Sign in again: \S+ refused the connection \(401\): .*token", output);

@@ -183,8 +183,8 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
 
         // Node.js 20 has a WebSocket only when it is told so.
         const string Talk = "const fleet = new FleetClient({ worker: process.argv[2] }); fleet.onstate = state => state.name === 'connected' && fleet.send('hello'); fleet.onmessage = text => { console.log(text); process.exit(); };";
-        await File.WriteAllTextAsync(Path.Combine(folder, "module.mjs"), $"import Same, {{ FleetClient }} from 'clusteractors'; if (Same !== FleetClient) throw 1; {Talk}");
-        await File.WriteAllTextAsync(Path.Combine(folder, "script.cjs"), $"const {{ FleetClient }} = require('clusteractors'); {Talk}");
+        await File.WriteAllTextAsync(Path.Combine(folder, "module.mjs"), $"import Same, {{ FleetClient, watch }} from 'clusteractors'; if (Same !== FleetClient || !watch) throw 1; {Talk}");
+        await File.WriteAllTextAsync(Path.Combine(folder, "script.cjs"), $"const {{ FleetClient, follow }} = require('clusteractors'); if (!follow) throw 1; {Talk}");
         foreach (var script in new[] { "module.mjs", "script.cjs" })
         {
             var (exitCode, output) = await Tools.RunAsync("node", folder, "--experimental-websocket", script, worker);

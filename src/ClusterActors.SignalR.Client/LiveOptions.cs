@@ -1,0 +1,23 @@
+using System.Text.Json;
+
+namespace ClusterActors.SignalR.Client;
+
+/// <summary>The options of the methods in <see cref="HubConnectionLiveExtensions"/>.</summary>
+public sealed class LiveOptions
+{
+    /// <summary>Called for each failure that is retried, which includes a lost connection. The default writes a line to standard error.</summary>
+    /// <remarks>If it throws, the operation ends with that exception.</remarks>
+    public Action<Exception> OnError { get; init; } = failure => Console.Error.WriteLine($"ClusterActors will retry after this error: {failure.Message}");
+
+    /// <summary>The number of the last entry of a history that you already have. The default is 0.</summary>
+    public long After { get; init; }
+
+    /// <summary>
+    /// Called when the next entries of a history are no longer stored, with the number at which it continues. If you have already seen
+    /// that number, the history was deleted and has begun again. The default reports an error to <see cref="OnError"/>.
+    /// </summary>
+    public Action<long>? OnTrimmed { get; init; }
+
+    /// <summary>Deserializes views, and entries that arrive as JSON. The default is <see cref="JsonSerializerOptions.Web"/> with fields.</summary>
+    public JsonSerializerOptions Json { get; init; } = new(JsonSerializerOptions.Web) { IncludeFields = true };
+}

@@ -1,0 +1,211 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text.Json;
+using System.Threading.Channels;
+using ClusterActors.SignalR.Client;
+using ClusterActors.SignalR.Tests.Harness;
+using ClusterActors.TestSupport;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Client;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.SignalR.Tests;
+
+/// <summary>The .NET client for views and histories, against a hub whose streams the test writes.</summary>
+public sealed class LiveClientSpecs : IAsyncLifetime, IDisposable
+{
+    public sealed record PackedPatch(string Json);
+
+    public sealed record OpenedStream(long After, ChannelWriter<object> Items, HubCallerContext Context, CancellationToken Cancelled)
+    {
+        public void Send(params object[] items) => Array.ForEach(items, item => Items.TryWrite(item));
+
+        public void Patch(string json) => Send(JsonElement.Parse(json));
+    }
+
+    public sealed class ScriptedHub(Channel<OpenedStream> streams) : Hub
+    {
+        public ChannelReader<object> Read(long after, CancellationToken cancel)
+        {
+            var items = Channel.CreateUnbounded<object>();
+            streams.Writer.TryWrite(new(after, items.Writer, Context, cancel));
+            return items.Reader;
+        }
+    }
+
+    private readonly Channel<OpenedStream> _streams = Channel.CreateUnbounded<OpenedStream>();
+    private readonly ConcurrentQueue<HttpStatusCode> _refusals = new();
+    private readonly ConcurrentQueue<string> _errors = new();
+    private readonly CancellationTokenSource _limit = new(Eventually.Limit);
+    private WebApplication _app = null!;
+
+    private LiveOptions Options => new() { OnError = failure => _errors.Enqueue(failure.Message) };
+
+    public async Task InitializeAsync()
+    {
+        var builder = WebFleet.CreateBuilder();
+        builder.Services.AddSingleton(_streams).AddSignalR().AddMessagePackProtocol();
+        _app = builder.Build();
+        _app.Use((http, next) =>
+        {
+            if (!_refusals.TryDequeue(out var status))
+                return next(http);
+            http.Response.StatusCode = (int)status;
+            return Task.CompletedTask;
+        });
+        _app.MapHub<ScriptedHub>("/scripted");
+        await _app.StartAsync();
+    }
+
+    public Task DisposeAsync() => _app.DisposeAsync().AsTask();
+
+    public void Dispose() => _limit.Dispose();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_patch_changes_the_view(bool messagePack)
+    {
+        (string Before, string Patch, string After)[] cases =
+        [
+            ("'a'", "{'op':'append','path':'','value':'b'}", "'ab'"),
+            ("{'a':1}", "{'op':'replace','path':'','value':null}", "null"),
+            ("{'a':1,'A':2}", "{'op':'remove','path':'/a'},{'op':'replace','path':'/A','value':null}", "{'A':null}"),
+            ("{}", "{'op':'add','path':'/c','value':{'d':''}},{'op':'append','path':'/c/d','value':'e'}", "{'c':{'d':'e'}}"),
+            ("[1,2,3]", "{'op':'remove','path':'/0'},{'op':'add','path':'/1','value':4},{'op':'replace','path':'/0','value':7}", "[7,4,3]"),
+            ("[]", "{'op':'add','path':'/0','value':[1]},{'op':'add','path':'/0/-','value':2}", "[[1,2]]"),
+            ("{'a/b':{'~1':''}}", "{'op':'append','path':'/a~1b/~01','value':'c'}", "{'a/b':{'~1':'c'}}"),
+        ];
+        await using var connection = CreateConnection(messagePack);
+        await using var views = connection.WatchAsync<JsonElement>("Read", [0], Options).GetAsyncEnumerator(_limit.Token);
+        var next = views.MoveNextAsync().AsTask();
+        await connection.StartAsync();
+        var stream = await AcceptAsync();
+
+        foreach (var (before, patch, after) in cases)
+        {
+            await ExpectAsync($"{{'op':'replace','path':'','value':{before}}}", before);
+            await ExpectAsync(patch, after);
+        }
+
+        Assert.Empty(_errors);
+
+        async Task ExpectAsync(string operations, string view)
+        {
+            var json = $"[{operations.Replace('\'', '"')}]";
+            stream.Send(messagePack ? new PackedPatch(json) : JsonElement.Parse(json));
+            Assert.True(await (next ?? views.MoveNextAsync().AsTask()));
+            next = null;
+            Assert.Equal(view.Replace('\'', '"'), views.Current.GetRawText());
+        }
+    }
+
+    [Fact]
+    public async Task A_failed_stream_is_reported_and_opened_again_and_leaving_the_loop_ends_it()
+    {
+        await using var connection = CreateConnection();
+        await connection.StartAsync();
+        var first = connection.WatchAsync<int>("Read", [0], Options).FirstAsync(_limit.Token).AsTask();
+
+        (await AcceptAsync()).Patch("""{"price":1}""");
+        (await AcceptAsync()).Patch("""[{"op":"append","path":"/text","value":"a"}]""");
+        var stream = await AcceptAsync();
+        stream.Patch("""[{"op":"replace","path":"","value":7}]""");
+
+        Assert.Equal(7, await first);
+        Assert.Collection(_errors, error => Assert.Matches("WatchChangesAsync", error), error => Assert.Matches("\"/text\" does not fit", error));
+        await Eventually.HoldsAsync(() => stream.Cancelled.IsCancellationRequested, "the server's stream is cancelled");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Category", "Slow")]
+    public async Task Entries_arrive_once_through_a_reconnect_a_restart_and_a_deletion(bool messagePack)
+    {
+        await using var connection = CreateConnection(messagePack);
+        var seen = new ConcurrentQueue<string>();
+        var options = new LiveOptions { After = 4, OnError = Options.OnError, OnTrimmed = first => seen.Enqueue($"from {first}") };
+        var reading = ReadAsync();
+        await connection.StartAsync();
+
+        // The first item shows the protocol. MessagePack then needs a new stream.
+        if (messagePack)
+            (await AcceptAsync()).Send(new FollowedEntry<string>(5, "line 5"));
+        var stream = await DeliverAsync(after: 4, 5);
+        stream.Context.Features.Get<IConnectionLifetimeNotificationFeature>()!.RequestClose();
+        await DeliverAsync(after: 5, 5, 6);
+        await connection.StopAsync();
+        await connection.StartAsync();
+        (await DeliverAsync(after: 6, 7)).Items.Complete(new HubException("The history begins at entry 1. (trimmed)"));
+        await DeliverAsync(after: 0, 1);
+        await connection.DisposeAsync();
+
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => reading);
+        Assert.Equal(["line 5", "line 6", "line 7", "from 1", "line 1"], seen);
+
+        async Task ReadAsync()
+        {
+            await foreach (var entry in connection.FollowAsync<string>("Read", [], options, _limit.Token))
+                seen.Enqueue(entry.Value);
+        }
+
+        async Task<OpenedStream> DeliverAsync(long after, params long[] numbers)
+        {
+            var opened = await AcceptAsync();
+            Assert.Equal(after, opened.After);
+            opened.Send([.. numbers.Select(number => new FollowedEntry<string>(number, $"line {number}"))]);
+            await Eventually.HoldsAsync(() => seen.Contains($"line {numbers[^1]}"), $"entry {numbers[^1]} arrives");
+            return opened;
+        }
+    }
+
+    [Fact]
+    public async Task An_entry_of_another_type_is_an_error_and_is_not_skipped()
+    {
+        await using var connection = CreateConnection();
+        await connection.StartAsync();
+        var first = connection.FollowAsync<int>("Read", [], Options).FirstAsync(_limit.Token).AsTask();
+
+        (await AcceptAsync()).Send(new FollowedEntry<string>(1, "text"), new FollowedEntry<int>(2, 2));
+
+        await Assert.ThrowsAsync<JsonException>(() => first);
+    }
+
+    [Fact]
+    public async Task The_first_start_is_retried_unless_it_is_denied()
+    {
+        await using var connection = CreateConnection();
+        _refusals.Enqueue(HttpStatusCode.Unauthorized);
+        _refusals.Enqueue(HttpStatusCode.ServiceUnavailable);
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => connection.StartWithRetryAsync(Options, _limit.Token));
+        await connection.StartWithRetryAsync(Options, _limit.Token);
+
+        Assert.Equal(HubConnectionState.Connected, connection.State);
+        Assert.Contains(_errors, error => error.Contains("503", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(0, 0.5)]
+    [InlineData(long.MaxValue, 5)]
+    public void Reconnect_delays_are_random_and_bounded(long failures, double maxSeconds)
+    {
+        var delays = Enumerable.Range(0, 100).Select(_ => new RetryForever().NextRetryDelay(new() { PreviousRetryCount = failures })!.Value).ToHashSet();
+
+        Assert.True(delays.Count > 1);
+        Assert.All(delays, delay => Assert.InRange(delay.TotalSeconds, 0, maxSeconds));
+    }
+
+    private HubConnection CreateConnection(bool messagePack = false)
+    {
+        var builder = new HubConnectionBuilder().WithUrl($"{_app.Urls.Single()}/scripted").WithAutomaticReconnect(new RetryForever());
+        var connection = (messagePack ? builder.AddMessagePackProtocol() : builder).Build();
+        connection.ServerTimeout = connection.HandshakeTimeout = Eventually.Limit;
+        return connection;
+    }
+
+    private ValueTask<OpenedStream> AcceptAsync() => _streams.Reader.ReadAsync(_limit.Token);
+}
