@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
-using System.Threading.Channels;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.Connections;
@@ -16,7 +15,8 @@ namespace ClusterActors.SignalR;
 /// <summary>Passes a room's refusal that a hub does not catch to the hub's client.</summary>
 /// <remarks>
 /// SignalR logs every exception of a hub as an error, and calls it unexpected in its reply. So this filter returns the refusal as the
-/// method's result, and the connection's protocol writes that result as an error.
+/// method's result, and the connection's protocol writes that result as an error. A refused stream ends as if it were complete,
+/// and the protocol adds the error to its completion.
 /// </remarks>
 internal sealed class RoomRefusals : IHubFilter
 {
@@ -40,15 +40,26 @@ internal sealed class RoomRefusals : IHubFilter
 
         public bool IsVersionSupported(int version) => inner.IsVersionSupported(version);
 
-        public bool TryParseMessage(ref ReadOnlySequence<byte> input, IInvocationBinder binder, [NotNullWhen(true)] out HubMessage? message) =>
-            inner.TryParseMessage(ref input, binder, out message);
+        public bool TryParseMessage(ref ReadOnlySequence<byte> input, IInvocationBinder binder, [NotNullWhen(true)] out HubMessage? message)
+        {
+            var isParsed = inner.TryParseMessage(ref input, binder, out message);
+            if (message is StreamInvocationMessage { InvocationId: { } id })
+                RefusableStream.Current = new RefusableStream(id);
+            return isParsed;
+        }
 
         public void WriteMessage(HubMessage message, IBufferWriter<byte> output) => inner.WriteMessage(Convert(message), output);
 
         public ReadOnlyMemory<byte> GetMessageBytes(HubMessage message) => inner.GetMessageBytes(Convert(message));
 
-        private static HubMessage Convert(HubMessage message) =>
-            message is CompletionMessage { Result: Refusal refusal, InvocationId: { } id } ? CompletionMessage.WithError(id, refusal.Text) : message;
+        private static HubMessage Convert(HubMessage message) => message switch
+        {
+            CompletionMessage { Result: Refusal refusal, InvocationId: { } id } => CompletionMessage.WithError(id, refusal.Text),
+            CompletionMessage { HasResult: false, Error: null, InvocationId: { } id }
+                when RefusableStream.Current is { Refusal: { } refusal } stream && stream.InvocationId == id =>
+                CompletionMessage.WithError(id, TextOf(refusal)),
+            _ => message,
+        };
     }
 
     // Marks a connection that a room has refused in OnConnectedAsync. None of the hub's code runs for it any more.
@@ -76,13 +87,19 @@ internal sealed class RoomRefusals : IHubFilter
     {
         if (invocationContext.Context.Items.ContainsKey(RefusedKey))
             throw new HubException("The connection was refused.");
+        var wrap = RefusableStream.WrapperOf(invocationContext.HubMethod);
+        var stream = wrap is null ? null : RefusableStream.Current;
         try
         {
-            return await next(invocationContext).ConfigureAwait(false);
+            var result = await next(invocationContext).ConfigureAwait(false);
+            return stream is null || result is null ? result : wrap!(stream, result);
         }
         catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
         {
-            return IsStream(invocationContext.HubMethod.ReturnType) ? throw new HubException(TextOf(refusal)) : new Refusal(TextOf(refusal));
+            if (stream is null)
+                return wrap is null ? new Refusal(TextOf(refusal)) : throw new HubException(TextOf(refusal));
+            stream.Refusal = refusal;
+            return wrap!(stream, null);
         }
     }
 
@@ -107,9 +124,4 @@ internal sealed class RoomRefusals : IHubFilter
         context.Context.Items.ContainsKey(RefusedKey) ? Task.CompletedTask : next(context, exception);
 
     private static string TextOf(RoomException refusal) => refusal.Code is null ? refusal.Message : $"{refusal.Message} ({refusal.Code})";
-
-    private static bool IsStream(Type result) => result.IsGenericType && result.GetGenericTypeDefinition() is var open
-        && (open == typeof(Task<>) || open == typeof(ValueTask<>)
-            ? IsStream(result.GenericTypeArguments[0])
-            : open == typeof(IAsyncEnumerable<>) || open == typeof(ChannelReader<>));
 }

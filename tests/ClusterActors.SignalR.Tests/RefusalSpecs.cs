@@ -46,6 +46,30 @@ public sealed class DoorHub(IRooms rooms) : Hub
     public void Leave(string id) => rooms.Get<DoorRoom>(id).Unsubscribe(Context);
 
     public Task<int> Knock(string? code) => rooms.Get<DoorRoom>("front").CallAsync(new Knock(code));
+
+    /// <summary>Sends some items, and is then refused.</summary>
+    public async IAsyncEnumerable<int> Count(int items, string code)
+    {
+        for (var item = 0; item < items; item++)
+            yield return item;
+        yield return await Knock(code);
+    }
+
+    public async Task<IAsyncEnumerable<int>> CountAfterKnock(string code) => Count(await Knock(code), code);
+
+    public ChannelReader<int> CountInChannel(string code)
+    {
+        var channel = Channel.CreateUnbounded<int>();
+        channel.Writer.TryWrite(0);
+        channel.Writer.Complete(new RoomException(RoomError.Refused, "No more.") { Code = code });
+        return channel.Reader;
+    }
+
+    public async ValueTask<ChannelReader<int>> CountInChannelAfterKnock(string code) => CountInChannel($"{await Knock(code)}");
+
+    public IAsyncEnumerable<int> CountToEnd() => AsyncEnumerable.Range(0, 2);
+
+    public IAsyncEnumerable<int> CountUntilFailure() => CountToEnd().Select(item => item == 0 ? item : throw new RoomException(RoomError.Failed, "secret"));
 }
 
 /// <summary>Refusals and subscribers on both kinds of hub hosting.</summary>
@@ -59,8 +83,11 @@ public class RefusalSpecs
         await host.StartAsync();
 
         await CheckHubAsync($"{setup.Url}/doors");
+        await CheckStreamsAsync($"{setup.Url}/doors");
 
         AssertNoFailureIsLogged(setup);
+        await using var client = await HubClient.ConnectAsync($"{setup.Url}/doors");
+        Assert.Equal("0 An error occurred on the server while streaming results.", await ReadAsync(client, "CountUntilFailure"));
         await host.StopAsync();
     }
 
@@ -81,6 +108,7 @@ public class RefusalSpecs
         using var http = new HttpClient();
 
         await CheckHubAsync($"{app.Urls.Single()}/doors");
+        await CheckStreamsAsync($"{app.Urls.Single()}/doors");
         using var response = await http.GetAsync(new Uri($"{app.Urls.Single()}/doors/back/knock"));
 
         var problem = await response.Content.ReadFromJsonAsync<JsonElement>();
@@ -93,6 +121,47 @@ public class RefusalSpecs
     // A loaded machine causes other warnings.
     private static void AssertNoFailureIsLogged(HubHost setup) =>
         Assert.All(setup.Warnings, warning => Assert.DoesNotMatch("hub method|on hub|unhandled exception|Room door/", warning));
+
+    private static async Task CheckStreamsAsync(string url)
+    {
+        await using var json = await HubClient.ConnectAsync(url);
+        await using var stateful = await HubClient.ConnectAsync(url, messagePack: true, configure: options => options.UseStatefulReconnect = true);
+        foreach (var client in new[] { json, stateful })
+        {
+            // The streams run concurrently, and each must get its own refusal.
+            var streams = await Task.WhenAll(
+                ReadAsync(client, "Count", 2, "trimmed"),
+                ReadAsync(client, "Count", 0, "too-large"),
+                ReadAsync(client, "CountToEnd"),
+                ReadAsync(client, "CountAfterKnock", "early"),
+                ReadAsync(client, "CountInChannel", "empty"),
+                ReadAsync(client, "CountInChannelAfterKnock", "early"));
+            Assert.Equal(
+                [
+                    "0 1 The door front is <locked>. (trimmed)", "The door front is <locked>. (too-large)", "0 1",
+                    "The door front is <locked>. (early)", "0 No more. (empty)", "The door front is <locked>. (early)",
+                ],
+                streams);
+        }
+    }
+
+    /// <summary>Returns the items of a stream, followed by its error.</summary>
+    private static async Task<string> ReadAsync(HubClient client, string method, params object[] arguments)
+    {
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        var texts = new List<string>();
+        try
+        {
+            await foreach (var item in client.Connection.StreamAsyncCore<int>(method, arguments, limit.Token))
+                texts.Add($"{item}");
+        }
+        catch (HubException failure)
+        {
+            texts.Add(failure.Message);
+        }
+
+        return string.Join(' ', texts);
+    }
 
     private static async Task CheckHubAsync(string url)
     {
