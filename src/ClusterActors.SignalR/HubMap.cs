@@ -62,6 +62,7 @@ public sealed class HubMap
             _services.AddSingleton<HubLifetimeManager<THub>>(provider =>
                 new FleetLifetimeManager<THub>(HubOf(provider), provider.GetRequiredService<ClientResults>()));
             _services.AddSingleton<IHubPresence<THub>>(provider => new HubPresence<THub>(HubOf(provider)));
+            _services.AddSingleton<IHubUsers<THub>>(provider => new HubUsers<THub>(HubOf(provider)));
         }
 
         var endpoint = new HubEndpoint(path, typeof(THub), options);

@@ -159,18 +159,23 @@ internal sealed class FleetHub
 
     /// <summary>Adds a connection on any worker to a group of the fleet.</summary>
     public Task AddAsync(string connectionId, HubRecipients group, CancellationToken cancellation) =>
-        RunForConnectionAsync(connectionId, (_, token) => ConfirmAsync(Groups.AddAsync(connectionId, NameOf(group), token)), cancellation);
+        RunForConnectionAsync(connectionId, (_, token) => ConfirmAsync(AddNowAsync(connectionId, group, token)), cancellation);
 
     /// <summary>Removes a connection on any worker from a group of the fleet. The name of a room's group also ends a subscription.</summary>
-    public Task RemoveAsync(string connectionId, HubRecipients group, CancellationToken cancellation) => RunForConnectionAsync(
-        connectionId,
-        (_, token) =>
-        {
-            var removed = Groups.RemoveAsync(connectionId, group.NameIn(Names), token);
-            var isRoom = RoomMessages.IsRoom(group.Group) && CommandRequest.IsName(group.Group);
-            return ConfirmAsync(isRoom ? Task.WhenAll(removed, Groups.RemoveAsync(connectionId, group.Group!, token)) : removed);
-        },
-        cancellation);
+    public Task RemoveAsync(string connectionId, HubRecipients group, CancellationToken cancellation) =>
+        RunForConnectionAsync(connectionId, (_, token) => ConfirmAsync(RemoveNowAsync(connectionId, group, token)), cancellation);
+
+    /// <summary>Like <see cref="AddAsync"/> on a worker that has started, but it throws if the connection's worker does not reply.</summary>
+    public Task AddNowAsync(string connectionId, HubRecipients group, CancellationToken cancellation) =>
+        Groups.AddAsync(connectionId, NameOf(group), cancellation);
+
+    /// <summary>Like <see cref="RemoveAsync"/> on a worker that has started, but it throws if the connection's worker does not reply.</summary>
+    public Task RemoveNowAsync(string connectionId, HubRecipients group, CancellationToken cancellation)
+    {
+        var removed = Groups.RemoveAsync(connectionId, group.NameIn(Names), cancellation);
+        var isRoom = RoomMessages.IsRoom(group.Group) && CommandRequest.IsName(group.Group);
+        return isRoom ? Task.WhenAll(removed, Groups.RemoveAsync(connectionId, group.Group!, cancellation)) : removed;
+    }
 
     // Many hubs let their clients choose group names, so such a name must neither subscribe to a room nor reach its subscribers.
     private string NameOf(HubRecipients recipients)

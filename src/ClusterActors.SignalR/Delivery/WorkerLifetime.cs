@@ -110,8 +110,8 @@ internal sealed class WorkerLifetime(IBusinessHost host, ILogger<HubHandler> log
         if (!hosted.IsRunByHost && !_started.Task.IsCompleted && !cancellation.IsCancellationRequested)
         {
             throw new InvalidOperationException(
-                $"The hubs are mapped when the application starts. Before that, you can queue {MaxQueued} sends, but cannot use IHubPresence or "
-                + "InvokeAsync. Make this call after app.StartAsync(), or in a BackgroundService.");
+                $"The hubs are mapped when the application starts. Before that, you can queue {MaxQueued} sends, but cannot use IHubPresence, "
+                + "IHubUsers or InvokeAsync. Make this call after app.StartAsync(), or in a BackgroundService.");
         }
 
         await _started.Task.WaitAsync(cancellation).ConfigureAwait(false);

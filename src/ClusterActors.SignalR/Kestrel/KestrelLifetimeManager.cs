@@ -51,3 +51,7 @@ internal sealed class KestrelLifetimeManager<THub>(KestrelHubs hubs, ClientResul
 /// <summary>The presence of a hub on the application's server.</summary>
 internal sealed class KestrelPresence<THub>(KestrelHubs hubs) : HubPresence<THub>(hubs.Of<THub>())
     where THub : Hub;
+
+/// <summary>The users of a hub on the application's server.</summary>
+internal sealed class KestrelUsers<THub>(KestrelHubs hubs) : HubUsers<THub>(hubs.Of<THub>())
+    where THub : Hub;

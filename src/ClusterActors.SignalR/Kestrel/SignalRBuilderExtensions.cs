@@ -14,7 +14,7 @@ public static class SignalRBuilderExtensions
 {
     /// <summary>
     /// Makes the hubs that you map with <c>app.MapHub</c> work across all instances of the application. Their connections stay with
-    /// its own server. The application also gets <see cref="IHubPresence{THub}"/>, rooms and the fleet store.
+    /// its own server. The application also gets <see cref="IHubPresence{THub}"/>, <see cref="IHubUsers{THub}"/>, rooms and the fleet store.
     /// </summary>
     /// <remarks>Settings are read from the configuration section <c>ClusterActors</c>. Without any, the application runs as a single instance.</remarks>
     /// <param name="builder">The result of <c>AddSignalR</c>.</param>
@@ -31,6 +31,7 @@ public static class SignalRBuilderExtensions
         services.AddSingleton(typeof(KestrelLifetimeManager<>));
         services.AddSingleton(typeof(HubLifetimeManager<>), typeof(DeferredLifetimeManager<>));
         services.AddSingleton(typeof(IHubPresence<>), typeof(KestrelPresence<>));
+        services.AddSingleton(typeof(IHubUsers<>), typeof(KestrelUsers<>));
         services.AddSingleton<KestrelStartup>();
         services.AddSingleton<IStartupFilter>(provider => provider.GetRequiredService<KestrelStartup>());
         services.AddHostedService(provider => provider.GetRequiredService<KestrelStartup>());

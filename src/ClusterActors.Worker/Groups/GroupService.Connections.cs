@@ -137,9 +137,13 @@ internal sealed partial class GroupService
     /// <param name="name">The <see cref="GroupName"/>; empty if a connection is named.</param>
     /// <param name="connectionId">The connection; empty if a group is named.</param>
     /// <param name="reason">The reason that the clients receive.</param>
-    /// <returns>False if the request was refused.</returns>
-    public bool Close(string name, string connectionId, string reason) =>
-        Post(new GroupMessage(name, true, Encoding.UTF8.GetBytes(reason)) { Operation = GroupOperation.Close, Connection = connectionId }, null);
+    /// <param name="cancellation">Ends the wait while other workers lag. Nothing is closed then.</param>
+    /// <returns>The workers that have not confirmed it; null if the node has stopped.</returns>
+    public async Task<IReadOnlyList<string>?> CloseAsync(string name, string connectionId, string reason, CancellationToken cancellation)
+    {
+        var close = new GroupMessage(name, true, Encoding.UTF8.GetBytes(reason)) { Operation = GroupOperation.Close, Connection = connectionId };
+        return await Budget.SendAsync(() => Post(close, null), cancellation).ConfigureAwait(false) ? await ConfirmAsync(close).ConfigureAwait(false) : null;
+    }
 
     private bool IsLocal(string connectionId, out IWorkerClient? client)
     {

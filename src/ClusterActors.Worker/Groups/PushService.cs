@@ -115,10 +115,10 @@ internal sealed class PushService(IBusinessHost host, GroupService groups, IHubR
         var (name, id) = (request.User is { } user ? GroupName.OfUser(user) : "", request.Connection ?? "");
         if (request.Connection is not null)
             _ = ConnectionIds.NodeOf(id);
-        if (!await groups.Budget.SendAsync(() => groups.Close(name, id, request.Reason ?? DefaultReason), room).ConfigureAwait(false))
+        if (await groups.CloseAsync(name, id, request.Reason ?? DefaultReason, room).ConfigureAwait(false) is not { } unconfirmed)
             return Stopping;
         host.Log.Info("A backend disconnects {What} {Name}", request.User is null ? "connection" : "user", Wording.Quote(request.User ?? id));
-        return await ConfirmAsync(new GroupMessage(name, true, default) { Operation = GroupOperation.Close, Connection = id }).ConfigureAwait(false);
+        return Json(new PushResult(unconfirmed));
     }
 
     private async Task<ExchangeReply> ListAsync(PushRequest request)
