@@ -37,8 +37,33 @@ public sealed class DoorRoom : Room<int>
     }
 }
 
+public sealed record Ring(int Times) : IRoomCall<long>;
+
+/// <summary>Keeps only its last ring, and shows a view to everybody but a stranger.</summary>
+[Room("bell")]
+public sealed class BellRoom : Room<int>, IRoomView<int>
+{
+    public int View(string? viewer) => viewer == "stranger" ? throw Refuse("Go away.", "private") : State;
+
+    public long Handle(Ring ring) => Enumerable.Range(1, ring.Times).Max(History.Append);
+
+    protected override int Initial() => 0;
+
+    protected override ValueTask OnStartAsync(CancellationToken cancel)
+    {
+        History.Keep(count: 1);
+        return default;
+    }
+}
+
 public sealed class DoorHub(IRooms rooms) : Hub
 {
+    public Task<long> Ring(int times) => rooms.Get<BellRoom>("front").CallAsync(new Ring(times));
+
+    public IAsyncEnumerable<HistoryEntry<int>> Rings(long after, CancellationToken cancel) => rooms.Get<BellRoom>("front").WatchHistoryAsync<int>(after, cancel);
+
+    public IAsyncEnumerable<RoomChange> Bell(string viewer, CancellationToken cancel) => rooms.Get<BellRoom>("front").WatchChangesAsync(viewer, cancel);
+
     public override Task OnConnectedAsync() => Context.GetHttpContext()!.Request.Query["door"] is [{ } id] ? Watch(id) : Task.CompletedTask;
 
     public Task Watch(string id) => rooms.Get<DoorRoom>(id).SubscribeAsync(Context);
@@ -79,7 +104,7 @@ public class RefusalSpecs
     public async Task A_refusal_reaches_the_clients_of_a_hub_on_the_own_transport()
     {
         using var setup = new HubHost();
-        using var host = setup.Build(hubs => hubs.MapHub<DoorHub>("/doors"), services => services.AddRoom<DoorRoom>());
+        using var host = setup.Build(hubs => hubs.MapHub<DoorHub>("/doors"), services => services.AddRoom<DoorRoom>().AddRoom<BellRoom>());
         await host.StartAsync();
 
         await CheckHubAsync($"{setup.Url}/doors");
@@ -88,7 +113,7 @@ public class RefusalSpecs
         AssertNoFailureIsLogged(setup);
         await using var client = await HubClient.ConnectAsync($"{setup.Url}/doors");
         Assert.Equal("0 An error occurred on the server while streaming results.", await ReadAsync(client, "CountUntilFailure"));
-        await host.StopAsync();
+        await CheckStopAsync($"{setup.Url}/doors", host, setup);
     }
 
     [Fact]
@@ -99,7 +124,7 @@ public class RefusalSpecs
         var builder = WebFleet.CreateBuilder($"dataDirectory={files.Root}");
         builder.Logging.AddProvider(setup);
         HubFleet.AddServices(builder.Services, setup.Events);
-        builder.Services.AddRoom<DoorRoom>().AddProblemDetails().AddSignalR().AddClusterActors();
+        builder.Services.AddRoom<DoorRoom>().AddRoom<BellRoom>().AddProblemDetails().AddSignalR().AddClusterActors();
         await using var app = builder.Build();
         app.UseExceptionHandler();
         app.MapHub<DoorHub>("/doors", options => options.AllowStatefulReconnects = true);
@@ -115,7 +140,7 @@ public class RefusalSpecs
         Assert.Equal((HttpStatusCode.Conflict, "application/problem+json"), (response.StatusCode, response.Content.Headers.ContentType!.MediaType));
         Assert.Equal(("The door back is <locked>.", "locked"), (problem.GetProperty("detail").GetString(), problem.GetProperty("code").GetString()));
         AssertNoFailureIsLogged(setup);
-        await app.StopAsync();
+        await CheckStopAsync($"{app.Urls.Single()}/doors", app, setup);
     }
 
     // A loaded machine causes other warnings.
@@ -143,6 +168,24 @@ public class RefusalSpecs
                 ],
                 streams);
         }
+
+        await json.CallAsync("Ring", 3);
+        Assert.EndsWith("(trimmed)", await ReadAsync(json, "Rings", 0), StringComparison.Ordinal);
+        Assert.Equal("Go away. (private)", await ReadAsync(json, "Bell", "stranger"));
+    }
+
+    // A client watches again after a reconnect, but not after an error of its stream.
+    private static async Task CheckStopAsync(string url, IHost host, HubHost setup)
+    {
+        using var client = await RawHubClient.ConnectAsync(url);
+        await client.SendAsync(new { type = 4, invocationId = "s", target = "Bell", arguments = new object[] { "ann" } });
+        Assert.True((await client.ReceiveAsync()).TryGetProperty("item", out _));
+        var ended = client.ReadToEndAsync();
+
+        await host.StopAsync().WaitAsync(Eventually.Limit);
+
+        Assert.DoesNotContain("invocationId", await ended, StringComparison.Ordinal);
+        Assert.DoesNotContain(setup.Warnings, warning => warning.Contains("hub method Bell", StringComparison.Ordinal));
     }
 
     /// <summary>Returns the items of a stream, followed by its error.</summary>

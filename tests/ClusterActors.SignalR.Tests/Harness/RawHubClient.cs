@@ -57,6 +57,24 @@ public sealed class RawHubClient : IDisposable
     /// <summary>Reads one WebSocket message, and returns its status if it is a close frame.</summary>
     public async Task<WebSocketCloseStatus?> ReceiveCloseAsync() => (await _socket.ReceiveAsync(new ArraySegment<byte>(_buffer), _limit.Token)).CloseStatus;
 
+    /// <summary>Returns the text that arrives until the connection ends.</summary>
+    public async Task<string> ReadToEndAsync()
+    {
+        var text = new StringBuilder();
+        try
+        {
+            while (await _socket.ReceiveAsync(_buffer.AsMemory(), _limit.Token) is { MessageType: not WebSocketMessageType.Close } part)
+                text.Append(Encoding.UTF8.GetString(_buffer, 0, part.Count));
+            await _socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, _limit.Token);
+        }
+        catch (WebSocketException)
+        {
+            // The server has ended the connection without waiting for the close handshake.
+        }
+
+        return text.ToString();
+    }
+
     /// <summary>Calls a hub method that returns a string.</summary>
     public async Task<string> CallAsync(string target, params object[] arguments)
     {
