@@ -38,10 +38,10 @@ internal static partial class CommandLineReference
         string[] blocks =
         [
             Introduction.ReplaceLineEndings("\n"),
-            Table(["Command", "Purpose"], commands.Select(path => new[] { $"[`{Name(path)}`](#{Name(path).Replace(' ', '-')})", Prose(path[^1].Description?.Split(". ")[0].TrimEnd('.')) })),
+            string.Join('\n', commands.Where(path => path.Length == 2).Select(Summary)),
             "## Connection options",
             "The commands that connect to a manager share these options.",
-            OptionTable(Shared),
+            string.Join('\n', Shared.Select(Item)),
             .. commands.SelectMany(Section),
         ];
         return string.Join("\n\n", blocks) + "\n";
@@ -71,10 +71,8 @@ internal static partial class CommandLineReference
         yield return $"{new string('#', path.Length)} {Name(path)}";
         yield return Prose(path[^1].Description);
         yield return $"```text\n{Usage(path, options)}\n```";
-        if (arguments.Count > 0)
-            yield return Table(["Argument", "Default", "Description"], arguments.Select(argument => new[] { $"`{argument.Name}`", Default(argument), Prose(argument.Description) }));
-        if (own.Count > 0)
-            yield return OptionTable(own);
+        if (arguments.Count + own.Count > 0)
+            yield return string.Join('\n', arguments.Select(Item).Concat(own.Select(Item)));
         if (shared.Count > 0)
         {
             var missing = Shared.Except(shared).Select(option => $"`{option.Name}`").ToList();
@@ -101,20 +99,18 @@ internal static partial class CommandLineReference
 
     private static string Value(Option option) => option.ValueType == typeof(bool) ? "" : $" <{option.HelpName ?? option.Name.TrimStart('-')}>";
 
-    private static string OptionTable(IEnumerable<Option> options) => Table(
-        ["Option", "Default", "Description"],
-        options.Select(option => new[]
-        {
-            string.Join(", ", option.Aliases.Order(StringComparer.Ordinal).Append(option.Name + Value(option)).Select(name => $"`{name}`")),
-            Default(option),
-            Prose(option.Description),
-        }));
+    private static string Summary(Command[] path) => $"- [`{Name(path)}`](#{Name(path)}): {Prose(path[^1].Description?.Split(". ")[0].TrimEnd('.'))}.";
 
-    private static string Default(Argument argument) => IsRequired(argument) ? "required" : argument.HasDefaultValue ? Code(argument.GetDefaultValue()) : "";
+    private static string Item(Argument argument) => Item([argument.Name], argument.Description, argument.HasDefaultValue ? argument.GetDefaultValue() : null);
 
     // The default secret comes from the environment, so it must not be evaluated. Its description names the variable.
-    private static string Default(Option option) =>
-        option.Required ? "required" : option.HasDefaultValue && option.ValueType != typeof(SharedSecret) ? Code(option.GetDefaultValue()) : "";
+    private static string Item(Option option) => Item(
+        option.Aliases.Order(StringComparer.Ordinal).Append(option.Name + Value(option)),
+        option.Description,
+        option.HasDefaultValue && option.ValueType != typeof(SharedSecret) ? option.GetDefaultValue() : null);
+
+    private static string Item(IEnumerable<string> names, string? description, object? defaultValue) =>
+        $"- {Code(names)}: {Prose(description)}{(Code(defaultValue) is { Length: > 0 } code ? $" Default: {code}." : "")}";
 
     private static string Code(object? value) => value switch
     {
@@ -126,11 +122,6 @@ internal static partial class CommandLineReference
     /// <summary>Formats the quoted commands, options and variables of a help text as code.</summary>
     private static string Prose(string? description) =>
         CodeWords().Replace(description ?? "", "`${code}`").Replace("<", "&lt;", StringComparison.Ordinal);
-
-    private static string Table(string[] header, IEnumerable<string[]> rows) => string.Join('\n', rows
-        .Prepend([.. header.Select(_ => "---")])
-        .Prepend(header)
-        .Select(cells => $"| {string.Join(" | ", cells.Select(cell => cell.Replace("|", "\\|", StringComparison.Ordinal)))} |"));
 
     [GeneratedRegex(@"(?<!\w)'(?<code>[^']+)'(?!\w)|(?<code>--[a-z][a-z-]*|CLUSTERACTORS_\w+)")]
     private static partial Regex CodeWords();
