@@ -67,7 +67,7 @@ workers:
   publicAddress: ""
   # How long a stopping pod may take to move its data away. The shutdown itself gets 45 seconds more.
   preStopSeconds: 600
-  # To change the size later, see docs/operate/kubernetes-data.md.
+  # To change the size later, see docs/operate/kubernetes.md.
   storage:
     size: 10Gi
     className: ""

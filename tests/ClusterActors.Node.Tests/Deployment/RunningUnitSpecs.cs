@@ -65,8 +65,8 @@ public sealed class RunningUnitSpecs
         await machine.ShowsAsync("journalctl -b -u clusteractors -p err", "many");
     }
 
-    /// <summary>The first block of commands in the manual's page, without the one that follows the log.</summary>
+    /// <summary>The commands that the manual gives for systemd, without the one that follows the log.</summary>
     private static string CommandsOfManual() => string.Join('\n', Regex
-        .Match(File.ReadAllText(Path.Combine(NodeProcess.Root, "docs", "operate", "service.md")), "```sh\n(.*?)```", RegexOptions.Singleline).Groups[1].Value
-        .Split('\n').Where(line => !line.StartsWith("journalctl", StringComparison.Ordinal)));
+        .Match(File.ReadAllText(Path.Combine(NodeProcess.Root, "docs", "operate", "service.md")), "## systemd\n.*?```sh\n(.*?)```", RegexOptions.Singleline)
+        .Groups[1].Value.Split('\n').Where(line => !line.StartsWith("journalctl", StringComparison.Ordinal)));
 }

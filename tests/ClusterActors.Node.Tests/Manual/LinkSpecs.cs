@@ -16,7 +16,7 @@ public sealed partial class LinkSpecs
     }
 
     [Theory]
-    [InlineData("reference/tokens.md#make-a-test-token", false)]
+    [InlineData("develop/authentication.md#make-a-test-token", false)]
     [InlineData("#the-data-handler", false)]
     [InlineData("../src", false)]
     [InlineData("https://example.com/missing.md", false)]
@@ -27,6 +27,29 @@ public sealed partial class LinkSpecs
     [InlineData("../..", true)]
     public void The_check_finds_broken_links(string link, bool isBroken) =>
         Assert.Equal(isBroken, BrokenLinks(new ManualPage("docs/page.md", $"# The `data` handler\n\n[text]({link})")).Any());
+
+    [Fact]
+    public void The_index_and_the_navigation_of_the_site_list_every_page()
+    {
+        var pages = ManualPage.InDocs.Select(page => page.Path["docs/".Length..]).Where(path => path != "README.md").ToList();
+        var navigation = File.ReadLines(Path.Combine(NodeProcess.Root, "docs", "toc.yml"))
+            .Select(line => line.Split("href: ")).Where(parts => parts.Length == 2).Select(parts => parts[1]).ToList();
+
+        Assert.Empty(pages.Except(ManualPage.At("docs/README.md").Links));
+        Assert.Empty(pages.Except(navigation));
+        Assert.Empty(BrokenLinks(Linking(navigation)));
+    }
+
+    [Fact]
+    public void Every_redirect_leads_from_a_removed_page_to_an_existing_one()
+    {
+        var redirects = File.ReadLines(Path.Combine(NodeProcess.Root, "site", "redirects.txt"))
+            .Where(line => !line.StartsWith('#')).Select(line => line.Split(' ')).ToList();
+
+        Assert.NotEmpty(redirects);
+        Assert.DoesNotContain(redirects, redirect => File.Exists(Path.Combine(NodeProcess.Root, "docs", redirect[0])));
+        Assert.Empty(BrokenLinks(Linking(redirects.Select(redirect => redirect[1]))));
+    }
 
     [Fact]
     public void Every_test_that_is_named_for_a_guarantee_exists()
@@ -43,6 +66,8 @@ public sealed partial class LinkSpecs
         Assert.NotEmpty(named);
         Assert.True(missing.Count == 0, $"Missing tests:\n{string.Join('\n', missing)}");
     }
+
+    private static ManualPage Linking(IEnumerable<string> targets) => new("docs/page.md", string.Join('\n', targets.Select(target => $"[text]({target})")));
 
     private static IEnumerable<string> BrokenLinks(ManualPage page) =>
         page.Links.Where(link => !Scheme().IsMatch(link) && !Resolves(page, Uri.UnescapeDataString(link).Split('#', 2)));

@@ -40,7 +40,13 @@ internal sealed class ManualPage(string path, string text)
         .Select(file => new ManualPage(System.IO.Path.GetRelativePath(NodeProcess.Root, file).Replace('\\', '/'), File.ReadAllText(file))),
     ];
 
+    /// <summary>The pages in the folder <c>docs</c>.</summary>
+    public static IEnumerable<ManualPage> InDocs => All.Where(page => page.Path.StartsWith("docs/", StringComparison.Ordinal));
+
     public string Path => path;
+
+    /// <summary>The number of its words as <c>wc -w</c> counts them, including code and markup.</summary>
+    public int Words => text.Split(default(char[]), StringSplitOptions.RemoveEmptyEntries).Length;
 
     /// <summary>The targets of its links and images.</summary>
     public IEnumerable<string> Links => _document.Descendants<LinkInline>().Select(link => link.Url ?? "");

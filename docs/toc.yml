@@ -1,0 +1,135 @@
+# The navigation of the site. README.md lists the same pages for readers of the repository.
+- name: Contents
+  href: README.md
+- name: Start
+  items:
+    - name: Overview
+      href: start/overview.md
+    - name: Tutorial
+      href: start/tutorial.md
+    - name: News
+      href: news.md
+- name: Web applications
+  items:
+    - name: ASP.NET Core
+      href: develop/aspnet-core.md
+    - name: Hubs
+      href: develop/hubs.md
+    - name: Storing data
+      href: develop/fleet-store.md
+    - name: Health, keys, cache and telemetry
+      href: develop/platform.md
+    - name: Push from a backend
+      href: develop/push.md
+    - name: Run, debug and test
+      href: develop/testing.md
+    - name: Packages and samples
+      href: develop/packages.md
+- name: Rooms
+  items:
+    - name: Rooms
+      href: develop/rooms.md
+    - name: Subscribers
+      href: develop/subscribers.md
+    - name: Alarms, timers and one-way calls
+      href: develop/alarms.md
+    - name: State and releases
+      href: develop/room-state.md
+- name: Without Kestrel
+  items:
+    - name: Hubs on the own transport
+      href: develop/own-transport.md
+    - name: Handlers
+      href: develop/handlers.md
+    - name: Hosting
+      href: develop/hosting.md
+    - name: Groups
+      href: develop/groups.md
+    - name: Authentication
+      href: develop/authentication.md
+    - name: Clients
+      href: develop/clients.md
+    - name: Local stores
+      href: develop/data.md
+- name: Deploy
+  items:
+    - name: Three machines
+      href: operate/three-machines.md
+    - name: PostgreSQL
+      href: operate/postgresql.md
+    - name: Proxies and TLS
+      href: operate/proxies.md
+    - name: Install the program
+      href: operate/service.md
+    - name: Kubernetes
+      href: operate/kubernetes.md
+    - name: Configure
+      href: operate/configure.md
+    - name: Secure
+      href: operate/secure.md
+- name: Operate
+  items:
+    - name: Monitor
+      href: operate/monitor.md
+    - name: Dashboard
+      href: operate/dashboard.md
+    - name: Rooms
+      href: operate/rooms.md
+    - name: Scale and drain
+      href: operate/scale.md
+    - name: Leadership
+      href: operate/leadership.md
+    - name: Upgrade
+      href: operate/upgrade.md
+    - name: Back up
+      href: operate/backup.md
+    - name: Recover
+      href: operate/recover.md
+- name: Concepts
+  items:
+    - name: Architecture
+      href: concepts/architecture.md
+    - name: Failures and guarantees
+      href: concepts/failures.md
+    - name: Replication
+      href: concepts/replication.md
+    - name: Glossary
+      href: concepts/glossary.md
+    - name: CshBBrain
+      href: start/duties.md
+- name: Reference
+  items:
+    - name: Settings
+      href: reference/settings.md
+    - name: Command line
+      href: reference/command-line.md
+    - name: HTTP API
+      href: reference/http-api.md
+    - name: Errors and troubleshooting
+      href: reference/errors.md
+    - name: Limits
+      href: reference/limits.md
+    - name: Metrics
+      href: reference/metrics.md
+    - name: Alerts
+      href: reference/alerts.md
+    - name: Benchmarks
+      href: reference/benchmarks.md
+    - name: Wire protocol
+      href: ../src/ClusterActors.Protocol/PROTOCOL.md
+- name: Contribute
+  items:
+    - name: Contributing
+      href: ../CONTRIBUTING.md
+    - name: Source map
+      href: contribute/source-map.md
+    - name: Internals
+      href: contribute/internals.md
+    - name: Leadership rules
+      href: contribute/leadership-rules.md
+    - name: Replication rules
+      href: contribute/replication-rules.md
+    - name: Tests
+      href: contribute/guarantee-tests.md
+    - name: Running the benchmarks
+      href: contribute/benchmarking.md
