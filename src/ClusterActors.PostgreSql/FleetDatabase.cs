@@ -28,6 +28,9 @@ internal sealed class FleetDatabase : IDisposable
         Data.Sibling = Control;
     }
 
+    /// <summary>The script that creates the fleet's tables, including those of the rooms.</summary>
+    public static SchemaScript Script { get; } = new(typeof(FleetDatabase).Assembly);
+
     /// <summary>The fleet's schema, quoted as an identifier.</summary>
     public string Schema { get; }
 
@@ -43,7 +46,7 @@ internal sealed class FleetDatabase : IDisposable
     public Task OpenAsync(CancellationToken cancellation)
     {
         if (Volatile.Read(ref _opened) is var last && last?.Value is null or { IsCompleted: true, IsCompletedSuccessfully: false })
-            Interlocked.CompareExchange(ref _opened, new(() => FleetSchema.CreateAsync(Data, _name, Schema)), last);
+            Interlocked.CompareExchange(ref _opened, new(CreateAsync), last);
         return Volatile.Read(ref _opened)!.Value.WaitAsync(cancellation);
     }
 
@@ -53,4 +56,17 @@ internal sealed class FleetDatabase : IDisposable
         Control.Dispose();
         Data.Hosts.Dispose();
     }
+
+    private async Task CreateAsync()
+    {
+        await StoreFunction.BindAsync(Data, _name).ConfigureAwait(false);
+        Data.Hosts.LeaveTraces();
+        await using var connection = await Data.OpenConnectionAsync().ConfigureAwait(false);
+        await Script.CreateMissingAsync(connection, Schema, ExplainDenial).ConfigureAwait(false);
+        await StoreFunction.UpgradeAsync(connection, Schema).ConfigureAwait(false);
+    }
+
+    private string ExplainDenial(string? missing) =>
+        $"The schema {Schema} {(missing is null ? "does not exist" : $"lacks {missing}")}, and this role may not create that. "
+        + "Run schema.sql from the package ClusterActors.PostgreSql as its first lines describe.";
 }

@@ -159,23 +159,4 @@ END $$;
 COMMENT ON FUNCTION clusteractors_store_write IS 'revision 2';
 
 -- Rooms. These are the tables of the package ClusterActors.Rooms.PostgreSql.
-CREATE TABLE IF NOT EXISTS clusteractors_rooms (
-    type text COLLATE "C" NOT NULL,
-    id text COLLATE "C" NOT NULL,
-    version bigint NOT NULL,
-    record json NOT NULL,
-    expires_at timestamptz,
-    PRIMARY KEY (type, id));
-
-CREATE INDEX IF NOT EXISTS clusteractors_rooms_expiry ON clusteractors_rooms (expires_at) WHERE expires_at IS NOT NULL;
-
-CREATE TABLE IF NOT EXISTS clusteractors_room_alarms (
-    shard integer NOT NULL,
-    due bigint NOT NULL,
-    token bigint NOT NULL,
-    type text NOT NULL,
-    id text NOT NULL,
-    PRIMARY KEY (shard, due, token));
-
--- Workers read this comment. It keeps a fleet whose search path begins with another schema out of these tables.
-COMMENT ON TABLE clusteractors_rooms IS 'ClusterActors rooms of this schema only';
+\ir ../ClusterActors.Rooms.PostgreSql/schema.sql

@@ -10,7 +10,7 @@ namespace ClusterActors.Rooms;
 public static class PostgreSqlRoomServices
 {
     /// <summary>The SQL that creates the tables in the current schema, for your migrations. The package has it as <c>schema.sql</c> too.</summary>
-    public static string SchemaSql => RoomTables.Script;
+    public static string SchemaSql => RoomTables.Script.Text;
 
     /// <summary>Stores rooms in a PostgreSQL database. The tables are created on first use, in the first schema of the search path.</summary>
     /// <param name="services">The host's services.</param>

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 
@@ -21,13 +20,10 @@ internal sealed class RoomTables(string schema)
         ORDER BY position
         """;
 
-    // IF NOT EXISTS alone fails when two sessions create a table concurrently. The number is "ClActRms" in ASCII.
-    public const string Lock = "SELECT pg_advisory_xact_lock(4858329993435049331)";
-
     private const string IsCurrent = "(expires_at IS NULL OR expires_at > now())";
 
     /// <summary>The script that creates the tables in the current schema.</summary>
-    public static string Script { get; } = ReadScript(typeof(RoomTables).Assembly);
+    public static SchemaScript Script { get; } = new(typeof(RoomTables).Assembly);
 
     public string Read { get; } = $"SELECT record, version FROM {schema}.clusteractors_rooms WHERE type = $1 AND id = $2 AND {IsCurrent}";
 
@@ -92,15 +88,8 @@ internal sealed class RoomTables(string schema)
         }
 
         if (!first.HasTables)
-            await CreateAsync(connection, first).ConfigureAwait(false);
+            await Script.CreateMissingAsync(connection, first.Name, _ => ExplainDenial(first)).ConfigureAwait(false);
         return new RoomTables(first.Name);
-    }
-
-    /// <summary>Reads the <c>schema.sql</c> of a package.</summary>
-    public static string ReadScript(Assembly package)
-    {
-        using var reader = new StreamReader(package.GetManifestResourceStream("ClusterActors.schema.sql")!);
-        return reader.ReadToEnd();
     }
 
     private static async Task<List<Schema>> FindAsync(NpgsqlConnection connection, string? named)
@@ -113,20 +102,9 @@ internal sealed class RoomTables(string schema)
         return schemas;
     }
 
-    private static async Task CreateAsync(NpgsqlConnection connection, Schema schema)
-    {
-        if (!schema.MayCreate)
-        {
-            throw new InvalidOperationException(
-                $"The schema {schema.Name} has no tables for rooms, and the role {schema.Role} may not create them. Run schema.sql from the package "
-                + "ClusterActors.Rooms.PostgreSql there, and grant the role SELECT, INSERT, UPDATE and DELETE on both tables.");
-        }
-
-        await using var transaction = await connection.BeginTransactionAsync().ConfigureAwait(false);
-        await using var create = new NpgsqlCommand($"{Lock}; SET LOCAL search_path = {schema.Name}; {Script}", connection, transaction);
-        await create.ExecuteNonQueryAsync().ConfigureAwait(false);
-        await transaction.CommitAsync().ConfigureAwait(false);
-    }
+    private static string ExplainDenial(Schema schema) =>
+        $"The schema {schema.Name} has no tables for rooms, and the role {schema.Role} may not create them. Run schema.sql from the package "
+        + "ClusterActors.Rooms.PostgreSql there, and grant the role SELECT, INSERT, UPDATE and DELETE on both tables.";
 
     /// <param name="Name">The name, quoted as an identifier.</param>
     /// <param name="Role">The current role.</param>

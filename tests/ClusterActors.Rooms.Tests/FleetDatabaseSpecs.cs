@@ -49,6 +49,13 @@ public sealed class FleetDatabaseSpecs(PostgreSqlServer server) : IClassFixture<
         Assert.Contains(PostgreSqlRoomServices.SchemaSql[PostgreSqlRoomServices.SchemaSql.IndexOf("CREATE TABLE", StringComparison.Ordinal)..], PostgreSqlServices.SchemaSql, StringComparison.Ordinal);
 
     [Fact]
+    public void The_script_keeps_its_backslashes_and_includes_no_file()
+    {
+        Assert.Contains(@"'^[ \t-\r]*[+-]?0*[0-9]{1,19}[ \t-\r]*$'", PostgreSqlServices.SchemaSql, StringComparison.Ordinal);
+        Assert.DoesNotContain(@"\ir ", PostgreSqlServices.SchemaSql, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_connection_string_is_in_no_summary()
     {
         var settings = ConfigurationLoader.Load(null, ["clustersSwitch=0", $"postgreSql.connectionString={Secret}"]).Settings;
