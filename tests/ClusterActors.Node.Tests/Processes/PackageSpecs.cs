@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Reflection.PortableExecutable;
+using System.Xml.Linq;
 using ClusterActors.Node.Tests.Manual;
 
 namespace ClusterActors.Node.Tests.Processes;
@@ -20,7 +21,7 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
 
         public async Task InitializeAsync()
         {
-            await DotnetAsync(NodeProcess.Root, "pack", "-o", Within("packages"), "--artifacts-path", Within("build"));
+            await DotnetAsync(NodeProcess.Root, "pack", "-o", Within("packages"), "--artifacts-path", Within("build"), Tools.WithCompilerServer);
             await File.WriteAllTextAsync(Within("nuget.config"), """
                 <configuration>
                   <config><add key="globalPackagesFolder" value="cache" /></config>
@@ -143,6 +144,26 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
     }
 
     [Fact]
+    public void A_package_depends_only_on_packages_that_are_packed_with_it()
+    {
+        var files = Directory.GetFiles(_packages.Within("packages"), "*.nupkg");
+        var manifests = files.Select(file => XDocument.Parse(Read(file, ".nuspec")).Descendants().ToLookup(element => element.Name.LocalName)).ToList();
+        var needed = manifests.SelectMany(manifest => manifest["dependency"]).Select(dependency => dependency.Attribute("id")!.Value);
+
+        Assert.Subset(
+            manifests.Select(manifest => manifest["id"].Single().Value).ToHashSet(),
+            needed.Where(id => id.StartsWith("ClusterActors.", StringComparison.Ordinal)).ToHashSet());
+    }
+
+    [Fact]
+    public void The_package_for_PostgreSQL_has_the_complete_script()
+    {
+        var package = Assert.Single(Directory.GetFiles(_packages.Within("packages"), "ClusterActors.PostgreSql.*.nupkg"));
+
+        Assert.Equal(PostgreSqlServices.SchemaSql, Read(package, "schema.sql"));
+    }
+
+    [Fact]
     public async Task The_tool_is_precompiled_for_this_platform_and_portable_for_all_others()
     {
         await DotnetAsync("tool", "install", "ClusterActors.Node", "--tool-path", _packages.Within("precompiled"));
@@ -204,6 +225,13 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
         await using var browser = Browser.Start();
         using var tab = await browser.OpenAsync(new Uri(Path.Combine(folder, "page.html")).ToString());
         await tab.HoldsAsync("document.title === 'hello'");
+    }
+
+    private static string Read(string package, string ending)
+    {
+        using var archive = ZipFile.OpenRead(package);
+        using var reader = new StreamReader(archive.Entries.Single(entry => entry.FullName.EndsWith(ending, StringComparison.Ordinal)).Open());
+        return reader.ReadToEnd();
     }
 
     private Task<string> DotnetAsync(params string[] arguments) => Packages.DotnetAsync(_packages.Root, arguments);

@@ -52,7 +52,7 @@ public sealed class SourceSpecs : IDisposable
         await DotnetAsync("new", "sln", "-n", "Shop");
         await DotnetAsync("add", "Shop", "reference", Path.Combine(source, "src", project));
         await DotnetAsync("sln", "add", "Shop", Path.Combine(source, "src", project));
-        await DotnetAsync(["build", "-warnaserror", .. options]);
+        await DotnetAsync(["build", "-warnaserror", Tools.WithCompilerServer, .. options]);
 
         Assert.True(File.Exists(Path.Combine(_folder.Path, $"My Shop/Shop/bin/Debug/net10.0/{project}.dll")));
     }

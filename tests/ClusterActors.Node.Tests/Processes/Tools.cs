@@ -6,6 +6,9 @@ namespace ClusterActors.Node.Tests.Processes;
 /// <summary>Programs of the system that some tests need.</summary>
 public static class Tools
 {
+    /// <summary>Lets a build of many projects use the compiler server, because a new compiler process per project takes seconds to warm up.</summary>
+    public const string WithCompilerServer = "-p:UseSharedCompilation=true";
+
     /// <summary>Whether a program is on the path.</summary>
     public static bool Has(string program) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Any(folder => File.Exists(Path.Combine(folder, program)));
