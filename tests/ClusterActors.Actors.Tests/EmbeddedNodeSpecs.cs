@@ -92,6 +92,7 @@ public sealed class EmbeddedNodeSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_node_with_any_actor_system_name_joins_the_cluster_and_logs_membership_to_the_same_log()
     {
         await using var node = await TestNode.StartAsync("akkaMember = on");

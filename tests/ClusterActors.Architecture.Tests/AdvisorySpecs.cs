@@ -43,6 +43,7 @@ public sealed class AdvisorySpecs : IDisposable
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("one.csproj")]
     [InlineData("one.slnx", "-warnaserror")]
     public async Task An_advisory_for_a_package_is_a_warning_and_breaks_no_build(params string[] arguments)

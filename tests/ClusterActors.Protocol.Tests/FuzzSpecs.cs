@@ -17,6 +17,7 @@ namespace ClusterActors.Protocol.Tests;
 /// Environment variable CLUSTERACTORS_FUZZ_SECONDS sets how long each run takes; the rounds themselves follow fixed seeds.
 /// </summary>
 [Collection(nameof(AloneCollection))]
+[Trait("Category", "Slow")]
 public class FuzzSpecs
 {
     private const double DefaultSeconds = 3;

@@ -114,6 +114,7 @@ public class KestrelSpecs(WebFleet fleet)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_member_that_stops_reading_is_closed_and_the_others_get_every_message()
     {
         await using var reader = await fleet.ConnectAsync(0);

@@ -193,6 +193,7 @@ public static class AkkaClusterSpecs
     public class AWorkerThatStaysOut
     {
         [Fact]
+        [Trait("Category", "Slow")]
         public async Task A_worker_with_akkaMember_off_is_tracked_and_allocated_through_its_link()
         {
             await using var fleet = new AkkaFleet("m", "w1");

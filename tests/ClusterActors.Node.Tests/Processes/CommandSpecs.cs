@@ -230,6 +230,7 @@ public static class CommandSpecs
     public sealed class AServerThatIsUnknownPausedOrGone(ManagerAndWorker servers) : IClassFixture<ManagerAndWorker>
     {
         [Fact]
+        [Trait("Category", "Slow")]
         public async Task A_command_to_an_unknown_paused_or_killed_worker_fails_with_the_matching_code()
         {
             await servers.CallAsync(1, FailureCode.UnknownNode, "command", "nobody", "add-workers", "1");

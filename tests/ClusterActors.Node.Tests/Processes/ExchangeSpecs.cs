@@ -13,6 +13,7 @@ public static class ExchangeSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public static async Task A_handler_and_the_exchange_command_send_requests_from_one_worker_to_another()
     {
         await using var manager = await NodeProcess.RunManagerAsync();

@@ -2,7 +2,7 @@ using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Processes;
 
-/// <summary>The samples are built with everything else, and do what they say.</summary>
+/// <summary>The samples do what they say.</summary>
 public static class SampleSpecs
 {
     // It runs without ASP.NET Core, whose parts are not beside these tests, so it is started where it was built.
@@ -10,6 +10,7 @@ public static class SampleSpecs
         Path.Combine(NodeProcess.Root, "samples/Sketch/bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name, "net10.0/Sketch.dll");
 
     [Fact]
+    [Trait("Category", "Slow")]
     public static async Task The_Notes_sample_hosts_its_own_node_and_stores_notes()
     {
         var port = FreePort.Next();
@@ -32,6 +33,7 @@ public static class SampleSpecs
     }
 
     [SkippableFact]
+    [Trait("Category", "Slow")]
     public static async Task The_Sketch_sample_works_for_players_on_two_workers()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");

@@ -7,6 +7,7 @@ public sealed class ShippedConfigurationSpecs(ShippedConfigurationSpecs.Fixture 
         [.. Directory.GetFiles(Path.Combine(NodeProcess.Root, "hocon"), "*.hocon").Select(file => Path.GetFileName(file)).Order()];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Files))]
     public async Task Every_shipped_configuration_starts_a_node(string file)
     {

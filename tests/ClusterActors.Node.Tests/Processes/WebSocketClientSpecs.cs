@@ -55,6 +55,7 @@ public class WebSocketClientSpecs
     }
 
     [SkippableFact]
+    [Trait("Category", "Slow")]
     public async Task A_browser_asks_the_manager_and_is_served_by_the_worker_it_is_sent_to()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");

@@ -309,6 +309,7 @@ public sealed class EntryStoreSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Concurrent_reads_fail_with_ObjectDisposedException_when_the_store_is_closed()
     {
         _store.Apply([.. Enumerable.Range(0, 1000).Select(n => $"key-{n}={n}")]);

@@ -181,6 +181,7 @@ public class SharedLogCrashSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void After_any_crash_the_stores_are_as_they_were_at_one_moment_since_the_last_sync()
     {
         for (var seed = 0; seed < Seeds; seed++)

@@ -6,8 +6,18 @@ using ClusterActors.Web.Tests.Harness;
 
 namespace ClusterActors.Web.Tests.Api;
 
-public sealed class ApiSpecs
+public sealed class ApiSpecs(ApiSpecs.SharedNode shared) : IClassFixture<ApiSpecs.SharedNode>
 {
+    /// <summary>One node for the requests that change nothing, because a node needs two seconds to become the leader.</summary>
+    public sealed class SharedNode : IAsyncLifetime
+    {
+        internal WebNode Node { get; private set; } = null!;
+
+        public async Task InitializeAsync() => await ReadyAsync(Node = await WebNode.StartAsync());
+
+        public Task DisposeAsync() => Node?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+    }
+
     [Fact]
     public async Task API_commands_are_executed_audited_and_return_their_console_command_line()
     {
@@ -48,10 +58,7 @@ public sealed class ApiSpecs
     [InlineData("/api/v1/dances", "{}", 404, "unknown-action", "There is no POST /api/v1/dances here")]
     public async Task An_invalid_request_returns_its_status_code_and_a_problem_detail(string path, string json, int status, string code, string beginning)
     {
-        await using var node = await WebNode.StartAsync();
-        await ReadyAsync(node);
-
-        using var response = await node.SendAsync("POST", path, json);
+        using var response = await shared.Node.SendAsync("POST", path, json);
 
         var problem = JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement;
         Assert.Equal((status, code), ((int)response.StatusCode, problem.GetProperty("code").GetString()));

@@ -54,6 +54,7 @@ public sealed class DataProtectionSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task An_instance_without_its_fleet_is_unhealthy_and_creates_no_key_until_the_others_start()
     {
         var settings = WebApp.Fleet(3);

@@ -14,6 +14,7 @@ public sealed class LossSpecs
     private const string Refuse = "backup.whenShort=refuse";
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Acknowledged_writes_survive_the_loss_of_a_worker_and_its_disk()
     {
         await using var fleet = new DataFleet(2, 4, null, Refuse);

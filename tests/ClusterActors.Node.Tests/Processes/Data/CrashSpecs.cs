@@ -45,6 +45,7 @@ public sealed class CrashSpecs : IDisposable
             "connection.maxMessageBytes=1100000");
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Another_client_reads_a_write_that_was_acknowledged_just_before_the_kill()
     {
         await using var server = new DataServer(_folder.Path);
