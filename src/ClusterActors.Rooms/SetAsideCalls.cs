@@ -9,6 +9,9 @@ internal static class SetAsideCalls
 {
     private const int MaxJsonLength = 256;
 
+    /// <summary>Returns as much of a value's JSON as operators see in a list.</summary>
+    public static string StartOf(string json) => string.Concat(json.EnumerateRunes().Take(MaxJsonLength));
+
     public static RoomCalls Describe(RoomRelations relations)
     {
         var calls = relations.Outgoing.Where(call => !call.IsEnd).ToLookup(call => call.IsSetAside);
@@ -20,7 +23,7 @@ internal static class SetAsideCalls
                 call.Type,
                 call.Id,
                 call.Call,
-                string.Concat(Encoding.UTF8.GetString(call.Json).EnumerateRunes().Take(MaxJsonLength)),
+                StartOf(Encoding.UTF8.GetString(call.Json)),
                 call.Failures,
                 call.IsSetAside ? call.Key : null,
                 call.RetryAt == 0 ? null : call.RetryAt,

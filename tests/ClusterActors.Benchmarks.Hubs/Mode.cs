@@ -19,5 +19,8 @@ internal sealed record Mode(string Name, double Call, double Memory, Func<int, i
         _ => 0.6,
     });
 
+    /// <summary>An application with a room, for <see cref="LiveScenarios"/>.</summary>
+    public static readonly Mode Live = Application with { Name = "live" };
+
     public static readonly Mode[] All = [Application, Worker];
 }

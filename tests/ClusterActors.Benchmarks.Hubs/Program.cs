@@ -1,14 +1,18 @@
 using ClusterActors;
 using ClusterActors.Benchmarks.Hubs;
+using ClusterActors.Rooms;
 using Microsoft.Extensions.DependencyInjection;
 
 // usage: [application] [worker] [calls] [memory] [stream] [pairs] [crowds] [join] [stall]      (no mode or no part named: all)
+//        live
 var server = args switch
 {
     ["serve-worker", var port, .. var settings] => Server.RunWorkerAsync(port, settings),
-    ["serve-application", var port, .. var settings] => Server.RunKestrelAsync(port, settings, signalR => signalR.AddClusterActors()),
-    ["serve-kestrel", var port, var redis] => Server.RunKestrelAsync(port, [], signalR => signalR.AddStackExchangeRedis($"127.0.0.1:{redis}")),
-    ["serve-kestrel", var port] => Server.RunKestrelAsync(port, [], _ => { }),
+    ["serve-application", var port, .. var settings] => Server.RunKestrelAsync<BenchHub>(port, settings, signalR => signalR.AddClusterActors()),
+    ["serve-live", var port, .. var settings] =>
+        Server.RunKestrelAsync<LiveHub>(port, settings, signalR => signalR.AddClusterActors().Services.AddRoom<BoardRoom>()),
+    ["serve-kestrel", var port, var redis] => Server.RunKestrelAsync<BenchHub>(port, [], signalR => signalR.AddStackExchangeRedis($"127.0.0.1:{redis}")),
+    ["serve-kestrel", var port] => Server.RunKestrelAsync<BenchHub>(port, [], _ => { }),
     _ => null,
 };
 if (server is not null)
@@ -28,14 +32,22 @@ if (server is not null)
     ("stall", 2, run => run.StalledMemberAsync()),
 ];
 string[] names = [.. Mode.All.Select(mode => mode.Name), .. parts.Select(part => part.Name)];
-if (args.Except(names).FirstOrDefault() is { } unknown)
+if (args is not ["live"] && args.Except(names).FirstOrDefault() is { } unknown)
 {
-    Console.Error.WriteLine($"unknown part {unknown}; allowed are {string.Join(' ', names)}");
+    Console.Error.WriteLine($"unknown part {unknown}; allowed are {string.Join(' ', names)}, or live alone");
     return 2;
 }
 
 try
 {
+    if (args is ["live"])
+    {
+        using Servers watched = Servers.Fleet(Mode.Live, 2), publishing = Servers.Fleet(Mode.Live, 2);
+        await Task.WhenAll(watched.ReadyAsync(), publishing.ReadyAsync());
+        await new LiveScenarios(new Scenarios(Mode.Live, watched, publishing), watched).RunAsync();
+        return 0;
+    }
+
     foreach (var mode in Chosen(Mode.All, mode => mode.Name))
     {
         foreach (var setUp in Chosen(parts, part => part.Name).GroupBy(part => part.Servers))

@@ -16,7 +16,7 @@ internal sealed class Scenarios(Mode mode, Servers fleet, Servers peer)
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(250);
     private static readonly string Text = new('x', 100);
 
-    private string PeerName => peer.Ports.Count == 1 ? "Kestrel" : "Kestrel + Redis";
+    private string PeerName => mode == Mode.Live ? "Publish" : peer.Ports.Count == 1 ? "Kestrel" : "Kestrel + Redis";
 
     /// <summary>Each of 64 clients sends <paramref name="depth"/> calls together, and waits for their results.</summary>
     public Task CallsAsync(int depth) => CompareCpuAsync($"CPU per call, depth {depth}", mode.Call, depth, async servers =>
@@ -138,13 +138,13 @@ internal sealed class Scenarios(Mode mode, Servers fleet, Servers peer)
         }
     }
 
-    private static int Setting(string name, int fallback) => int.TryParse(Environment.GetEnvironmentVariable(name), out var value) ? value : fallback;
+    public static int Setting(string name, int fallback) => int.TryParse(Environment.GetEnvironmentVariable(name), out var value) ? value : fallback;
 
     private static byte[] Repeat(byte[] message, int times) => [.. Enumerable.Repeat(message, times).SelectMany(bytes => bytes)];
 
-    private static double Median(List<double> values) => values.Order().ElementAt(values.Count / 2);
+    public static double Median(List<double> values) => values.Order().ElementAt(values.Count / 2);
 
-    private void Report(string measured, string result, string goal, bool isMet) => Console.WriteLine($"{mode.Name}: {measured}|{result}|{goal}|{(isMet ? "met" : "missed")}");
+    public void Report(string measured, string result, string goal, bool isMet) => Console.WriteLine($"{mode.Name}: {measured}|{result}|{goal}|{(isMet ? "met" : "missed")}");
 
     /// <returns>The CPU microseconds of the servers, and the operations that the clients have completed.</returns>
     private static async Task<(double Cpu, long Count)> RunSliceAsync(Servers servers, Func<ValueTask>[] loops)
@@ -160,7 +160,7 @@ internal sealed class Scenarios(Mode mode, Servers fleet, Servers peer)
         return (servers.Cpu - before, counts.Sum());
     }
 
-    private async Task CompareCpuAsync(string what, double goal, int depth, Func<Servers, Task<(HubClients Clients, Func<ValueTask>[] Loops)>> prepare)
+    public async Task CompareCpuAsync(string what, double goal, int depth, Func<Servers, Task<(HubClients Clients, Func<ValueTask>[] Loops)>> prepare)
     {
         var (ours, theirs) = (await prepare(fleet), await prepare(peer));
         using HubClients ourClients = ours.Clients, theirClients = theirs.Clients;

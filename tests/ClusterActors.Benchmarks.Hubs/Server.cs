@@ -21,19 +21,20 @@ internal static class Server
         return builder.Build().RunAsync();
     }
 
-    public static Task RunKestrelAsync(string port, string[] settings, Action<ISignalRServerBuilder> addBackplane)
+    public static Task RunKestrelAsync<THub>(string port, string[] settings, Action<ISignalRServerBuilder> addBackplane)
+        where THub : Hub
     {
         var builder = WebApplication.CreateSlimBuilder(settings);
         builder.Logging.SetMinimumLevel(LogLevel.Error);
         builder.WebHost.UseUrls($"http://127.0.0.1:{port}");
         addBackplane(builder.Services.AddSignalR());
         var app = builder.Build();
-        app.MapHub<BenchHub>("/hub");
+        app.MapHub<THub>("/hub");
         return app.RunAsync();
     }
 }
 
-public sealed class BenchHub : Hub
+public class BenchHub : Hub
 {
     public string Echo(string text) => text;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
@@ -14,6 +15,22 @@ public abstract class RoomStoreContract
     private const long Time = 1_800_000_000_000;
 
     private static readonly RoomKey Key = new("auction", "lot-7");
+
+    [Fact]
+    public async Task The_history_of_a_room_with_the_longest_id_is_stored_read_and_removed()
+    {
+        await using var rooms = new RoomHarness(await CreateAsync());
+        var room = rooms[new string('%', 256)];
+        await room.CallAsync(rooms.Script.Step(each => HistorySpecs.Append(each, 200)));
+        await Eventually.HoldsAsync(() => !rooms.Runtime.IsBusy, "the history is stored");
+
+        Assert.Equal(Enumerable.Range(1, 200).Reverse(), (await room.ReadHistoryAsync<int>(limit: 200)).Select(entry => entry.Value));
+        await room.DeleteAsync();
+
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        while (await rooms.Store.ListRoomsAsync(SegmentStore.Type, "", null, limit.Token).AnyAsync(limit.Token))
+            await Task.Delay(100, limit.Token);
+    }
 
     [Fact]
     public async Task A_write_succeeds_only_on_the_expected_version()

@@ -44,7 +44,7 @@ internal static class RoomsCommand
             CustomParser = result => (int)ClientOptions.ParseNumber(result, "--count", 0, RoomsRequest.MaxCount),
             DefaultValueFactory = _ => UsualCount,
         };
-        var command = new Command("list", "Count the rooms by type and worker, and list those that are running.") { type, count };
+        var command = new Command("list", "Count the rooms by type and worker, and list the schedules and the running rooms.") { type, count };
         command.Validators.Add(result => Validate(result, new RoomsRequest { Type = result.GetValue(type) }));
         return WithAction(command, console, parsed => new RoomsRequest { Type = parsed.GetValue(type), Count = parsed.GetValue(count) }, List);
     }
@@ -53,7 +53,7 @@ internal static class RoomsCommand
     {
         var type = new Argument<string>("TYPE") { Description = "The room's type, as in its [Room] attribute." };
         var id = new Argument<string>("ID") { Description = "The room's id." };
-        var command = new Command("show", "Show where a room runs, its state, alarms, subscribers and one-way calls. The room is not started.") { type, id };
+        var command = new Command("show", "Show where a room runs, what it has stored, and who listens to it. The room is not started.") { type, id };
         command.Validators.Add(result =>
         {
             if (result.GetResult(type) is { Tokens: [var typeToken] } && result.GetResult(id) is { Tokens: [var idToken] })
@@ -118,6 +118,8 @@ internal static class RoomsCommand
             row.Figures.Type, row.Node, HumanUnits.Count(row.Figures.Live), HumanUnits.Count(row.Figures.Calls), HumanUnits.Count(row.Figures.Failures),
             row.Figures.Calls == 0 ? HumanUnits.Unknown : string.Create(CultureInfo.InvariantCulture, $"{row.Figures.DurationMs / row.Figures.Calls:N2} ms"),
         })));
+        foreach (var schedule in view.Schedules ?? [])
+            console.WriteLine(RoomLines.Of(schedule));
         if (view.Running.Count == 0)
             return ExitCodes.Success;
         console.WriteLine("");
@@ -155,6 +157,8 @@ internal static class RoomsCommand
             (room["subscriberCount"], room["subscribers"]) = (view.Subscribers?.Count, JsonSerializer.SerializeToNode(view.Subscribers?.First ?? [], Web));
             (room["waitingCount"], room["waiting"]) = (calls.WaitingCount, JsonSerializer.SerializeToNode(calls.Waiting, Web));
             (room["setAsideCount"], room["setAside"]) = (calls.SetAsideCount, JsonSerializer.SerializeToNode(calls.SetAside, Web));
+            (room["watchers"], room["history"]) = (view.Watchers, JsonSerializer.SerializeToNode(view.Stored?.History, Web));
+            room["jobs"] = JsonSerializer.SerializeToNode(view.Stored?.Jobs ?? [], Web);
             console.WriteLine(room.ToJsonString());
         }
         else
@@ -163,7 +167,7 @@ internal static class RoomsCommand
                 $"{request.Type}/{request.Id}  {(worker is null ? "not running (it starts with its next call or alarm)" : $"running on {worker}")}");
             foreach (var (name, due) in alarms)
                 console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"alarm {name} is due at {due.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC"));
-            foreach (var line in Describe(view.Subscribers).Concat(Describe(calls)))
+            foreach (var line in RoomLines.Of(view))
                 console.WriteLine(line);
             foreach (var line in (state?.ToJsonString(Indented) ?? (view.Stored?.Problem is null ? "no saved state" : "")).Split(
                 '\n', StringSplitOptions.RemoveEmptyEntries))
@@ -174,31 +178,6 @@ internal static class RoomsCommand
             return ExitCodes.Success;
         console.WriteError(problem);
         return ExitCodes.Failed;
-    }
-
-    private static IEnumerable<string> Describe(RoomSubscribers? subscribers) => subscribers is null or { Count: 0 } ? [] :
-    [
-        $"subscribers: {(subscribers.Count is { } count ? HumanUnits.Count(count) : "not all workers have replied")}",
-        .. subscribers.First.Select(subscriber => $"  {subscriber.ConnectionId}  {subscriber.User}".TrimEnd()),
-    ];
-
-    private static IEnumerable<string> Describe(RoomCalls calls)
-    {
-        return Section("one-way calls that wait", calls.WaitingCount, calls.Waiting)
-            .Concat(Section("one-way calls set aside", calls.SetAsideCount, calls.SetAside));
-
-        static IEnumerable<string> Section(string title, int count, IEnumerable<RoomCall> first) =>
-            count == 0 ? [] : first.SelectMany(LinesOf).Prepend($"{title}: {HumanUnits.Count(count)}");
-
-        static IEnumerable<string> LinesOf(RoomCall call)
-        {
-            yield return $"  {(call.Key is null ? "" : $"{call.Key}  ")}{call.Call} to {call.Type}/{call.Id}  {call.Json}";
-            var next = call.RetryAt is { } at
-                ? FormattableString.Invariant($", next attempt at {DateTimeOffset.FromUnixTimeMilliseconds(at):HH:mm:ss} UTC")
-                : "";
-            if (call.Failures > 0 || call.RetryAt is not null)
-                yield return $"    failures: {HumanUnits.Count(call.Failures)}{next}. {call.Problem}".TrimEnd();
-        }
     }
 
     private static int ReportUnknownType(OperatorConsole console, RoomsRequest request)

@@ -37,6 +37,13 @@ public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<
     [JsonInclude]
     internal ResolvedCalls? Resolved { get; set; }
 
+    /// <summary>The schedules, if the request names no room; otherwise null.</summary>
+    [JsonInclude]
+    internal RoomSchedule[]? Schedules { get; set; }
+
+    /// <summary>The watchers of the requested room on the workers that have replied.</summary>
+    internal int Watchers => Workers.Sum(worker => worker.Watchers ?? 0);
+
     /// <summary>Combines the views of several workers.</summary>
     /// <param name="views">The views.</param>
     /// <param name="silent">The workers that sent none.</param>
@@ -55,6 +62,7 @@ public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<
             Saved = views.Select(view => view.Saved).FirstOrDefault(saved => saved is not null),
             Subscribers = views.Select(view => view.Subscribers).FirstOrDefault(subscribers => subscribers is not null),
             Resolved = views.Select(view => view.Resolved).FirstOrDefault(resolved => resolved is not null),
+            Schedules = views.Select(view => view.Schedules).FirstOrDefault(schedules => schedules is not null),
         };
     }
 
@@ -95,6 +103,10 @@ public sealed record RoomWorker(string Node, bool HasLease, long OverdueAlarms, 
 {
     /// <summary>Why the worker cannot use the store of its rooms; null if it can.</summary>
     public string? Problem { get; init; }
+
+    /// <summary>Its watchers of the requested room; null if it has none.</summary>
+    [JsonInclude]
+    internal int? Watchers { get; set; }
 }
 
 /// <summary>The outcome of one request to delete rooms.</summary>
@@ -147,6 +159,14 @@ public sealed record SavedRoom(ReadOnlyMemory<byte> State, IReadOnlyDictionary<s
     /// <summary>Its undelivered one-way calls; null from version 0.8.</summary>
     [JsonInclude]
     internal RoomCalls? Calls { get; set; }
+
+    /// <summary>Its jobs; null from version 0.8.</summary>
+    [JsonInclude]
+    internal RoomJob[]? Jobs { get; set; }
+
+    /// <summary>Its history; null if it has none.</summary>
+    [JsonInclude]
+    internal RoomHistory? History { get; set; }
 }
 
 [JsonSourceGenerationOptions(

@@ -30,6 +30,7 @@ internal static class RoomReports
         if (request is { Type: { } type, Id: { } id })
         {
             var key = new RoomKey(type, id);
+            worker.Watchers = runtime.Feeds.Watchers.TryGetValue(key, out var watchers) ? watchers : null;
             var view = new RoomsView([worker], [], runtime.IsLive(key) ? [new RunningRoom(type, id, node)] : []);
             if (!readsStore)
                 return view;
@@ -37,6 +38,7 @@ internal static class RoomReports
             return view with { Stored = await ReadAsync(runtime, key).ConfigureAwait(false), Subscribers = await subscribers.ConfigureAwait(false) };
         }
 
+        using var timeout = new CancellationTokenSource(StoreTimeout);
         var running = (request.Count == 0 ? [] : runtime.LiveRooms)
             .Where(room => (request.Type is null || room.Type == request.Type) && room.Id.StartsWith(request.Prefix ?? "", StringComparison.Ordinal))
             .OrderBy(room => room.Type, StringComparer.Ordinal)
@@ -47,6 +49,7 @@ internal static class RoomReports
             Saved = readsStore && request.Prefix is { } prefix
                 ? await ListAsync(runtime, new(request.Type!, prefix, request.After, PageSize)).ConfigureAwait(false)
                 : null,
+            Schedules = readsStore && request.Type is null ? await LiveReports.SchedulesAsync(runtime, timeout.Token).ConfigureAwait(false) : null,
         };
     }
 
@@ -61,9 +64,14 @@ internal static class RoomReports
         using var timeout = new CancellationTokenSource(StoreTimeout);
         try
         {
-            return await runtime.InspectAsync(key, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false) is { } stored
-                ? new SavedRoom(Encoding.UTF8.GetBytes(stored.State ?? ""), stored.Alarms, stored.Problem) { Calls = SetAsideCalls.Describe(stored.Relations) }
-                : null;
+            if (await runtime.InspectAsync(key, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false) is not { } stored)
+                return null;
+            return new SavedRoom(Encoding.UTF8.GetBytes(stored.State ?? ""), stored.Alarms, stored.Problem)
+            {
+                Calls = SetAsideCalls.Describe(stored.Relations),
+                Jobs = LiveReports.JobsOf(stored.Record),
+                History = await LiveReports.HistoryOfAsync(runtime, key, stored.Record.History, timeout.Token).ConfigureAwait(false),
+            };
         }
         catch (Exception failure)
         {

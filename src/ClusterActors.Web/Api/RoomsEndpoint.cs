@@ -26,7 +26,7 @@ internal static class RoomsEndpoint
     {
         routes.MapQuery<RoomsJson>(
             "/api/v1/rooms",
-            new("getRooms", "Counts the rooms and their calls by worker and type."),
+            new("getRooms", "Counts the rooms and their calls by worker and type, and lists the schedules."),
             async context => RoomsJson.Of(await AskAsync(managers, node, new RoomsRequest(), context.RequestAborted)));
         routes.MapQuery<RoomListJson>(
             "/api/v1/rooms/list",
@@ -35,7 +35,7 @@ internal static class RoomsEndpoint
                 context, new RoomsRequest { Prefix = Prefix.TextIn(context) ?? "", After = After.TextIn(context), Count = RoomsRequest.MaxCount })));
         routes.MapQuery<RoomJson>(
             "/api/v1/rooms/show",
-            new("showRoom", "Returns where a room runs, its state, alarms, subscribers and one-way calls. Requires operator access.", Type, Id),
+            new("showRoom", "Returns where a room runs, what it has stored, and who listens to it. Requires operator access.", Type, Id),
             async context => RoomJson.Of(
                 await AskForTypeAsync(context, new RoomsRequest { Id = Id.TextIn(context) ?? throw Input.Invalid(Id.Name, "a room's id") })));
         routes.MapCommand<SetAsideCallsBody, ResolvedCallsJson>(
@@ -95,7 +95,8 @@ internal static class RoomsEndpoint
 
 internal sealed record RoomsJson(
     [Description("The workers that have rooms and replied.")] RoomWorkerJson[] Hosts,
-    [Description("Node ids of the workers that have rooms and did not reply.")] string[] Silent)
+    [Description("Node ids of the workers that have rooms and did not reply.")] string[] Silent,
+    [Description("The schedules.")] RoomSchedule[] Schedules)
 {
     public static RoomsJson Of(RoomsView view) => new(
         [
@@ -106,7 +107,8 @@ internal sealed record RoomsJson(
                 [.. worker.Types.Select(type => new RoomTypeJson(type.Type, type.Live, type.Calls, type.Failures, type.DurationMs))],
                 worker.Problem)),
         ],
-        [.. view.Silent]);
+        [.. view.Silent],
+        view.Schedules ?? []);
 }
 
 internal sealed record RoomWorkerJson(
@@ -151,7 +153,10 @@ internal sealed record RoomJson(
     [Description("How many one-way calls wait for their delivery.")] int WaitingCount,
     [Description("Up to 50 of them. Those that have failed come first.")] OneWayCallJson[] Waiting,
     [Description("How many one-way calls are set aside.")] int SetAsideCount,
-    [Description("The oldest 50 of them.")] OneWayCallJson[] SetAside)
+    [Description("The oldest 50 of them.")] OneWayCallJson[] SetAside,
+    [Description("How many watch its view or its history.")] int Watchers,
+    [Description("Its jobs.")] RoomJob[] Jobs,
+    [Description("Its history; missing if it has none.")] RoomHistory? History)
 {
     public static RoomJson Of(RoomsView view) => new(
         view.Running is [var running, ..] ? running.Node : null,
@@ -164,7 +169,10 @@ internal sealed record RoomJson(
         view.Stored?.Calls?.WaitingCount ?? 0,
         [.. view.Stored?.Calls?.Waiting.Select(OneWayCallJson.Of) ?? []],
         view.Stored?.Calls?.SetAsideCount ?? 0,
-        [.. view.Stored?.Calls?.SetAside.Select(OneWayCallJson.Of) ?? []]);
+        [.. view.Stored?.Calls?.SetAside.Select(OneWayCallJson.Of) ?? []],
+        view.Watchers,
+        view.Stored?.Jobs ?? [],
+        view.Stored?.History);
 }
 
 internal sealed record SubscriberJson(string ConnectionId, [Description("Missing for an anonymous client.")] string? User);

@@ -1,7 +1,7 @@
-// One room: its worker, subscribers, undelivered one-way calls, alarms and saved state. Showing it does not start it.
+// One room: its worker, subscribers, watchers, undelivered one-way calls, jobs, alarms, history and saved state. Showing it does not start it.
 import { html, useState } from "./lib/preact.js";
 import { post } from "./api.js";
-import { duration, number } from "./fleet.js";
+import { count, duration, number } from "./fleet.js";
 import { usePoll } from "./poll.js";
 import { indent } from "./roomfigures.js";
 
@@ -10,10 +10,11 @@ export function Room({ type, id }) {
   const [failure, setFailure] = useState();
   const resolve = (action, key) => post(`rooms/${action}`, { type, id, key }).then(() => setFailure(), error => setFailure(error.message)).then(reload);
   const alarms = Object.entries(reply?.alarms ?? {}).sort(([, one], [, other]) => one - other);
+  const history = reply?.history;
   return html`<section class="room ${reply && why ? "stale" : ""}">
     <header>
       <h2>${type}/${id}</h2>
-      <span class="quiet">${reply && (reply.node ? `running on ${reply.node}` : "not running")}</span>
+      <span class="quiet">${reply && (reply.node ? `running on ${reply.node}` : "not running")}${reply?.watchers > 0 && `, ${count(reply.watchers, "watcher")}`}</span>
     </header>
     <${Status} reply=${reply} at=${at} why=${why}/>
     ${failure && html`<p class="notice level-2" role="alert">${failure}</p>`}
@@ -25,9 +26,13 @@ export function Room({ type, id }) {
       ${reply.setAsideCount > 0 && html`<${Part} title="Calls set aside" count=${reply.setAsideCount}>
         ${reply.setAside.map(call => html`<${Call} ...${call} onResolve=${action => resolve(action, call.key)}/>`)}
       <//>`}
+      ${reply.jobs.length > 0 && html`<${Part} title="Jobs" count=${reply.jobs.length}>${reply.jobs.map(job => html`<${Job} ...${job}/>`)}<//>`}
       <${Part} title="Alarms" count=${alarms.length}>
         ${alarms.map(([name, due]) => html`<li><div><span>${name}</span><span title=${new Date(due).toISOString()}>${dueText(due)}</span></div></li>`)}
       <//>
+      ${history && html`<${Part} title="History" count=${history.last - history.first + 1}>
+        ${history.newest.map((json, index) => html`<li><div><code>${json}</code><span class="quiet number">${number.format(history.last - index)}</span></div></li>`)}
+      <//>`}
       <h3>Saved state</h3>
       ${reply.state ? html`<pre tabindex="0">${indent(reply.state)}</pre>` : html`<p class="quiet">${reply.problem ? "Unknown." : "No saved state."}</p>`}`}
   </section>`;
@@ -48,7 +53,12 @@ const Call = ({ type, id, call, json, failures, retryAt, problem, onResolve }) =
   </div>`}
 </li>`;
 
-const dueText = due => `${new Date(due).toLocaleString()} (${due > Date.now() ? `in ${duration(due - Date.now())}` : "due"})`;
+const Job = ({ name, input, attempt, failures, retryAt, problem }) => html`<li>
+  <div><span>${name} (${input})</span><span class=${failures > 0 ? "level-2" : "quiet"}>${attempt > 0 ? `attempt ${attempt}` : "waiting"}</span></div>
+  ${problem && html`<div class="quiet">${problem}${retryAt && ` Next attempt: ${dueText(retryAt)}.`}</div>`}
+</li>`;
+
+export const dueText = due => `${new Date(due).toLocaleString()} (${due > Date.now() ? `in ${duration(due - Date.now())}` : "due"})`;
 
 /** Says that a reply is loading, stale, incomplete or an error. */
 export function Status({ reply, at, why }) {

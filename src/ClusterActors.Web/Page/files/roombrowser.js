@@ -33,6 +33,6 @@ export function RoomBrowser({ type }) {
       ${reply?.next ? html`<button type="button" onClick=${() => setSearch({ prefix, earlier: pages })}>Show more</button>`
         : reply && !reply.problem && rows.length === 0 && html`<p class="quiet">No room found.</p>`}
     </form>
-    ${chosen ? html`<${Room} key=${chosen} type=${type} id=${chosen}/>` : html`<p class="quiet">Choose a room to see its subscribers, alarms and state.</p>`}
+    ${chosen ? html`<${Room} key=${chosen} type=${type} id=${chosen}/>` : html`<p class="quiet">Choose a room to see its state, jobs and history.</p>`}
   </div>`;
 }

@@ -4,6 +4,7 @@ import { count, number } from "./fleet.js";
 import { usePoll } from "./poll.js";
 import { RoomBrowser } from "./roombrowser.js";
 import { overdueAlarms, roomTypes, total } from "./roomfigures.js";
+import { Schedules } from "./schedules.js";
 
 const pollMs = 2000;
 
@@ -52,6 +53,7 @@ export function Rooms({ view, types, why, isOperator }) {
         </td></tr>`}`)}
       </tbody>
     </table>
+    <${Schedules} schedules=${view.schedules}/>
   </section>`;
 }
 

@@ -25,6 +25,7 @@ public sealed class DatabaseBackupSpecs(PostgreSqlServer server) : IClassFixture
         (string Key, string Value, long Expiry)[] entries =
         [
             ($"$rooms/alarms/{{7}}/{expiry:x12}/0000000000000017", "counter/later", 0),
+            ("$rooms/state/~history/{$rooms/state/chat/100%25}/0a/000000000001", """{"id":"0a","first":1,"items":[{"time":1,"value":"é"}]}""", 0),
             ("expires", "later", expiry),
             .. Enumerable.Range(1000, 1500).Select(i => ($"key-{i}", $"value-{i}", 0L)),
             ("large", new string('x', DataLimits.MaxValueBytes), 0),
@@ -45,7 +46,7 @@ public sealed class DatabaseBackupSpecs(PostgreSqlServer server) : IClassFixture
             // Nothing calls the room, so only its imported alarm can wake it.
             await Fleet.HoldsAsync(async () => await AlarmsFiredAsync() == "1", () => $"the alarm has fired\n{instance.Output}");
             Assert.Equal(1L, await PostgreSqlServer.ExecuteAsync(database, "SELECT count(*) FROM moved.clusteractors_room_alarms WHERE id = 'later'"));
-            Assert.Contains("1,503 already present", await RunAsync(instance, 0, "backup", "import", seed, "--into", "fleet"), StringComparison.Ordinal);
+            Assert.Contains("1,504 already present", await RunAsync(instance, 0, "backup", "import", seed, "--into", "fleet"), StringComparison.Ordinal);
             Assert.Equal("1 ok 7", await AddAsync(instance, 2));
             await RunAsync(instance, 0, "backup", "export", second);
 
