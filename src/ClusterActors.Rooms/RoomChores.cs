@@ -54,7 +54,8 @@ internal sealed class RoomChores(RoomRuntime runtime, RoomInstance instance, IAc
         Subscribers.Continue();
         _archivist.Continue();
         Jobs.Continue();
-        SetBusy(isSending || _archivist.IsRunning || !ReferenceEquals(instance.History, instance.Committed.History));
+        var (history, committed) = (instance.History, instance.Committed.History);
+        SetBusy(isSending || _archivist.IsRunning || (committed.IsInUse && !ReferenceEquals(history, committed)));
     }
 
     /// <summary>Stops the work. The room's next instance repeats it.</summary>

@@ -193,6 +193,12 @@ internal sealed class RoomDispatcher : IDisposable
             _runtime.Monitor!.Failed(Instance.Type, Instance.Key.Id, "read", problem);
             _mailbox.Close(RoomStatus.Unreadable, problem);
         }
+        else if (Instance.Type.State is null && Instance.HasOnlyGarbage)
+        {
+            _mailbox.AnswerOutOfOrder(request => request.Kind == RoomRequestKind.Wake && TryAnswerWithoutTurn(request));
+            while (_mailbox.Next is not null)
+                _mailbox.Recent.Refuse(_mailbox.Dequeue(), RoomStatus.Unknown, RoomMailbox.NotRegistered);
+        }
         else if (Instance.Type.State is null)
         {
             _mailbox.AnswerOutOfOrder(request => request.Kind == RoomRequestKind.Wake && !Instance.NeedsWake && TryAnswerWithoutTurn(request));

@@ -70,6 +70,9 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     /// <inheritdoc cref="RoomRecord.MustContinue"/>
     public bool MustContinue => _record.MustContinue;
 
+    /// <summary>Whether the room was deleted, and the segments of its history are yet to be removed. That needs none of its code.</summary>
+    public bool HasOnlyGarbage => _record is { IsEmpty: true, MustContinue: false, History.IsInUse: true };
+
     /// <summary>The record of the last write whose messages have been sent.</summary>
     public RoomRecord Committed { get; set; } = loaded.Record;
 

@@ -173,6 +173,21 @@ public class HistorySpecs
     }
 
     [Fact]
+    public async Task An_operator_deletes_the_history_of_a_type_that_is_no_longer_registered()
+    {
+        await using var earlier = new RoomHarness();
+        await AppendAsync(earlier, 3000);
+        await SettleAsync(earlier);
+        await earlier.StopRoomsAsync();
+        await using var rooms = new RoomHarness(earlier.Store.Inner, services: services => services.AddRoom<MatchRoom>());
+
+        await rooms.Runtime.DeleteNowAsync(RoomHarness.Key, default);
+
+        await SettleAsync(rooms);
+        Assert.Empty(await SegmentsAsync(rooms));
+    }
+
+    [Fact]
     public async Task An_entry_above_the_limit_fails_its_call_and_loses_nothing()
     {
         await using var rooms = new RoomHarness();

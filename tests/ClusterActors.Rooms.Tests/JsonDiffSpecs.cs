@@ -51,7 +51,7 @@ public class JsonDiffSpecs
         {
             byte[] before = random.GetItems<byte>([1, 2], random.Next(6)), after = random.GetItems<byte>([1, 2], random.Next(6));
 
-            var reply = WatchReply.Write([(9, new TopicValue(before), new TopicValue(after))], out _);
+            var reply = WatchReply.Write(sender: 1, [(9, new TopicValue(before), new TopicValue(after))], out _);
 
             Assert.Equal(after, Assert.Single(WatchReply.Read(reply, _ => before)).Value.Bytes);
         }

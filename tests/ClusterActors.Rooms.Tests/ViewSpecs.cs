@@ -153,6 +153,29 @@ public class ViewSpecs
     }
 
     [Fact]
+    public async Task A_difference_from_another_instance_is_never_applied_to_the_view_of_the_first()
+    {
+        await using var first = new RoomHarness();
+        await using var second = new RoomHarness();
+        await second.RunAsync(room => room.Save(new Tally { Text = "of the second instance" }));
+        var hasMoved = false;
+        await using var rooms = new RoomHarness(route: _ => new Relay(request =>
+        {
+            // Both get the first poll, and the reply of the second is lost.
+            if (!Interlocked.Exchange(ref hasMoved, true))
+                second.Router.Send(request with { ReplyTo = new Relay(reply: _ => first.Router.Send(request)) });
+            else
+                second.Router.Send(request);
+        }));
+        await using var views = rooms.Room.WatchAsync<Tally>().Read();
+        await views.NextAsync();
+
+        await second.RunAsync(room => room.Save(new Tally { Count = 1, Text = room.State.Text }));
+
+        Assert.Equal("of the second instance", (await views.UntilAsync(view => view.Count > 0)).Text);
+    }
+
+    [Fact]
     public async Task A_watched_room_stays_in_memory_and_stops_when_its_watchers_have_left()
     {
         await using var rooms = new RoomHarness(options: options => options.IdleTimeout = TimeSpan.FromMilliseconds(100)).WithKeeper();

@@ -17,7 +17,7 @@ internal sealed record RoomHistory(
 
 /// <summary>A schedule. Viewers may see it, so it has no text of an error.</summary>
 internal sealed record RoomSchedule(
-    [Description("Its name, which is the id of its room of the type clusteractors.schedule.")] string Name,
+    [Description("Its name, which is the id of its room of the type fleet.schedule.")] string Name,
     [Description("The cron expression.")] string Cron,
     [Description("The time zone of the expression.")] string Zone,
     [Description("Whether a run has begun and not ended.")] bool IsRunning,

@@ -48,8 +48,18 @@ internal sealed class SegmentStore(RoomRuntime runtime)
     private static RoomKey KeyOf(RoomKey room, string id, long first) =>
         new(Type, string.Create(CultureInfo.InvariantCulture, $"{{{FleetRoomStore.KeyOf(room)}}}/{id}/{first:x12}"));
 
-    private static IReadOnlyList<HistoryItem> ItemsOf(StoredRoom? stored) =>
-        stored is null ? [] : JsonSerializer.Deserialize<HistorySegment>(stored.Json.Span, RoomRelations.Format)?.Items ?? [];
+    private static IReadOnlyList<HistoryItem> ItemsOf(StoredRoom? stored)
+    {
+        try
+        {
+            return stored is null ? [] : JsonSerializer.Deserialize<HistorySegment>(stored.Json.Span, RoomRelations.Format)?.Items ?? [];
+        }
+        catch (JsonException)
+        {
+            // Readers report it as lost. It must not stop the room from writing and trimming the other segments.
+            return [];
+        }
+    }
 
     private async Task ReplaceAsync(RoomKey key, byte[] json, string? version, TimeSpan? lifetime, CancellationToken cancellation)
     {

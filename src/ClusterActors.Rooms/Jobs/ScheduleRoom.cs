@@ -20,7 +20,7 @@ internal sealed class ScheduleRoom(IEnumerable<Schedule> schedules) : Room<Sched
 
     public sealed record Finish : IRoomCall;
 
-    [RoomCall("clusteractors.run")]
+    [RoomCall("fleet.schedule")]
     public sealed record Run(DateTimeOffset Due);
 
     /// <summary>Runs the user's job.</summary>
@@ -34,7 +34,7 @@ internal sealed class ScheduleRoom(IEnumerable<Schedule> schedules) : Room<Sched
         }
     }
 
-    public const string TypeName = "clusteractors.schedule";
+    public const string TypeName = "fleet.schedule";
 
     public static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(10);
 

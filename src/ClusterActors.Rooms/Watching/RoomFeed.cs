@@ -30,6 +30,7 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
     private readonly Queue<Task<RoomReply>> _polls = new();
     private CancellationTokenSource _cancel = new();
     private long _id = Random.Shared.NextInt64();
+    private long? _sender;
     private long _sequence;
     private long _lastNumber;
     private int _failures;
@@ -91,7 +92,7 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
         {
             _isPaused = false;
         }
-        else if (ended.Reply is { Json: [_, ..] reply })
+        else if (ended.Reply is { Json: [_, ..] reply } && (_sender ??= WatchReply.SenderOf(reply)) == WatchReply.SenderOf(reply))
         {
             _failures = 0;
             _polls.Dequeue();
@@ -145,7 +146,7 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
         else if (failure is not null)
             Fail(failure);
         _cancel.Cancel();
-        (_cancel, _id, _sequence, _isPaused) = (new CancellationTokenSource(), Random.Shared.NextInt64(), 0, waits);
+        (_cancel, _id, _sender, _sequence, _isPaused) = (new CancellationTokenSource(), Random.Shared.NextInt64(), null, 0, waits);
         _polls.Clear();
         _removed.Clear();
         _added.UnionWith(_byName.Values);

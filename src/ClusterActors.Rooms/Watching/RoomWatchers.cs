@@ -46,6 +46,8 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
     {
         public Dictionary<long, Watch> Watches { get; } = [];
 
+        public long Sender { get; } = Random.Shared.NextInt64();
+
         public long Sequence { get; set; }
 
         public RoomRequest? Held { get; set; }
@@ -197,7 +199,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
     {
         if (feed.Held is not { } held)
             return;
-        var reply = WatchReply.Write(due.Select(each => (each.Key, each.Value.Sent, each.Value.Topic.Value!)), out var count);
+        var reply = WatchReply.Write(feed.Sender, due.Select(each => (each.Key, each.Value.Sent, each.Value.Topic.Value!)), out var count);
         foreach (var (_, watch) in due.Take(count))
             (watch.Sent, watch.SentIn) = (watch.Topic.Value, feed.Sequence);
         (feed.Held, feed.Due) = (null, RoomRuntime.RealNow + WatchPoll.Timeout);

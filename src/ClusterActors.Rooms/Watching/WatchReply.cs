@@ -1,8 +1,10 @@
+using System.Buffers.Binary;
+
 namespace ClusterActors.Rooms.Watching;
 
 /// <summary>Writes and reads the reply to a <see cref="WatchPoll"/>. A value travels as its difference from the one that the feed has.</summary>
 /// <remarks>
-/// The reply is empty if the feed must begin again. Otherwise it has the byte 1, and for each changed topic, as <see cref="BinaryWriter"/>
+/// The reply is empty if the feed must begin again. Otherwise it has its sender, and for each changed topic, as <see cref="BinaryWriter"/>
 /// writes them: its number, its error plus 1, its code, the lengths of the unchanged start and end and of the new middle, and that middle.
 /// </remarks>
 internal static class WatchReply
@@ -10,13 +12,14 @@ internal static class WatchReply
     private const int MaxBytes = 64 * 1024;
 
     /// <summary>Writes the first of the changes, and as many more as fit.</summary>
+    /// <param name="sender">A random number for the room's side of the feed. Two instances of a room can both answer a feed's first poll.</param>
     /// <param name="changes">The number of each topic, the value that the feed has, and the new one.</param>
     /// <param name="count">How many were written.</param>
-    public static byte[] Write(IEnumerable<(long Number, TopicValue? Before, TopicValue After)> changes, out int count)
+    public static byte[] Write(long sender, IEnumerable<(long Number, TopicValue? Before, TopicValue After)> changes, out int count)
     {
         using var stream = new MemoryStream();
         using var writer = new BinaryWriter(stream);
-        writer.Write((byte)1);
+        writer.Write(sender);
         count = 0;
         foreach (var (number, known, value) in changes)
         {
@@ -39,12 +42,14 @@ internal static class WatchReply
         return stream.ToArray();
     }
 
+    public static long SenderOf(byte[] reply) => BinaryPrimitives.ReadInt64LittleEndian(reply);
+
     /// <summary>Reads a reply that is not empty.</summary>
     /// <param name="reply">The reply.</param>
     /// <param name="known">Returns the bytes that the feed has of a topic; <see langword="null"/> to skip the topic.</param>
     public static IEnumerable<(long Number, TopicValue Value)> Read(byte[] reply, Func<long, byte[]?> known)
     {
-        using var reader = new BinaryReader(new MemoryStream(reply, 1, reply.Length - 1));
+        using var reader = new BinaryReader(new MemoryStream(reply, sizeof(long), reply.Length - sizeof(long)));
         while (reader.BaseStream.Position < reader.BaseStream.Length)
         {
             var (number, error, code) = (reader.Read7BitEncodedInt64(), reader.ReadByte(), reader.ReadString());
