@@ -29,6 +29,12 @@
   items:
     - name: Rooms
       href: develop/rooms.md
+    - name: Live views
+      href: develop/views.md
+    - name: History
+      href: develop/history.md
+    - name: Jobs and schedules
+      href: develop/jobs.md
     - name: Subscribers
       href: develop/subscribers.md
     - name: Alarms, timers and one-way calls
