@@ -67,12 +67,14 @@ public static class Wording
     public static string Shortened(string text, int most)
     {
         ArgumentNullException.ThrowIfNull(text);
-        if (text.Length <= most)
-            return text;
-
-        // Do not split a surrogate pair.
-        return $"{text.AsSpan(0, char.IsHighSurrogate(text[most - 1]) ? most - 1 : most)}...";
+        return text.Length <= most ? text : $"{Cut(text, most)}...";
     }
+
+    /// <summary>Returns text without controls and with at most <paramref name="most"/> characters, including the <c>...</c> of a cut.</summary>
+    internal static string Fitted(string text, int most) => WithoutControls(text) is var plain && plain.Length <= most ? plain : Shortened(plain, most - 3);
+
+    /// <summary>Returns at most <paramref name="most"/> characters, and does not split a surrogate pair.</summary>
+    internal static string Cut(string text, int most) => text.Length <= most ? text : text[..(char.IsHighSurrogate(text[most - 1]) ? most - 1 : most)];
 
     private static bool IsQuoted(string text) =>
         text.Length > 1 && text[0] is '\'' or '"' && text.IndexOf(text[0], 1) == text.Length - 1 && WithoutControls(text) == text;

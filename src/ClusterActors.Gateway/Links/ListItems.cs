@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Unicode;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Gateway.Links;
@@ -22,21 +21,6 @@ internal static class ListItems
         if (!text.Contains('%', StringComparison.Ordinal))
             return text;
         var bytes = Encoding.UTF8.GetBytes(text);
-        var length = 0;
-        for (var at = 0; at < bytes.Length; at++)
-        {
-            if (bytes[at] != '%')
-            {
-                bytes[length++] = bytes[at];
-                continue;
-            }
-
-            if (at + 2 >= bytes.Length || !char.IsAsciiHexDigit((char)bytes[at + 1]) || !char.IsAsciiHexDigit((char)bytes[at + 2]))
-                return null;
-            bytes[length++] = (byte)Convert.ToInt32(Encoding.ASCII.GetString(bytes, at + 1, 2), 16);
-            at += 2;
-        }
-
-        return Utf8.IsValid(bytes.AsSpan(0, length)) ? Encoding.UTF8.GetString(bytes, 0, length) : null;
+        return PercentCoding.IsWellFormed(bytes) ? PercentCoding.DecodeText(bytes) : null;
     }
 }

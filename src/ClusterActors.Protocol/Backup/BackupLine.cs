@@ -67,6 +67,17 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
 
     public bool Flag(ReadOnlySpan<byte> name) => Number(name, 1) == 1;
 
+    /// <summary>Reads one of the <see cref="WireNames"/> of an enum.</summary>
+    public T? Word<T>(ReadOnlySpan<byte> name, string allowed)
+        where T : struct, Enum
+    {
+        var value = Value(name);
+        var word = WireNames.Parse<T>(value);
+        if (word is null)
+            Fail(name, value, allowed);
+        return word;
+    }
+
     public UInt128 Hash(ReadOnlySpan<byte> name)
     {
         var value = Value(name);
@@ -86,7 +97,7 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
         var value = Value(name);
         if (!value.IsEmpty && System.Text.Ascii.Equals(value, known))
             return known;
-        if (BackupWireNames.ToName(value) is { } store)
+        if (PercentCoding.DecodeName(value) is { } store)
             known = store;
         else
             Fail(name, value, $"an id of 1-{CommandRequest.MaxNameBytes} bytes without control characters");
@@ -167,36 +178,12 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
     /// <summary>Whether the sender asks for a shared link (PROTOCOL.md section 4.19). Version 0.7 ignores that.</summary>
     internal bool IsShared { get; init; }
 
-    /// <summary>Parses a well-formed payload. Returns the message or a human-readable error.</summary>
-    internal static (Message? Message, string? Reason) Read(ReadOnlySpan<byte> payload)
+    internal static Message? Read(ref RequestReader given)
     {
-        string? origin = null, node = null;
-        StreamUse? use = null;
-        var (position, isShared) = (0, false);
-        while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
-        {
-            if (name.SequenceEqual("use"u8))
-            {
-                use = BackupWireNames.ToUse(value);
-                if (use is null)
-                    return (null, $"use {Wording.Quote(value)} must be copy, read or forward");
-                continue;
-            }
-
-            isShared |= name.SequenceEqual("shared"u8) && value.SequenceEqual("1"u8);
-            var isOrigin = name.SequenceEqual("origin"u8);
-            if (!isOrigin && !name.SequenceEqual("node"u8))
-                continue;
-            var id = BackupWireNames.ToName(value);
-            if (id is null)
-                return (null, $"{(isOrigin ? "origin" : "node")} {Wording.Quote(value)} must be a node id: "
-                    + $"1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
-            (origin, node) = isOrigin ? (id, node) : (origin, id);
-        }
-
-        return origin is not null && node is not null && use is { } given
-            ? (new BackupStreamRequest(origin, node, given) { IsShared = isShared && given == StreamUse.Forward }, null)
-            : (null, "action 40 needs origin, node and use");
+        var (origin, node, use) = (given.NodeId("origin"), given.NodeId("node"), given.Word<StreamUse>("use", "copy, read or forward"));
+        return origin is null || node is null || use is null
+            ? given.Refuse("action 40 needs origin, node and use")
+            : new BackupStreamRequest(origin, node, use.Value) { IsShared = use == StreamUse.Forward && given.Text("shared", notUtf8: null) == "1" };
     }
 
     /// <summary>Writes the parameters after action and seq.</summary>
@@ -204,7 +191,7 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
     {
         parameters.Add("origin"u8, Origin);
         parameters.Add("node"u8, Node);
-        parameters.AddUtf8("use"u8, BackupWireNames.Of(Use));
+        parameters.Add("use"u8, WireNames.Of(Use));
         if (IsShared)
             parameters.Add("shared"u8, 1);
     }

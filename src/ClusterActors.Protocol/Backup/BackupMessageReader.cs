@@ -1,5 +1,4 @@
 using System.Globalization;
-using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Protocol.Backup;
 
@@ -113,7 +112,7 @@ public sealed class BackupMessageReader
             ? ack
             : ack with
             {
-                Refused = ReadRefusal(ref line),
+                Refused = line.IsNext("refused"u8) ? line.Word<AckRefusal>("refused"u8, "fenced, behind, waits or broken") : null,
                 Promised = line.IsNext("promised"u8) ? line.Term("promised"u8) : null,
                 Last = line.IsNext("last"u8) ? line.Point("last"u8) : null,
                 Why = line.Text("why"u8),
@@ -125,90 +124,20 @@ public sealed class BackupMessageReader
         var origin = "";
         origin = line.Store("origin"u8, ref origin);
         var word = line.Value("use"u8);
-        if (BackupWireNames.ToUse(word) is { } use and not StreamUse.Read)
+        if (WireNames.Parse<StreamUse>(word) is { } use and not StreamUse.Read)
             return new BackupMessage.OpenChannel(origin, use);
         line.Fail("use"u8, word, "copy or forward");
         return null;
     }
 
-    private static AckRefusal? ReadRefusal(ref BackupLine line)
-    {
-        if (!line.IsNext("refused"u8))
-            return null;
-        var word = line.Value("refused"u8);
-        var refusal = BackupWireNames.ToRefusal(word);
-        if (refusal is null)
-            line.Fail("refused"u8, word, "fenced, behind, waits or broken");
-        return refusal;
-    }
-
     private static BackupMessage? ReadFetch(ref BackupLine line)
     {
-        var word = line.Value("what"u8);
-        if (BackupWireNames.ToKind(word) is not { } what)
-        {
-            line.Fail("what"u8, word, "entries or log");
+        if (line.Word<FetchKind>("what"u8, "entries or log") is not { } what)
             return null;
-        }
-
         if (line.IsNext("point"u8))
             return new BackupMessage.Fetched(what, line.Point("point"u8), line.Flag("more"u8), line.Records());
         return what == FetchKind.Entries
             ? new BackupMessage.FetchEntries(line.Key("after"u8), (int)line.Number("most"u8, int.MaxValue))
             : new BackupMessage.FetchLog(line.Number("after"u8), (int)line.Number("most"u8, int.MaxValue));
     }
-}
-
-/// <summary>Converts backup enums to and from their wire names (PROTOCOL.md section 4.10).</summary>
-internal static class BackupWireNames
-{
-    public static ReadOnlySpan<byte> Of(StreamUse use) => use switch
-    {
-        StreamUse.Copy => "copy"u8,
-        StreamUse.Forward => "forward"u8,
-        _ => "read"u8,
-    };
-
-    public static StreamUse? ToUse(ReadOnlySpan<byte> word) => word switch
-    {
-        _ when word.SequenceEqual("copy"u8) => StreamUse.Copy,
-        _ when word.SequenceEqual("read"u8) => StreamUse.Read,
-        _ when word.SequenceEqual("forward"u8) => StreamUse.Forward,
-        _ => null,
-    };
-
-    public static ReadOnlySpan<byte> Of(FetchKind kind) => kind == FetchKind.Entries ? "entries"u8 : "log"u8;
-
-    public static FetchKind? ToKind(ReadOnlySpan<byte> word) => word switch
-    {
-        _ when word.SequenceEqual("entries"u8) => FetchKind.Entries,
-        _ when word.SequenceEqual("log"u8) => FetchKind.Log,
-        _ => null,
-    };
-
-    public static ReadOnlySpan<byte> Of(AckRefusal refusal) => refusal switch
-    {
-        AckRefusal.Fenced => "fenced"u8,
-        AckRefusal.Behind => "behind"u8,
-        AckRefusal.Waits => "waits"u8,
-        _ => "broken"u8,
-    };
-
-    public static AckRefusal? ToRefusal(ReadOnlySpan<byte> word) => word switch
-    {
-        _ when word.SequenceEqual("fenced"u8) => AckRefusal.Fenced,
-        _ when word.SequenceEqual("behind"u8) => AckRefusal.Behind,
-        _ when word.SequenceEqual("waits"u8) => AckRefusal.Waits,
-        _ when word.SequenceEqual("broken"u8) => AckRefusal.Broken,
-        _ => null,
-    };
-
-    /// <summary>Decodes a node id or store id; <see langword="null"/> if it is invalid.</summary>
-    public static string? ToName(ReadOnlySpan<byte> value) =>
-        value.Length <= CommandRequest.MaxNameBytes * 3
-        && PercentCoding.IsWellFormed(value)
-        && PercentCoding.DecodeText(value) is { } name
-        && CommandRequest.IsName(name)
-            ? name
-            : null;
 }

@@ -101,25 +101,24 @@ public sealed class BackupMessageWriter
                 Add(ref line, "promised"u8, fenced.Promised);
                 Add(ref line, "last"u8, fenced.Last);
                 line.Add("commit"u8, fenced.Commit);
-                if (fenced.WaitMs is { } wait)
-                    line.Add("wait"u8, wait);
+                line.AddIfAny("wait"u8, fenced.WaitMs);
                 AddText(ref line, "refused"u8, fenced.Refused);
                 break;
             case BackupMessage.FetchEntries fetch:
                 line.Add("action"u8, 47);
-                line.AddUtf8("what"u8, BackupWireNames.Of(FetchKind.Entries));
+                line.Add("what"u8, WireNames.Of(FetchKind.Entries));
                 line.AddUtf8("after"u8, fetch.After.Span);
                 line.Add("most"u8, fetch.Most);
                 break;
             case BackupMessage.FetchLog fetch:
                 line.Add("action"u8, 47);
-                line.AddUtf8("what"u8, BackupWireNames.Of(FetchKind.Log));
+                line.Add("what"u8, WireNames.Of(FetchKind.Log));
                 line.Add("after"u8, fetch.After);
                 line.Add("most"u8, fetch.Most);
                 break;
             case BackupMessage.Fetched fetched:
                 line.Add("action"u8, 47);
-                line.AddUtf8("what"u8, BackupWireNames.Of(fetched.What));
+                line.Add("what"u8, WireNames.Of(fetched.What));
                 Add(ref line, "point"u8, fetched.Point);
                 line.Add("more"u8, fetched.HasMore ? 1 : 0);
                 break;
@@ -130,7 +129,7 @@ public sealed class BackupMessageWriter
             case BackupMessage.OpenChannel open:
                 line.Add("action"u8, 51);
                 line.Add("origin"u8, open.Origin);
-                line.AddUtf8("use"u8, BackupWireNames.Of(open.Use));
+                line.Add("use"u8, WireNames.Of(open.Use));
                 break;
             case BackupMessage.ChannelOpened:
                 line.Add("action"u8, 52);
@@ -150,7 +149,7 @@ public sealed class BackupMessageWriter
         line.Add("through"u8, ack.Through);
         line.Add("sent"u8, ack.Sent);
         if (ack.Refused is { } refused)
-            line.AddUtf8("refused"u8, BackupWireNames.Of(refused));
+            line.Add("refused"u8, WireNames.Of(refused));
         if (ack.Promised is { } promised)
             Add(ref line, "promised"u8, promised);
         if (ack.Last is { } last)
@@ -185,13 +184,7 @@ public sealed class BackupMessageWriter
 
     private static void AddText(ref ParameterWriter line, ReadOnlySpan<byte> name, string? text)
     {
-        if (text is null)
-            return;
-        var end = Math.Min(text.Length, BackupMessage.MaxWords);
-
-        // Do not split a surrogate pair.
-        if (end < text.Length && char.IsHighSurrogate(text[end - 1]))
-            end--;
-        line.Add(name, text.AsSpan(0, end));
+        if (text is not null)
+            line.Add(name, Wording.Cut(text, BackupMessage.MaxWords));
     }
 }

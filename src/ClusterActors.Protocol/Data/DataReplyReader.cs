@@ -72,7 +72,7 @@ public static class DataReplyReader
             Code = given.GetValueOrDefault("code"),
             Msg = given.GetValueOrDefault("msg"),
             Version = version,
-            Acks = DataWireNames.ToAckLevel(Encoding.UTF8.GetBytes(given.GetValueOrDefault("acks", ""))),
+            Acks = WireNames.Parse<AckLevel>(given.GetValueOrDefault("acks")),
             Value = body ?? Encoding.UTF8.GetBytes(given.GetValueOrDefault("value", "")),
             Keys = keys,
             More = given.GetValueOrDefault("more") == "1",
@@ -84,7 +84,7 @@ public static class DataReplyReader
         reason = null;
         if (word == "reset")
             return ReadReset(given, out reason);
-        if (DataWireNames.ToChangeKind(Encoding.UTF8.GetBytes(word)) is not { } kind)
+        if (WireNames.Parse<DataChangeKind>(word) is not { } kind)
             reason = $"event {Wording.Quote(word)} is not known";
         else if (!given.TryGetValue("key", out var key) || !TryReadVersion(given.GetValueOrDefault("version", ""), out var version))
             reason = "an event must have key and version";

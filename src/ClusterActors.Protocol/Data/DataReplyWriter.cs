@@ -104,8 +104,7 @@ public static class DataReplyWriter
         ArgumentNullException.ThrowIfNull(writer);
         var parameters = new ParameterWriter(writer);
         parameters.AddUtf8("event"u8, DataWireNames.Of(kind));
-        if (origin is not null)
-            parameters.Add("origin"u8, origin);
+        parameters.AddIfAny("origin"u8, origin);
         parameters.AddUtf8("key"u8, key);
         WriteVersion(writer, ref parameters, version);
         if (kind == DataChangeKind.Put)
@@ -125,8 +124,7 @@ public static class DataReplyWriter
         var parameters = new ParameterWriter(writer);
         parameters.AddUtf8("event"u8, "reset"u8);
         parameters.AddUtf8(isPrefix ? "prefix"u8 : "key"u8, name);
-        if (interruption is not null)
-            parameters.Add("interruption"u8, interruption);
+        parameters.AddIfAny("interruption"u8, interruption);
     }
 
     private static ParameterWriter Begin(IBufferWriter<byte> writer, bool ok, DataMark mark)

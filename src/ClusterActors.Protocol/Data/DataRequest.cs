@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
-using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Protocol.Data;
@@ -139,9 +138,9 @@ public ref struct DataRequest
 
     private void TakeOrigin(ReadOnlySpan<byte> origin)
     {
-        Origin = BackupWireNames.ToName(origin);
+        Origin = PercentCoding.DecodeName(origin);
         if (Origin is null)
-            Fail($"origin {Wording.Quote(origin)} must be a node id: 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
+            Fail($"origin {Wording.Quote(origin)} must be a node id: {CommandRequest.NameForm}");
     }
 
     private void TakeParameters(in DataParameters given, bool isBinary, OptionalBytes body, int room)

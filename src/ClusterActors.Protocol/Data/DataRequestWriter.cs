@@ -81,10 +81,8 @@ public static class DataRequestWriter
         ArgumentNullException.ThrowIfNull(writer);
         var parameters = new ParameterWriter(writer);
         parameters.Add("op"u8, DataWireNames.Of(operation));
-        if (seq is not null)
-            parameters.Add("seq"u8, seq);
-        if (origin is not null)
-            parameters.Add("origin"u8, origin);
+        parameters.AddIfAny("seq"u8, seq);
+        parameters.AddIfAny("origin"u8, origin);
         return parameters;
     }
 

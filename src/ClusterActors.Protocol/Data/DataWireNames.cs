@@ -34,27 +34,11 @@ internal static class DataWireNames
         _ => "all"u8,
     };
 
-    public static AckLevel? ToAckLevel(ReadOnlySpan<byte> word) => word switch
-    {
-        _ when word.SequenceEqual("local"u8) => AckLevel.Local,
-        _ when word.SequenceEqual("one"u8) => AckLevel.One,
-        _ when word.SequenceEqual("all"u8) => AckLevel.All,
-        _ => null,
-    };
-
     public static ReadOnlySpan<byte> Of(DataChangeKind kind) => kind switch
     {
         DataChangeKind.Put => "put"u8,
         DataChangeKind.Remove => "remove"u8,
         _ => "expire"u8,
-    };
-
-    public static DataChangeKind? ToChangeKind(ReadOnlySpan<byte> word) => word switch
-    {
-        _ when word.SequenceEqual("put"u8) => DataChangeKind.Put,
-        _ when word.SequenceEqual("remove"u8) => DataChangeKind.Remove,
-        _ when word.SequenceEqual("expire"u8) => DataChangeKind.Expire,
-        _ => null,
     };
 }
 

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
@@ -20,31 +19,24 @@ internal static class DataViewJson
         WriteText(json, "schema"u8, view.Schema);
         WriteText(json, "databaseProblem"u8, view.DatabaseProblem);
         WriteNumber(json, "lastBackup"u8, view.LastBackupAt?.ToUnixTimeMilliseconds());
-        json.WritePropertyName("partitions"u8);
-        JsonArrays.Write(json, view.Partitions, WriteStore);
-        json.WritePropertyName("localStores"u8);
-        JsonArrays.Write(json, view.LocalStores, WriteStore);
-        json.WritePropertyName("workers"u8);
-        JsonArrays.Write(json, view.Workers, WriteWorker);
+        json.WriteObjects("partitions"u8, view.Partitions, WriteStore);
+        json.WriteObjects("localStores"u8, view.LocalStores, WriteStore);
+        json.WriteObjects("workers"u8, view.Workers, WriteWorker);
     }
 
-    public static DataView? Read(JsonObjectReader members)
+    public static DataView Read(JsonObjectReader members) => new(members.Text("leader"))
     {
-        var view = new DataView(members.Text("leader"))
-        {
-            IsSettled = members.FlagIfAny("settled") ?? false,
-            StoreId = members.TextIfAny("storeId"),
-            Schema = members.TextIfAny("schema"),
-            DatabaseProblem = members.TextIfAny("databaseProblem"),
-            LastBackupAt = members.OptionalInteger("lastBackup", DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) is { } time
-                ? DateTimeOffset.FromUnixTimeMilliseconds(time)
-                : null,
-            Partitions = members.Objects("partitions", ReadStore, FleetPartitions.MaxCount),
-            LocalStores = members.Objects("localStores", ReadStore, MaxItems),
-            Workers = members.Objects("workers", ReadWorker, MaxItems),
-        };
-        return members.Reason is null ? view : null;
-    }
+        IsSettled = members.FlagIfAny("settled") ?? false,
+        StoreId = members.TextIfAny("storeId"),
+        Schema = members.TextIfAny("schema"),
+        DatabaseProblem = members.TextIfAny("databaseProblem"),
+        LastBackupAt = members.OptionalInteger("lastBackup", DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) is { } time
+            ? DateTimeOffset.FromUnixTimeMilliseconds(time)
+            : null,
+        Partitions = members.Objects("partitions", ReadStore, FleetPartitions.MaxCount),
+        LocalStores = members.Objects("localStores", ReadStore, MaxItems),
+        Workers = members.Objects("workers", ReadWorker, MaxItems),
+    };
 
     public static void WriteStore(Utf8JsonWriter json, StoreView store)
     {
@@ -62,33 +54,28 @@ internal static class DataViewJson
         WriteNumber(json, "scrubbed"u8, store.ScrubbedMs);
         WriteNumber(json, "repaired"u8, store.Repaired);
         WriteNumber(json, "done"u8, store.ProgressDone);
-        json.WritePropertyName("replicas"u8);
-        JsonArrays.Write(json, store.Replicas, OriginViewJson.WriteReplica);
+        json.WriteObjects("replicas"u8, store.Replicas, OriginViewJson.WriteReplica);
         WriteText(json, "move"u8, store.Move);
         WriteText(json, "problem"u8, store.Problem);
         WriteText(json, "action"u8, store.Action);
     }
 
-    private static StoreView? ReadStore(JsonObjectReader members)
+    private static StoreView ReadStore(JsonObjectReader members) => new(members.Text("name"), OriginStateWords.FromWord(members.Text("state")))
     {
-        var store = new StoreView(members.Text("name"), OriginStateWords.FromWord(members.Text("state")))
-        {
-            Primary = members.TextIfAny("primary"),
-            IsInCustody = members.FlagIfAny("custody") ?? false,
-            Acks = members.TextIfAny("acks") is { } acks ? DataWireNames.ToAckLevel(Encoding.UTF8.GetBytes(acks)) : null,
-            Needed = (int)members.Whole("needed", int.MaxValue, 0),
-            Wanted = (int)members.Whole("wanted", int.MaxValue, 0),
-            Sequence = members.OptionalInteger("sequence", long.MaxValue),
-            ScrubbedMs = members.OptionalInteger("scrubbed", long.MaxValue),
-            Repaired = (int?)members.OptionalInteger("repaired", int.MaxValue),
-            ProgressDone = members.OptionalInteger("done", long.MaxValue),
-            Replicas = members.Objects("replicas", OriginViewJson.ReadReplica, MaxReplicas),
-            Move = members.TextIfAny("move"),
-            Problem = members.TextIfAny("problem"),
-            Action = members.TextIfAny("action"),
-        };
-        return members.Reason is null ? store : null;
-    }
+        Primary = members.TextIfAny("primary"),
+        IsInCustody = members.FlagIfAny("custody") ?? false,
+        Acks = WireNames.Parse<AckLevel>(members.TextIfAny("acks")),
+        Needed = (int)members.Whole("needed", int.MaxValue, 0),
+        Wanted = (int)members.Whole("wanted", int.MaxValue, 0),
+        Sequence = members.OptionalInteger("sequence", long.MaxValue),
+        ScrubbedMs = members.OptionalInteger("scrubbed", long.MaxValue),
+        Repaired = (int?)members.OptionalInteger("repaired", int.MaxValue),
+        ProgressDone = members.OptionalInteger("done", long.MaxValue),
+        Replicas = members.Objects("replicas", OriginViewJson.ReadReplica, MaxReplicas),
+        Move = members.TextIfAny("move"),
+        Problem = members.TextIfAny("problem"),
+        Action = members.TextIfAny("action"),
+    };
 
     private static void WriteWorker(Utf8JsonWriter json, DataWorkerView worker)
     {
@@ -99,17 +86,13 @@ internal static class DataViewJson
         WriteNumber(json, "freeBytes"u8, worker.FreeBytes);
     }
 
-    private static DataWorkerView? ReadWorker(JsonObjectReader members)
+    private static DataWorkerView ReadWorker(JsonObjectReader members) => new(members.Text("node"))
     {
-        var worker = new DataWorkerView(members.Text("node"))
-        {
-            Address = members.TextIfAny("address"),
-            IsLive = members.FlagIfAny("live") ?? false,
-            IsLeaving = members.FlagIfAny("leaving") ?? false,
-            FreeBytes = members.OptionalInteger("freeBytes", long.MaxValue),
-        };
-        return members.Reason is null ? worker : null;
-    }
+        Address = members.TextIfAny("address"),
+        IsLive = members.FlagIfAny("live") ?? false,
+        IsLeaving = members.FlagIfAny("leaving") ?? false,
+        FreeBytes = members.OptionalInteger("freeBytes", long.MaxValue),
+    };
 
     private static void WriteText(Utf8JsonWriter json, ReadOnlySpan<byte> name, string? text)
     {

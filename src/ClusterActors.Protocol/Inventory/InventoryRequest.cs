@@ -34,44 +34,24 @@ public abstract record InventoryRequest : Message
         _ => 79,
     };
 
-    internal static bool Knows(long action) => action is 75 or 76 or 77 or 79;
-
-    /// <summary>Parses a well-formed payload. Returns the message or a human-readable error.</summary>
-    internal static (Message? Message, string? Reason) Read(long action, ReadOnlySpan<byte> payload)
+    /// <summary>Returns <see langword="null"/> without an error for any other action.</summary>
+    internal static Message? Read(long action, ref RequestReader given) => action switch
     {
-        string? by = null, origin = null, node = null;
-        var position = 0;
-        while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
-        {
-            var wrong = action switch
-            {
-                76 or 77 when name.SequenceEqual("by"u8) => CommandReader.TakeName("by", value, ref by),
-                77 when name.SequenceEqual("origin"u8) => CommandReader.TakeName("origin", value, ref origin),
-                79 when name.SequenceEqual("node"u8) => CommandReader.TakeName("node", value, ref node),
-                _ => null,
-            };
-            if (wrong is not null)
-                return (null, wrong);
-        }
-
-        return action switch
-        {
-            75 => (new View(), null),
-            76 => (new RecordBackup(by), null),
-            77 => origin is null ? (null, "action 77 needs origin (the local store)") : (new Retire(origin, by), null),
-            _ => node is null ? (null, "action 79 needs node (the stopping worker)") : (new Stopping(node), null),
-        };
-    }
+        75 => new View(),
+        76 => new RecordBackup(given.Name("by")),
+        77 => (given.Name("origin"), given.Name("by")) is ({ } origin, var by)
+            ? new Retire(origin, by)
+            : given.Refuse("action 77 needs origin (the local store)"),
+        79 => given.Name("node") is { } node ? new Stopping(node) : given.Refuse("action 79 needs node (the stopping worker)"),
+        _ => null,
+    };
 
     /// <summary>Writes the parameters that follow action and seq.</summary>
     internal void Write(ParameterWriter parameters)
     {
-        if (this is Stopping stopping)
-            parameters.Add("node"u8, stopping.Node);
-        if (this is Retire retire)
-            parameters.Add("origin"u8, retire.Origin);
-        if (((this as Retire)?.By ?? (this as RecordBackup)?.By) is { } by)
-            parameters.Add("by"u8, by);
+        parameters.AddIfAny("node"u8, (this as Stopping)?.Node);
+        parameters.AddIfAny("origin"u8, (this as Retire)?.Origin);
+        parameters.AddIfAny("by"u8, (this as Retire)?.By ?? (this as RecordBackup)?.By);
     }
 }
 

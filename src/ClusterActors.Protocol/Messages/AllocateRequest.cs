@@ -20,6 +20,8 @@ public sealed record AllocateRequest(string? Key = null, bool Explain = false) :
     /// </summary>
     public const int MaxAvoided = 16;
 
+    private static readonly string KeyForm = $"1-{MaxKeyLength} characters of UTF-8";
+
     /// <summary>
     /// The local store that the client needs, named by its worker's node id. The client is sent to the store's current
     /// primary, regardless of the key. Parameter <c>origin</c> (extension); <see langword="null"/> for any worker.
@@ -34,6 +36,27 @@ public sealed record AllocateRequest(string? Key = null, bool Explain = false) :
 
     /// <summary>Whether the client requires a TLS port, as an HTTPS page does. Parameter <c>secure</c>, 0 or 1 (extension).</summary>
     public bool Secure { get; init; }
+
+    internal static AllocateRequest Read(ref RequestReader given) =>
+        new(given.Text("key", KeyForm, key => key.Length is > 0 and <= MaxKeyLength), given.Flag("explain") ?? false)
+        {
+            Origin = given.NodeId("origin"),
+            Avoid = ReadAvoided(ref given),
+            Secure = given.Flag("secure") ?? false,
+        };
+
+    private static KeyList? ReadAvoided(ref RequestReader given)
+    {
+        if (!given.TryFind("avoid", out var value))
+            return null;
+        KeyList? avoid = null;
+        var why = "is not UTF-8";
+        if (PercentCoding.DecodeText(value) is not { } text || !KeyList.TryParse(text, out avoid, out why))
+            given.Reject("avoid", $"avoid {why}");
+        else if (avoid.Keys.Length > MaxAvoided || !avoid.Keys.All(CommandRequest.IsName))
+            given.Expect("avoid", $"1-{MaxAvoided} node ids");
+        return avoid;
+    }
 }
 
 /// <summary>The worker allocated to a client: the successful reply to action 0 (PROTOCOL.md section 4).</summary>
@@ -141,7 +164,7 @@ internal static class AllocationCandidateJson
     public static void Write(Utf8JsonWriter json, AllocationCandidate candidate)
     {
         json.WriteString("node"u8, candidate.Node);
-        json.WriteString("state"u8, candidate.State.ToWord());
+        json.WriteString("state"u8, WireNames.Of(candidate.State));
 
         // JSON cannot represent the load of a server with zero capacity (n / 0). It is omitted and read as NaN.
         if (double.IsFinite(candidate.Load))
@@ -153,7 +176,7 @@ internal static class AllocationCandidateJson
         json.WriteString("reason"u8, candidate.Reason);
     }
 
-    public static AllocationCandidate? Read(JsonObjectReader members) => new(
+    public static AllocationCandidate Read(JsonObjectReader members) => new(
         members.Text("node"),
         members.State("state"),
         members.Number("load") ?? double.NaN,

@@ -14,36 +14,16 @@ public sealed record AuthenticateRequest(string Node, AccessScope Scope, string 
     // 44 characters of base64, each of which may be written as an escape.
     private const int MaxProofBytes = 132;
 
-    internal static (Message? Message, string? Reason) Read(ReadOnlySpan<byte> payload)
+    internal static Message? Read(ref RequestReader given)
     {
-        string? node = null, proof = null;
-        var scope = AccessScope.Anonymous;
-        var position = 0;
-        while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
-        {
-            if (name.SequenceEqual("node"u8))
-            {
-                node = Backup.BackupWireNames.ToName(value);
-                if (node is null)
-                    return (null, $"node {Wording.Quote(value)} must be 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
-            }
-            else if (name.SequenceEqual("scope"u8))
-            {
-                scope = AccessScopeWords.Of(value);
-                if (scope == AccessScope.Anonymous)
-                    return (null, $"scope {Wording.Quote(value)} must be {AccessScopeWords.All}");
-            }
-            else if (name.SequenceEqual("proof"u8))
-            {
-                proof = value.Length <= MaxProofBytes ? PercentCoding.DecodeText(value) : null;
-                if (proof is null)
-                    return (null, $"proof must be an HMAC-SHA256 in base64");
-            }
-        }
-
-        return node is null || scope == AccessScope.Anonymous || proof is null
-            ? (null, "action 90 needs node, scope and proof")
-            : (new AuthenticateRequest(node, scope, proof), null);
+        var node = given.Name("node");
+        var scope = WireNames.Parse<AccessScope>(given.Text("scope", AccessScopeWords.All, word => word is "node" or "operator" or "viewer"));
+        string? proof = null;
+        if (given.TryFind("proof", out var value) && (value.Length > MaxProofBytes || (proof = PercentCoding.DecodeText(value)) is null))
+            given.Reject("proof", "proof must be an HMAC-SHA256 in base64");
+        return node is null || scope is null || proof is null
+            ? given.Refuse("action 90 needs node, scope and proof")
+            : new AuthenticateRequest(node, scope.Value, proof);
     }
 
     internal void Write(ParameterWriter parameters)

@@ -59,35 +59,23 @@ public sealed record AuthorityMove : Message
     public string? By { get; init; }
 }
 
-/// <summary>Writes the parameters of actions 6, 71 and 72 after action and seq (PROTOCOL.md section 4.6).</summary>
+/// <summary>Writes the parameters of actions 6 and 71 after action and seq (PROTOCOL.md section 4.6).</summary>
 internal static class AuthorityWriter
 {
     public static void Write(ParameterWriter parameters, AuthorityMove move)
     {
-        if (move.Node is { } node)
-            parameters.Add("node"u8, node);
-        if (move.Ip is { } ip)
-            parameters.Add("ip"u8, ip);
-        if (move.Port is { } port)
-            parameters.Add("port"u8, port);
-        if (move.Epoch is { } epoch)
-            parameters.Add("epoch"u8, epoch);
-        WriteBy(parameters, move.By);
+        parameters.AddIfAny("node"u8, move.Node);
+        parameters.AddIfAny("ip"u8, move.Ip);
+        parameters.AddIfAny("port"u8, move.Port);
+        parameters.AddIfAny("epoch"u8, move.Epoch);
+        parameters.AddIfAny("by"u8, move.By);
     }
 
     public static void Write(ParameterWriter parameters, ForceAuthorityRequest request)
     {
         parameters.AddList("voters"u8, request.Voters);
         parameters.Add("confirm"u8, 1);
-        WriteBy(parameters, request.By);
-    }
-
-    public static void Write(ParameterWriter parameters, ReadmitRequest request) => WriteBy(parameters, request.By);
-
-    private static void WriteBy(ParameterWriter parameters, string? by)
-    {
-        if (by is not null)
-            parameters.Add("by"u8, by);
+        parameters.AddIfAny("by"u8, request.By);
     }
 }
 

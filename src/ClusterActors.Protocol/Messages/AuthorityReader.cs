@@ -1,128 +1,41 @@
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>Reads actions 6, 71 and 72 (PROTOCOL.md section 4.6) from a well-formed message.</summary>
-internal ref struct AuthorityReader
+/// <summary>Reads actions 6 and 71 (PROTOCOL.md section 4.6).</summary>
+internal static class AuthorityReader
 {
-    private const int MoveAction = 6;
-    private const int ForceAction = 71;
-    private const int ReadmitAction = 72;
-
     // The maximum length of a DNS name.
-    private const int MaxHostBytes = 253;
-    private const int MaxVotersBytes = ForceAuthorityRequest.MaxVoters * (MaxHostBytes + 10) * 3;
+    private const int MaxHostLength = 253;
 
-    private string? _node;
-    private string? _ip;
-    private int? _port;
-    private long? _epoch;
-    private string? _by;
-    private string[]? _voters;
-    private bool _isConfirmed;
-
-    /// <summary>Whether <see cref="Read"/> knows the action.</summary>
-    public static bool Knows(long action) => action is MoveAction or ForceAction or ReadmitAction;
-
-    /// <summary>Returns the request, or an error message.</summary>
-    public static (Message? Message, string? Reason) Read(long action, ReadOnlySpan<byte> payload)
+    public static Message? ReadMove(ref RequestReader given)
     {
-        var reader = new AuthorityReader();
-        var position = 0;
-        while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
+        var move = new AuthorityMove
         {
-            if (reader.Take(action, name, value) is { } wrong)
-                return (null, wrong);
-        }
-
-        return action switch
-        {
-            MoveAction => reader.BuildMove(),
-            ForceAction => reader.BuildForce(),
-            _ => (new ReadmitRequest { By = reader._by }, null),
+            Node = given.Name("node"),
+            Ip = given.Text("ip", "an IP address or a host name", IsHost),
+            Port = given.Int32("port", 1, 65535),
+            Epoch = given.Int64("epoch"),
+            By = given.Name("by"),
         };
+        var isOrder = move is { Node: not null, Ip: null, Port: null, Epoch: null };
+        var isAnnouncement = move is { Node: null, Ip: not null, Port: not null, Epoch: not null };
+        return isOrder || isAnnouncement ? move : given.Refuse("action 6 needs either node (the next leader) or ip, port and epoch (the current leader)");
     }
 
-    private readonly (Message? Message, string? Reason) BuildMove()
+    public static Message? ReadForce(ref RequestReader given)
     {
-        var isOrder = _node is not null && _ip is null && _port is null && _epoch is null;
-        var isAnnouncement = _node is null && _ip is not null && _port is not null && _epoch is not null;
-        return isOrder || isAnnouncement
-            ? (new AuthorityMove { Node = _node, Ip = _ip, Port = _port, Epoch = _epoch, By = _by }, null)
-            : (null, "action 6 needs either node (the next leader) or ip, port and epoch (the current leader)");
+        var by = given.Name("by");
+        var allowed = $"1-{ForceAuthorityRequest.MaxVoters} different addresses separated by commas, each {ClusterAddress.Form}";
+        if (given.Text("voters", allowed, AreVoters) is not { } voters)
+            return given.Refuse("action 71 needs voters");
+        return given.Text("confirm", notUtf8: null) == "1"
+            ? new ForceAuthorityRequest(voters.Split(',')) { By = by }
+            : given.Refuse("confirm must be 1 to confirm that every voter not listed in voters is stopped");
     }
 
-    private readonly (Message? Message, string? Reason) BuildForce()
-    {
-        if (_voters is not { } voters)
-            return (null, "action 71 needs voters");
-        return _isConfirmed
-            ? (new ForceAuthorityRequest(voters) { By = _by }, null)
-            : (null, "confirm must be 1 to confirm that every voter not listed in voters is stopped");
-    }
+    private static bool IsHost(string host) => host.Length is > 0 and <= MaxHostLength && Uri.CheckHostName(host) != UriHostNameType.Unknown;
 
-    /// <summary>Reads a parameter of this action. Parameters of other actions are ignored like unknown ones.</summary>
-    private string? Take(long action, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
-    {
-        if (name.SequenceEqual("by"u8))
-            return CommandReader.TakeName("by", value, ref _by);
-        return action switch
-        {
-            MoveAction => TakeMoveParameter(name, value),
-            ForceAction => TakeForceParameter(name, value),
-            _ => null,
-        };
-    }
-
-    private string? TakeMoveParameter(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
-    {
-        if (name.SequenceEqual("node"u8))
-            return CommandReader.TakeName("node", value, ref _node);
-        if (name.SequenceEqual("ip"u8))
-            return TakeHost(value);
-        if (name.SequenceEqual("port"u8))
-            return TakePort(value);
-        return name.SequenceEqual("epoch"u8) ? TakeEpoch(value) : null;
-    }
-
-    private string? TakeForceParameter(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
-    {
-        if (name.SequenceEqual("voters"u8))
-            return TakeVoters(value);
-        if (name.SequenceEqual("confirm"u8))
-            _isConfirmed = CommandReader.Plain(value).SequenceEqual("1"u8);
-        return null;
-    }
-
-    private string? TakeHost(ReadOnlySpan<byte> value)
-    {
-        _ip = value.Length <= MaxHostBytes * 3 ? PercentCoding.DecodeText(value) : null;
-        return _ip is { Length: > 0 and <= MaxHostBytes } && Uri.CheckHostName(_ip) != UriHostNameType.Unknown
-            ? null
-            : $"ip {Wording.Quote(value)} must be an IP address or a host name";
-    }
-
-    private string? TakePort(ReadOnlySpan<byte> value)
-    {
-        if (!NumberReading.TryReadWhole(CommandReader.Plain(value), 65535, out var port) || port == 0)
-            return $"port {Wording.Quote(value)} must be a whole number from 1 to 65535";
-        _port = (int)port;
-        return null;
-    }
-
-    private string? TakeEpoch(ReadOnlySpan<byte> value)
-    {
-        if (!NumberReading.TryReadWhole(CommandReader.Plain(value), long.MaxValue, out var epoch))
-            return $"epoch {Wording.Quote(value)} must be a whole number from 0 to {long.MaxValue}";
-        _epoch = epoch;
-        return null;
-    }
-
-    private string? TakeVoters(ReadOnlySpan<byte> value)
-    {
-        _voters = value.Length <= MaxVotersBytes ? PercentCoding.DecodeText(value)?.Split(',') : null;
-        return _voters is { Length: <= ForceAuthorityRequest.MaxVoters }
-            && _voters.All(ClusterAddress.IsValid)
-            && _voters.Distinct(StringComparer.OrdinalIgnoreCase).Count() == _voters.Length
-            ? null
-            : $"voters {Wording.Quote(value)} must be 1-{ForceAuthorityRequest.MaxVoters} different addresses separated by commas, each {ClusterAddress.Form}";
-    }
+    private static bool AreVoters(string text) =>
+        text.Split(',', ForceAuthorityRequest.MaxVoters + 1) is { Length: <= ForceAuthorityRequest.MaxVoters } voters
+        && voters.All(ClusterAddress.IsValid)
+        && voters.Distinct(StringComparer.OrdinalIgnoreCase).Count() == voters.Length;
 }

@@ -30,7 +30,7 @@ public sealed record ClientFilter
             return $"address {Wording.Quote(Address)} must be an IP address without a port";
         return User is null || CommandRequest.IsName(User)
             ? null
-            : $"user {Wording.Quote(User)} must be 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters";
+            : $"user {Wording.Quote(User)} must be {CommandRequest.NameForm}";
     }
 
     /// <summary>Formats the filter as command arguments: <c>42 --address 10.0.0.7 --user alice</c>.</summary>
@@ -109,14 +109,14 @@ internal static class ClientViewJson
         json.WriteNumber("id"u8, client.Id);
         json.WriteString("address"u8, client.Address);
         if (client.User is { } user)
-            json.WriteString("user"u8, Sanitize(user));
+            json.WriteString("user"u8, Wording.Fitted(user, ClientView.MaxUserLength));
         json.WriteNumber("port"u8, client.Port);
         json.WriteNumber("since"u8, client.SinceMs);
         json.WriteBoolean("webSocket"u8, client.IsWebSocket);
         json.WriteBoolean("tls"u8, client.IsEncrypted);
     }
 
-    public static ClientView? Read(JsonObjectReader members)
+    public static ClientView Read(JsonObjectReader members)
     {
         var client = new ClientView(
             members.Whole("id", long.MaxValue, 0),
@@ -132,93 +132,6 @@ internal static class ClientViewJson
             members.Refuse($"address {Wording.Quote(client.Address)} must be an IP address and a port");
         if (client.User is { } user && (user.Length > ClientView.MaxUserLength || user.Any(char.IsControl)))
             members.Refuse($"user must have at most {ClientView.MaxUserLength} characters, none of them a control character");
-        return members.Reason is null ? client : null;
-    }
-
-    private static string Sanitize(string user)
-    {
-        const string Gap = "...";
-        var plain = Wording.WithoutControls(user);
-        return plain.Length <= ClientView.MaxUserLength ? plain : Wording.Shortened(plain, ClientView.MaxUserLength - Gap.Length);
-    }
-}
-
-/// <summary>Reads the parameters specific to actions 12 and 13 (PROTOCOL.md section 4.12).</summary>
-internal ref struct ClientCommandReader
-{
-    private long? _client;
-    private string? _address;
-    private string? _user;
-    private long? _before;
-    private int? _pageSize;
-    private string? _reason;
-
-    private readonly ClientFilter Filter => new() { Id = _client, Address = _address, User = _user };
-
-    /// <summary>Whether either action has this parameter.</summary>
-    public static bool Knows(ReadOnlySpan<byte> name) =>
-        name.SequenceEqual("client"u8) || name.SequenceEqual("address"u8) || name.SequenceEqual("user"u8)
-        || name.SequenceEqual("before"u8) || name.SequenceEqual("most"u8) || name.SequenceEqual("reason"u8);
-
-    /// <summary>Reads a parameter. Returns an error message if it is invalid.</summary>
-    public string? Take(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) => name switch
-    {
-        _ when name.SequenceEqual("client"u8) => TakeId("client", value, ref _client),
-        _ when name.SequenceEqual("before"u8) => TakeId("before", value, ref _before),
-        _ when name.SequenceEqual("address"u8) => CommandReader.TakeName("address", value, ref _address) ?? Filter.WhyNot(),
-        _ when name.SequenceEqual("user"u8) => CommandReader.TakeName("user", value, ref _user),
-        _ when name.SequenceEqual("reason"u8) => TakeReason(value),
-        _ => CommandReader.TakeNumber("most", value, 1, ref _pageSize)
-            ?? (_pageSize > ClientPage.MaxClients ? $"most {_pageSize} must be a whole number from 1 to {ClientPage.MaxClients}" : null),
-    };
-
-    /// <summary>Returns the command, or <see langword="null"/> if a parameter is missing.</summary>
-    public readonly ServerCommand? Build(long action) => action switch
-    {
-        12 => new ServerCommand.ListClients(Filter, _before, _pageSize ?? ClientPage.UsualClients),
-        _ when Filter == ClientFilter.All => null,
-        _ => new ServerCommand.Disconnect(Filter, _reason),
-    };
-
-    private static string? TakeId(string name, ReadOnlySpan<byte> value, ref long? target)
-    {
-        if (!NumberReading.TryReadWhole(CommandReader.Plain(value), long.MaxValue, out var number))
-            return $"{name} {Wording.Quote(value)} must be a whole number from 0 to {long.MaxValue}";
-        target = number;
-        return null;
-    }
-
-    private string? TakeReason(ReadOnlySpan<byte> value) =>
-        CommandReader.TakeName("reason", value, ref _reason) is null && ServerCommand.Disconnect.IsReason(_reason!)
-            ? null
-            : $"reason {Wording.Quote(value)} must be 1-{ServerCommand.Disconnect.MaxReasonBytes} bytes of UTF-8 without control characters";
-}
-
-/// <summary>Writes the parameters specific to actions 12 and 13 (PROTOCOL.md section 4.12).</summary>
-internal static class ClientCommandWriter
-{
-    public static void Write(ref ParameterWriter parameters, ServerCommand.ListClients list)
-    {
-        WriteFilter(ref parameters, list.Which);
-        if (list.Before is { } before)
-            parameters.Add("before"u8, before);
-        parameters.Add("most"u8, list.Most);
-    }
-
-    public static void Write(ref ParameterWriter parameters, ServerCommand.Disconnect disconnect)
-    {
-        WriteFilter(ref parameters, disconnect.Which);
-        if (disconnect.Reason is { } reason)
-            parameters.Add("reason"u8, reason);
-    }
-
-    private static void WriteFilter(ref ParameterWriter parameters, ClientFilter which)
-    {
-        if (which.Id is { } id)
-            parameters.Add("client"u8, id);
-        if (which.Address is { } address)
-            parameters.Add("address"u8, address);
-        if (which.User is { } user)
-            parameters.Add("user"u8, user);
+        return client;
     }
 }

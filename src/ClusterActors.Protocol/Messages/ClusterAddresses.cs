@@ -7,22 +7,14 @@ namespace ClusterActors.Protocol.Messages;
 /// <summary>Lists of Akka addresses in action 70 and its reply (PROTOCOL.md section 4.7): comma-separated, without blanks.</summary>
 internal static class ClusterAddresses
 {
-    /// <summary>Reads action 70 from a well-formed message.</summary>
-    public static (Message? Message, string? Reason) ReadQuery(ReadOnlySpan<byte> payload)
+    /// <summary>Reads action 70.</summary>
+    public static Message? ReadQuery(ref RequestReader given)
     {
-        IReadOnlyList<string> known = [];
-        var position = 0;
-        while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
-        {
-            if (!name.SequenceEqual("cluster"u8))
-                continue;
-            if (PercentCoding.DecodeText(value) is not { } text)
-                return (null, $"cluster {Wording.Quote(value)} is not UTF-8");
-            if (Read(text, out known) is { } wrong)
-                return (null, wrong);
-        }
-
-        return (new ClusterQuery(known), null);
+        if (!given.TryFind("cluster", out var value))
+            return new ClusterQuery([]);
+        if (PercentCoding.DecodeText(value) is not { } text)
+            return given.Refuse($"cluster {Wording.Quote(value)} is not UTF-8");
+        return Read(text, out var known) is { } wrong ? given.Refuse(wrong) : new ClusterQuery(known);
     }
 
     /// <summary>Writes the parameters of action 70 after action and seq.</summary>

@@ -1,47 +1,21 @@
+using System.Globalization;
 using System.Text;
+using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>Reads actions 2-5, 7, 8, 10-14, 32, 78 and 91 (PROTOCOL.md section 4.4) from a well-formed message.</summary>
-internal ref struct CommandReader
+/// <summary>Reads actions 2-5, 7, 8, 10-14, 32, 78 and 91 (PROTOCOL.md section 4.4).</summary>
+internal static class CommandReader
 {
-    private int? _count;
-    private int? _port;
-    private int? _drain;
-    private int? _over;
-    private bool? _on;
-    private bool? _all;
-    private bool? _paced;
-    private BackupOrder? _what;
-    private bool? _force;
-    private long? _epoch;
-    private string? _node;
-    private string? _from;
-    private string? _run;
-    private string? _by;
-    private string? _origin;
-    private string? _part;
-    private PartLogLevel? _level;
-    private ExchangeCommandReader _exchange;
-    private ClientCommandReader _clients;
-
     /// <summary>Whether <see cref="Read"/> knows the action.</summary>
     public static bool Knows(long action) => action is (>= 2 and <= 5) or 7 or 8 or (>= 10 and <= 14) or 32 or 78 or 91;
 
-    /// <summary>Returns the command, or an error message.</summary>
-    public static (Message? Message, string? Reason) Read(long action, ReadOnlySpan<byte> payload)
+    public static Message? Read(long action, ref RequestReader given)
     {
-        var reader = new CommandReader();
-        var position = 0;
-        while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
-        {
-            if (reader.Take(action, name, value) is { } wrong)
-                return (null, wrong);
-        }
-
-        return reader.Build(action) is { } command
-            ? (new CommandRequest(command) { Node = reader._node, Epoch = reader._epoch, From = reader._from, Run = reader._run, By = reader._by }, null)
-            : (null, $"action {action} needs {Needed(action)}");
+        var (node, epoch, from, run, by) = (given.Name("node"), given.Int64("epoch"), given.Name("from"), given.Name("run"), given.Name("by"));
+        return ReadCommand(action, ref given) is { } command
+            ? new CommandRequest(command) { Node = node, Epoch = epoch, From = from, Run = run, By = by }
+            : given.Refuse($"action {action} needs {Needed(action)}");
     }
 
     private static string Needed(long action) => action switch
@@ -56,121 +30,90 @@ internal ref struct CommandReader
         _ => "count",
     };
 
-    private readonly ServerCommand? Build(long action) => action switch
+    /// <summary>Returns <see langword="null"/> if a parameter is missing.</summary>
+    private static ServerCommand? ReadCommand(long action, ref RequestReader given) => action switch
     {
-        2 when _count is { } count => new ServerCommand.AddThreads(count),
-        3 when _count is { } count => new ServerCommand.RemoveThreads(count),
-        4 when _count is { } count => new ServerCommand.AddReaderWriters(count),
-        5 when _count is { } count => new ServerCommand.RemoveReaderWriters(count),
-        7 when _port is { } port => new ServerCommand.OpenPort(port),
-        8 when _port is { } port => new ServerCommand.ClosePort(port, _drain),
-        10 when _on is { } on => new ServerCommand.Drain(on) { IsPaced = _paced ?? false },
-        11 when _what is { } what && (what is BackupOrder.Scrub or BackupOrder.Restore || _origin is not null) =>
-            new ServerCommand.Backup(what, _origin, _force ?? false),
-        12 or 13 => _clients.Build(action),
-        14 when _part is { } part && _level is { } level => new ServerCommand.SetLogLevel(part, level),
-        32 => _exchange.Build(),
-        78 when _on is { } on => new ServerCommand.Decommission(on),
-        91 when (_count, _over) is ({ } count, { } over) => new ServerCommand.MoveClients(count, over, _all ?? false),
+        2 when given.Int32("count", min: 1) is { } count => new ServerCommand.AddThreads(count),
+        3 when given.Int32("count", min: 1) is { } count => new ServerCommand.RemoveThreads(count),
+        4 when given.Int32("count", min: 1) is { } count => new ServerCommand.AddReaderWriters(count),
+        5 when given.Int32("count", min: 1) is { } count => new ServerCommand.RemoveReaderWriters(count),
+        7 when given.Int32("port") is { } port => new ServerCommand.OpenPort(port),
+        8 when (given.Int32("port"), given.Int32("drain")) is ({ } port, var drain) => new ServerCommand.ClosePort(port, drain),
+        10 when (given.Flag("on"), given.Flag("paced")) is ({ } on, var paced) => new ServerCommand.Drain(on) { IsPaced = paced ?? false },
+        11 => ReadBackup(ref given),
+        12 or 13 => ReadClientCommand(action, ref given),
+        14 when (given.Name("part"), ReadLevel(ref given)) is ({ } part, { } level) => new ServerCommand.SetLogLevel(part, level),
+        32 => ReadExchange(ref given),
+        78 when given.Flag("on") is { } on => new ServerCommand.Decommission(on),
+        91 when (given.Int32("count"), given.Int32("over"), given.Flag("all")) is ({ } count, { } over, var all) =>
+            new ServerCommand.MoveClients(count, over, all ?? false),
         _ => null,
     };
 
-    /// <summary>Reads a parameter of this action. Parameters of other actions are ignored like unknown ones.</summary>
-    private string? Take(long action, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
+    private static ServerCommand.Backup? ReadBackup(ref RequestReader given)
     {
-        if (action <= 5 && name.SequenceEqual("count"u8))
-            return TakeNumber("count", value, 1, ref _count);
-        if (action == 91 && name.SequenceEqual("count"u8))
-            return TakeNumber("count", value, 0, ref _count);
-        if (action == 91 && name.SequenceEqual("over"u8))
-            return TakeNumber("over", value, 0, ref _over);
-        if (action == 91 && name.SequenceEqual("all"u8))
-            return TakeSwitch("all", value, ref _all);
-        if (action is 7 or 8 && name.SequenceEqual("port"u8))
-            return TakeNumber("port", value, 0, ref _port);
-        if (action == 8 && name.SequenceEqual("drain"u8))
-            return TakeNumber("drain", value, 0, ref _drain);
-        if (action is 10 or 78 && name.SequenceEqual("on"u8))
-            return TakeSwitch("on", value, ref _on);
-        if (action == 10 && name.SequenceEqual("paced"u8))
-            return TakeSwitch("paced", value, ref _paced);
-        if (action == 11 && name.SequenceEqual("what"u8))
-            return TakeOrder(value);
-        if (action == 11 && name.SequenceEqual("origin"u8))
-            return TakeName("origin", value, ref _origin);
-        if (action == 11 && name.SequenceEqual("force"u8))
-            return TakeSwitch("force", value, ref _force);
-        if (action is 12 or 13 && ClientCommandReader.Knows(name))
-            return _clients.Take(name, value);
-        if (action == 14 && name.SequenceEqual("part"u8))
-            return TakeName("part", value, ref _part);
-        if (action == 14 && name.SequenceEqual("level"u8))
-            return TakeLevel(value);
-        if (action == 32 && ExchangeCommandReader.Knows(name))
-            return _exchange.Take(name, value);
-        if (name.SequenceEqual("epoch"u8))
-            return TakeEpoch(value);
-        if (name.SequenceEqual("node"u8))
-            return TakeName("node", value, ref _node);
-        if (name.SequenceEqual("from"u8))
-            return TakeName("from", value, ref _from);
-        if (name.SequenceEqual("run"u8))
-            return TakeName("run", value, ref _run);
-        return name.SequenceEqual("by"u8) ? TakeName("by", value, ref _by) : null;
+        var (origin, force) = (given.Name("origin"), given.Flag("force") ?? false);
+        return given.Word<BackupOrder>("what", "scrub, restore, adopt, keep or discard") is { } what
+            && (what is BackupOrder.Scrub or BackupOrder.Restore || origin is not null)
+            ? new ServerCommand.Backup(what, origin, force)
+            : null;
     }
 
-    public static string? TakeNumber(string name, ReadOnlySpan<byte> value, int min, ref int? target)
+    private static PartLogLevel? ReadLevel(ref RequestReader given) =>
+        PartLogLevelWords.FromWord(given.Text("level", PartLogLevelWords.All, word => PartLogLevelWords.FromWord(word) is not null));
+
+    /// <summary>Reads action 12 or 13 (PROTOCOL.md section 4.12).</summary>
+    private static ServerCommand? ReadClientCommand(long action, ref RequestReader given)
     {
-        if (!NumberReading.TryReadWhole(Plain(value), int.MaxValue, out var number) || number < min)
-            return $"{name} {Wording.Quote(value)} must be a whole number from {min} to {int.MaxValue}";
-        target = (int)number;
-        return null;
+        var filter = new ClientFilter { Id = given.Int64("client"), Address = given.Name("address"), User = given.Name("user") };
+        if (filter.WhyNot() is { } wrong)
+            given.Reject("address", wrong);
+        var (before, most) = (given.Int64("before"), given.Int32("most", min: 1) ?? ClientPage.UsualClients);
+        if (most > ClientPage.MaxClients)
+            given.Reject("most", $"most {most} must be a whole number from 1 to {ClientPage.MaxClients}");
+        var reason = given.Text(
+            "reason", $"1-{ServerCommand.Disconnect.MaxReasonBytes} bytes of UTF-8 without control characters", ServerCommand.Disconnect.IsReason);
+
+        if (action == 12)
+            return new ServerCommand.ListClients(filter, before, most);
+        return filter == ClientFilter.All ? null : new ServerCommand.Disconnect(filter, reason);
     }
 
-    private static string? TakeSwitch(string name, ReadOnlySpan<byte> value, ref bool? target)
+    /// <summary>Reads action 32 (PROTOCOL.md section 4.11).</summary>
+    private static ServerCommand? ReadExchange(ref RequestReader given)
     {
-        var plain = Plain(value);
-        target = plain.SequenceEqual("1"u8);
-        return target.Value || plain.SequenceEqual("0"u8) ? null : $"{name} {Wording.Quote(value)} must be 0 or 1";
-    }
+        var (to, ip, port) = (given.Name("to"), given.Name("ip"), given.Int32("port", min: 1));
+        if (ip is not null && port is not null)
+            to ??= string.Create(CultureInfo.InvariantCulture, $"{(ip.Contains(':', StringComparison.Ordinal) ? $"[{ip}]" : ip)}:{port}");
+        var content = given.Text("content", "UTF-8", _ => true);
+        var isData = given.Text("what", "data", what => what == "data") is not null;
+        var position = ReadKey("position", ref given) ?? "";
+        var which = ReadSelection(position, ref given);
 
-    private string? TakeOrder(ReadOnlySpan<byte> value)
-    {
-        _what = Plain(value) switch
+        return (to, content, isData) switch
         {
-            var word when word.SequenceEqual("scrub"u8) => BackupOrder.Scrub,
-            var word when word.SequenceEqual("restore"u8) => BackupOrder.Restore,
-            var word when word.SequenceEqual("adopt"u8) => BackupOrder.Adopt,
-            var word when word.SequenceEqual("keep"u8) => BackupOrder.Keep,
-            var word when word.SequenceEqual("discard"u8) => BackupOrder.Discard,
+            (not null, null, true) => new ServerCommand.SendEntries(to, which, position),
+            (not null, not null, false) => new ServerCommand.Exchange(to, content),
             _ => null,
         };
-        return _what is null ? $"what {Wording.Quote(value)} must be scrub, restore, adopt, keep or discard" : null;
     }
 
-    private string? TakeLevel(ReadOnlySpan<byte> value)
+    private static EntrySelection ReadSelection(string position, ref RequestReader given)
     {
-        _level = PartLogLevelWords.FromWord(Encoding.UTF8.GetString(Plain(value)));
-        return _level is null ? $"level {Wording.Quote(value)} must be {PartLogLevelWords.All}" : null;
+        var prefix = ReadKey("prefix", ref given);
+        KeyList? keys = null;
+        if (given.Text("keys", "UTF-8", _ => true) is { } text && !KeyList.TryParse(text, out keys, out var wrong))
+            given.Reject("keys", $"keys {wrong}");
+        if (keys is null)
+            return new EntrySelection.ByPrefix(prefix ?? "");
+
+        if (prefix is not null)
+            _ = given.Refuse("prefix and keys exclude each other; give one of them");
+        else if (position.Length > 0 && !keys.Keys.Contains(position))
+            _ = given.Refuse($"position {Wording.Quote(position)} must be one of keys");
+        return new EntrySelection.ByKeys(keys);
     }
 
-    private string? TakeEpoch(ReadOnlySpan<byte> value)
-    {
-        if (!NumberReading.TryReadWhole(Plain(value), long.MaxValue, out var epoch))
-            return $"epoch {Wording.Quote(value)} must be a whole number from 0 to {long.MaxValue}";
-        _epoch = epoch;
-        return null;
-    }
-
-    public static string? TakeName(string name, ReadOnlySpan<byte> value, ref string? target)
-    {
-        target = value.Length <= CommandRequest.MaxNameBytes * 3 ? PercentCoding.DecodeText(value) : null;
-        return CommandRequest.IsName(target)
-            ? null
-            : $"{name} {Wording.Quote(value)} must be 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters";
-    }
-
-    /// <summary>The value without its escapes.</summary>
-    public static ReadOnlySpan<byte> Plain(ReadOnlySpan<byte> value) =>
-        value.Contains((byte)'%') ? PercentCoding.Decode(value, new byte[value.Length]) : value;
+    private static string? ReadKey(string name, ref RequestReader given) =>
+        given.Text(name, $"at most {DataLimits.MaxKeyBytes} bytes of UTF-8", key => Encoding.UTF8.GetByteCount(key) <= DataLimits.MaxKeyBytes);
 }

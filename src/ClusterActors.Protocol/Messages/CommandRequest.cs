@@ -10,6 +10,9 @@ public sealed record CommandRequest(ServerCommand Command) : Message
     /// <summary>The maximum length of <see cref="Node"/>, <see cref="From"/>, <see cref="Run"/> and <see cref="By"/>, in bytes.</summary>
     public const int MaxNameBytes = 128;
 
+    /// <summary>What <see cref="IsName"/> accepts, to follow "must be" in error messages.</summary>
+    internal const string NameForm = "1-128 bytes of UTF-8 without control characters";
+
     /// <summary>Parameter <c>node</c>: the target worker; <see langword="null"/> when a manager forwards the command to it.</summary>
     public string? Node { get; init; }
 

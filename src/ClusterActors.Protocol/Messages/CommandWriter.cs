@@ -44,8 +44,7 @@ internal static class CommandWriter
                 break;
             case ServerCommand.ClosePort(var port, var drain):
                 parameters.Add("port"u8, port);
-                if (drain is { } seconds)
-                    parameters.Add("drain"u8, seconds);
+                parameters.AddIfAny("drain"u8, drain);
                 break;
             case ServerCommand.Drain(var on) { IsPaced: var isPaced }:
                 parameters.Add("on"u8, on ? 1 : 0);
@@ -61,16 +60,18 @@ internal static class CommandWriter
                 parameters.Add("all"u8, all ? 1 : 0);
                 break;
             case ServerCommand.Backup(var what, var origin, var force):
-                parameters.Add("what"u8, what.ToWord());
-                if (origin is not null)
-                    parameters.Add("origin"u8, origin);
+                parameters.Add("what"u8, WireNames.Of(what));
+                parameters.AddIfAny("origin"u8, origin);
                 parameters.Add("force"u8, force ? 1 : 0);
                 break;
             case ServerCommand.ListClients list:
-                ClientCommandWriter.Write(ref parameters, list);
+                WriteFilter(ref parameters, list.Which);
+                parameters.AddIfAny("before"u8, list.Before);
+                parameters.Add("most"u8, list.Most);
                 break;
             case ServerCommand.Disconnect disconnect:
-                ClientCommandWriter.Write(ref parameters, disconnect);
+                WriteFilter(ref parameters, disconnect.Which);
+                parameters.AddIfAny("reason"u8, disconnect.Reason);
                 break;
             case ServerCommand.SetLogLevel(var part, var level):
                 parameters.Add("part"u8, part);
@@ -91,15 +92,17 @@ internal static class CommandWriter
                 break;
         }
 
-        if (request.Node is { } node)
-            parameters.Add("node"u8, node);
-        if (request.Epoch is { } epoch)
-            parameters.Add("epoch"u8, epoch);
-        if (request.From is { } from)
-            parameters.Add("from"u8, from);
-        if (request.Run is { } run)
-            parameters.Add("run"u8, run);
-        if (request.By is { } by)
-            parameters.Add("by"u8, by);
+        parameters.AddIfAny("node"u8, request.Node);
+        parameters.AddIfAny("epoch"u8, request.Epoch);
+        parameters.AddIfAny("from"u8, request.From);
+        parameters.AddIfAny("run"u8, request.Run);
+        parameters.AddIfAny("by"u8, request.By);
+    }
+
+    private static void WriteFilter(ref ParameterWriter parameters, ClientFilter which)
+    {
+        parameters.AddIfAny("client"u8, which.Id);
+        parameters.AddIfAny("address"u8, which.Address);
+        parameters.AddIfAny("user"u8, which.User);
     }
 }

@@ -25,8 +25,7 @@ public static class ExchangeCodec
     {
         ArgumentNullException.ThrowIfNull(request);
         var parameters = Begin(writer, ExchangeRequest.Action, request.Seq);
-        if (request.Node is { } node)
-            parameters.Add("node"u8, node);
+        parameters.AddIfAny("node"u8, request.Node);
         if (request.IsResent)
             parameters.AddUtf8("for"u8, (byte[])[.. ResendPrefix, .. ToWord(request.Use)]);
         else if (request.Use != ExchangeUse.Handler)
@@ -37,8 +36,7 @@ public static class ExchangeCodec
             parameters.Add("number"u8, request.Number);
         if (request.Age != 0)
             parameters.Add("age"u8, request.Age);
-        if (request.Address is { } address)
-            parameters.Add("address"u8, address);
+        parameters.AddIfAny("address"u8, request.Address);
         return End(writer, parameters, request.IsText, request.Content.Span);
     }
 
@@ -108,12 +106,12 @@ public static class ExchangeCodec
         {
             if (name.SequenceEqual("node"u8))
             {
-                if (CommandReader.TakeName("node", value, ref node) is { } wrong)
-                    return (null, wrong);
+                if ((node = PercentCoding.DecodeName(value)) is null)
+                    return (null, $"node {Wording.Quote(value)} must be {CommandRequest.NameForm}");
             }
             else if (name.SequenceEqual("for"u8))
             {
-                var word = CommandReader.Plain(value);
+                var word = PercentCoding.Decode(value);
                 isResent = word.StartsWith(ResendPrefix);
                 if (ToUse(isResent ? word[ResendPrefix.Length..] : word) is not { } given)
                     return (null, $"for {Wording.Quote(value)} must be handler, clients, entries or groups");
@@ -131,7 +129,7 @@ public static class ExchangeCodec
             }
             else if (name.SequenceEqual("content"u8))
             {
-                content = CommandReader.Plain(value).ToArray();
+                content = PercentCoding.Decode(value).ToArray();
                 if (!Utf8.IsValid(content))
                     return (null, "content is not UTF-8; send other content in a binary message, after a line with the other parameters");
             }
@@ -191,8 +189,7 @@ public static class ExchangeCodec
         ArgumentNullException.ThrowIfNull(writer);
         var parameters = new ParameterWriter(writer);
         parameters.Add("action"u8, action);
-        if (seq is not null)
-            parameters.Add("seq"u8, seq);
+        parameters.AddIfAny("seq"u8, seq);
         return parameters;
     }
 

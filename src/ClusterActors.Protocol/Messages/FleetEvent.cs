@@ -85,28 +85,10 @@ public enum FleetEventKind
 public static class FleetEventKindWords
 {
     /// <summary>Returns the name of an event type.</summary>
-    public static string ToWord(this FleetEventKind kind) => kind switch
-    {
-        FleetEventKind.Came => "came",
-        FleetEventKind.Up => "up",
-        FleetEventKind.Late => "late",
-        FleetEventKind.Unreachable => "unreachable",
-        FleetEventKind.Gone => "gone",
-        FleetEventKind.Draining => "draining",
-        FleetEventKind.Authority => "authority",
-        FleetEventKind.NoAuthority => "no-authority",
-        FleetEventKind.Command => "command",
-        FleetEventKind.Refused => "refused",
-        FleetEventKind.Adopted => "adopted",
-        FleetEventKind.Degraded => "degraded",
-        FleetEventKind.Serving => "serving",
-        FleetEventKind.Broken => "broken",
-        _ => "unknown",
-    };
+    public static string ToWord(this FleetEventKind kind) => WireNames.Of(Enum.IsDefined(kind) ? kind : FleetEventKind.Unknown);
 
     /// <summary>Parses a name; <see cref="FleetEventKind.Unknown"/> if it is not recognized.</summary>
-    internal static FleetEventKind FromWord(string word) =>
-        Array.Find(Enum.GetValues<FleetEventKind>(), kind => kind.ToWord() == word);
+    internal static FleetEventKind FromWord(string word) => WireNames.Parse<FleetEventKind>(word) ?? FleetEventKind.Unknown;
 }
 
 /// <summary>A <see cref="FleetEvent"/> as an element of <c>events</c> in a report or a view (PROTOCOL.md sections 4.1 and 4.3).</summary>
@@ -128,40 +110,24 @@ internal static class FleetEventJson
         WriteText(json, fleetEvent);
     }
 
-    public static FleetEvent? Read(JsonObjectReader members)
+    public static FleetEvent Read(JsonObjectReader members)
     {
         var fleetEvent = new FleetEvent(
             members.Whole("time", FleetEvent.MaxTimeMs, 0),
             FleetEventKindWords.FromWord(members.Text("kind")),
-            members.TextIfAny("node") ?? "",
+            members.TextIfAny("node") is null or "" ? "" : members.Name("node"),
             members.Text("text"))
         {
-            By = members.TextIfAny("by"),
+            By = members.NameIfAny("by"),
         };
-        CheckName(members, "node", fleetEvent.Node.Length == 0 ? null : fleetEvent.Node);
-        CheckName(members, "by", fleetEvent.By);
         if (fleetEvent.Text.Length > FleetEvent.MaxTextLength || fleetEvent.Text.Any(char.IsControl))
             members.Refuse($"text must have at most {FleetEvent.MaxTextLength} characters, none of them a control character");
-        return members.Reason is null ? fleetEvent : null;
+        return fleetEvent;
     }
 
     private static void WriteText(Utf8JsonWriter json, FleetEvent fleetEvent)
     {
-        json.WriteString("text"u8, Sanitize(fleetEvent.Text));
-        if (fleetEvent.By is { } by)
-            json.WriteString("by"u8, by);
-    }
-
-    private static string Sanitize(string text)
-    {
-        const string Gap = "...";
-        var plain = Wording.WithoutControls(text);
-        return plain.Length <= FleetEvent.MaxTextLength ? plain : Wording.Shortened(plain, FleetEvent.MaxTextLength - Gap.Length);
-    }
-
-    private static void CheckName(JsonObjectReader members, string member, string? name)
-    {
-        if (name is not null && !CommandRequest.IsName(name))
-            members.Refuse($"{member} {Wording.Quote(name)} must be 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
+        json.WriteString("text"u8, Wording.Fitted(fleetEvent.Text, FleetEvent.MaxTextLength));
+        json.WriteIfAny("by"u8, fleetEvent.By);
     }
 }

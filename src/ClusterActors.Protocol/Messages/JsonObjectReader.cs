@@ -34,6 +34,16 @@ internal sealed class JsonObjectReader
 
     public string? TextIfAny(string name) => Find(name) is null ? null : Text(name);
 
+    /// <summary>Reads a required name; see <see cref="CommandRequest.IsName"/>.</summary>
+    public string Name(string name) => Check(name, Text(name), CommandRequest.IsName, CommandRequest.NameForm);
+
+    public string? NameIfAny(string name) => Find(name) is null ? null : Name(name);
+
+    /// <summary>Reads the required address of a cluster port.</summary>
+    public string Address(string name) => Check(name, Text(name), ClusterAddress.IsValid, ClusterAddress.Form);
+
+    public string? AddressIfAny(string name) => Find(name) is null ? null : Address(name);
+
     public long? OptionalInteger(string name, long max) => Find(name) is null ? null : Whole(name, max, 0);
 
     public bool? FlagIfAny(string name)
@@ -70,7 +80,7 @@ internal sealed class JsonObjectReader
     /// <summary>Reads a required server state.</summary>
     public ServerState State(string name)
     {
-        if (ServerStateNames.FromWord(Text(name)) is { } state)
+        if (WireNames.Parse<ServerState>(Text(name)) is { } state)
             return state;
         Refuse($"{name} must be up, late, unreachable, draining or gone");
         return default;
@@ -78,11 +88,10 @@ internal sealed class JsonObjectReader
 
     /// <summary>Reads an Akka.Cluster member state; <see langword="null"/> if it is absent or only a newer manager knows it.</summary>
     public MemberState? Member(string name) =>
-        Find(name) is { ValueKind: JsonValueKind.String } member && TryGetText(member, out var text) ? MemberStateNames.FromWord(text) : null;
+        Find(name) is { ValueKind: JsonValueKind.String } member && TryGetText(member, out var text) ? WireNames.Parse<MemberState>(text) : null;
 
     /// <summary>Reads an array of objects; empty if it is absent.</summary>
-    public IReadOnlyList<T> Objects<T>(string name, Func<JsonObjectReader, T?> readMembers, int maxCount)
-        where T : class
+    public IReadOnlyList<T> Objects<T>(string name, Func<JsonObjectReader, T> readMembers, int maxCount)
     {
         if (Find(name) is not { } member)
             return [];
@@ -128,6 +137,13 @@ internal sealed class JsonObjectReader
         _element.ValueKind == JsonValueKind.Object && _element.TryGetProperty(name, out var member) && member.ValueKind != JsonValueKind.Null
             ? member
             : null;
+
+    private string Check(string name, string text, Func<string, bool> isValid, string allowed)
+    {
+        if (!isValid(text))
+            Refuse($"{name} {Wording.Quote(text)} must be {allowed}");
+        return text;
+    }
 }
 
 /// <summary>Arrays of objects as parameter values: <c>nodes</c>, <c>voters</c>, <c>origins</c> and <c>explain</c> (PROTOCOL.md section 4).</summary>
@@ -173,8 +189,7 @@ internal static class JsonArrays
 
     /// <summary>Reads an array of objects. Returns an error message if the array or an element is invalid.</summary>
     public static string? TryRead<T>(
-        string name, string text, Func<JsonObjectReader, T?> readMembers, out IReadOnlyList<T> items, int maxCount = int.MaxValue)
-        where T : class
+        string name, string text, Func<JsonObjectReader, T> readMembers, out IReadOnlyList<T> items, int maxCount = int.MaxValue)
     {
         try
         {
@@ -190,8 +205,7 @@ internal static class JsonArrays
 
     /// <summary>Reads an array that is nested in other JSON.</summary>
     public static string? TryRead<T>(
-        string name, JsonElement array, Func<JsonObjectReader, T?> readMembers, out IReadOnlyList<T> items, int maxCount)
-        where T : class
+        string name, JsonElement array, Func<JsonObjectReader, T> readMembers, out IReadOnlyList<T> items, int maxCount)
     {
         var list = new List<T>();
         items = list;
@@ -202,7 +216,8 @@ internal static class JsonArrays
         foreach (var element in array.EnumerateArray())
         {
             var members = new JsonObjectReader(element);
-            if (readMembers(members) is not { } item || members.Reason is not null)
+            var item = readMembers(members);
+            if (members.Reason is not null)
                 return $"{name}[{list.Count}]: {members.Reason}";
             list.Add(item);
         }
@@ -222,5 +237,35 @@ internal static class JsonArrays
         json.WriteStartObject();
         writeMembers(json, item);
         json.WriteEndObject();
+    }
+}
+
+/// <summary>Writes members of a JSON object. The methods named <c>WriteIfAny</c> omit a member that is null.</summary>
+internal static class JsonWriting
+{
+    public static void WriteIfAny(this Utf8JsonWriter json, ReadOnlySpan<byte> name, string? text)
+    {
+        if (text is not null)
+            json.WriteString(name, text);
+    }
+
+    public static void WriteIfAny(this Utf8JsonWriter json, ReadOnlySpan<byte> name, long? number)
+    {
+        if (number is { } value)
+            json.WriteNumber(name, value);
+    }
+
+    public static void WriteTexts(this Utf8JsonWriter json, ReadOnlySpan<byte> name, IEnumerable<string> texts)
+    {
+        json.WriteStartArray(name);
+        foreach (var text in texts)
+            json.WriteStringValue(text);
+        json.WriteEndArray();
+    }
+
+    public static void WriteObjects<T>(this Utf8JsonWriter json, ReadOnlySpan<byte> name, IReadOnlyList<T> items, Action<Utf8JsonWriter, T> writeMembers)
+    {
+        json.WritePropertyName(name);
+        JsonArrays.Write(json, items, writeMembers);
     }
 }

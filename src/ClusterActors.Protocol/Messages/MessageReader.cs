@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using ClusterActors.Protocol.Backup;
-using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Protocol.Messages;
 
@@ -39,28 +38,14 @@ public static class MessageReader
         {
             (message, reason) = envelope.Action switch
             {
-                0 => ReadAllocate(payload),
                 1 => wrongValue is null ? (new ReportMessage(report.ToReport()), null) : (null, wrongValue),
-                9 => ViewRequest.Read(payload),
                 ExchangeRequest.Action => ExchangeCodec.Read(payload, isHead),
-                BackupStreamRequest.Action => BackupStreamRequest.Read(payload),
-                AuthenticateRequest.Action => AuthenticateRequest.Read(payload),
-                Reloading.ReloadRequest.Action => Reloading.ReloadRequest.Read(payload),
-                48 => RegisterParameters.Read(payload),
-                70 => ClusterAddresses.ReadQuery(payload),
-                73 => RegisterParameters.ReadWorkers(payload),
-                Partitions.PlacementRequest.Action => Partitions.PlacementRequest.Read(payload),
-                var action when Inventory.InventoryRequest.Knows(action) => Inventory.InventoryRequest.Read(action, payload),
-                var action when CommandReader.Knows(action) => CommandReader.Read(action, payload),
                 var action when AuthorityNote.Knows(action) => ReadParameters(payload, values => new AuthorityNote((int)action) { Values = values }),
-                var action when AuthorityReader.Knows(action) => AuthorityReader.Read(action, payload),
-                VoterChangeRequest.Action => VoterChangeRequest.Read(payload),
-                Rooms.RoomsRequest.Action => Rooms.RoomsRequest.Read(payload),
                 1000 or 2000 => ReadReply(payload, envelope.Action == 2000),
-                <= int.MaxValue and var action when featureActions?.Contains((int)action) == true =>
-                    ReadParameters(payload, values => new FeatureRequest((int)action, values)),
-                _ => (null, null),
+                var action => ReadRequest(action, payload),
             };
+            if (message is null && reason is null && envelope.Action is <= int.MaxValue and var feature && featureActions?.Contains((int)feature) == true)
+                (message, reason) = ReadParameters(payload, values => new FeatureRequest((int)feature, values));
             if (message is null && reason is null)
                 (code, reason) = (FailureCode.UnknownAction, $"action {envelope.Action} is not known here");
         }
@@ -107,55 +92,30 @@ public static class MessageReader
         return taken;
     }
 
-    private static (Message? Message, string? Reason) ReadAllocate(ReadOnlySpan<byte> payload)
+    /// <summary>Returns the request or an error, and neither if the action is unknown.</summary>
+    private static (Message? Message, string? Reason) ReadRequest(long action, ReadOnlySpan<byte> payload)
     {
-        string? key = null, origin = null;
-        KeyList? avoid = null;
-        bool explain = false, secure = false;
-        var position = 0;
-        while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
+        var given = new RequestReader(payload);
+        var request = action switch
         {
-            if (name.SequenceEqual("key"u8))
-            {
-                key = PercentCoding.DecodeText(value);
-                if (key is not { Length: > 0 and <= AllocateRequest.MaxKeyLength })
-                    return (null, $"key {Wording.Quote(value)} must be 1-{AllocateRequest.MaxKeyLength} characters of UTF-8");
-            }
-            else if (name.SequenceEqual("explain"u8))
-            {
-                if (!TryReadFlag(value, out explain))
-                    return (null, $"explain {Wording.Quote(value)} must be 0 or 1");
-            }
-            else if (name.SequenceEqual("secure"u8))
-            {
-                if (!TryReadFlag(value, out secure))
-                    return (null, $"secure {Wording.Quote(value)} must be 0 or 1");
-            }
-            else if (name.SequenceEqual("origin"u8))
-            {
-                origin = BackupWireNames.ToName(value);
-                if (origin is null)
-                    return (null, $"origin {Wording.Quote(value)} must be a node id: "
-                        + $"1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
-            }
-            else if (name.SequenceEqual("avoid"u8))
-            {
-                var why = "is not UTF-8";
-                if (PercentCoding.DecodeText(value) is not { } text || !KeyList.TryParse(text, out avoid, out why))
-                    return (null, $"avoid {why}");
-                if (avoid.Keys.Length > AllocateRequest.MaxAvoided || !avoid.Keys.All(CommandRequest.IsName))
-                    return (null, $"avoid {Wording.Quote(value)} must be 1-{AllocateRequest.MaxAvoided} node ids");
-            }
-        }
-
-        return (new AllocateRequest(key, explain) { Origin = origin, Avoid = avoid, Secure = secure }, null);
-    }
-
-    private static bool TryReadFlag(ReadOnlySpan<byte> value, out bool flag)
-    {
-        var text = PercentCoding.DecodeText(value);
-        flag = text == "1";
-        return flag || text == "0";
+            0 => AllocateRequest.Read(ref given),
+            6 => AuthorityReader.ReadMove(ref given),
+            9 => new ViewRequest { Events = given.Int32("events", max: FleetEvent.MaxEvents) ?? 0 },
+            48 => RegisterRequest.Read(ref given),
+            70 => ClusterAddresses.ReadQuery(ref given),
+            71 => AuthorityReader.ReadForce(ref given),
+            72 => new ReadmitRequest { By = given.Name("by") },
+            73 => given.Name("origin") is { } origin ? new WorkersRequest(origin) : given.Refuse("action 73 needs origin (the local store)"),
+            AuthenticateRequest.Action => AuthenticateRequest.Read(ref given),
+            BackupStreamRequest.Action => BackupStreamRequest.Read(ref given),
+            Partitions.PlacementRequest.Action => Partitions.PlacementRequest.Read(ref given),
+            Reloading.ReloadRequest.Action => new Reloading.ReloadRequest { IsDryRun = given.Flag("dryRun") ?? false, By = given.Name("by") },
+            Rooms.RoomsRequest.Action => Rooms.RoomsRequest.Read(ref given),
+            VoterChangeRequest.Action => VoterChangeRequest.Read(ref given),
+            _ when CommandReader.Knows(action) => CommandReader.Read(action, ref given),
+            _ => Inventory.InventoryRequest.Read(action, ref given),
+        };
+        return given.Error is null ? (request, null) : (null, given.Error);
     }
 
     private static (Message? Message, string? Reason) ReadParameters(ReadOnlySpan<byte> payload, Func<List<Parameter>, Message> create)

@@ -24,13 +24,13 @@ public static class MessageWriter
                 WriteAllocate(writer, allocate);
                 break;
             case ViewRequest view:
-                WriteView(writer, view);
+                Begin(writer, 9, view.Seq).AddIfAny("events"u8, view.Events > 0 ? view.Events : null);
                 break;
             case ClusterQuery query:
                 ClusterAddresses.WriteQuery(Begin(writer, 70, query.Seq), query);
                 break;
             case RegisterRequest register:
-                RegisterParameters.Write(Begin(writer, 48, register.Seq), register);
+                register.Write(Begin(writer, 48, register.Seq));
                 break;
             case WorkersRequest workers:
                 Begin(writer, 73, workers.Seq).Add("origin"u8, workers.Origin);
@@ -69,7 +69,7 @@ public static class MessageWriter
                 change.Write(Begin(writer, VoterChangeRequest.Action, change.Seq));
                 break;
             case ReadmitRequest readmit:
-                AuthorityWriter.Write(Begin(writer, 72, readmit.Seq), readmit);
+                Begin(writer, 72, readmit.Seq).AddIfAny("by"u8, readmit.By);
                 break;
             case Reply reply:
                 WriteReply(writer, reply);
@@ -99,23 +99,13 @@ public static class MessageWriter
     private static void WriteAllocate(IBufferWriter<byte> writer, AllocateRequest request)
     {
         var parameters = Begin(writer, 0, request.Seq);
-        if (request.Key is { } key)
-            parameters.Add("key"u8, key);
+        parameters.AddIfAny("key"u8, request.Key);
         if (request.Explain)
             parameters.Add("explain"u8, 1);
-        if (request.Origin is { } origin)
-            parameters.Add("origin"u8, origin);
-        if (request.Avoid is { } avoid)
-            parameters.Add("avoid"u8, avoid.Text);
+        parameters.AddIfAny("origin"u8, request.Origin);
+        parameters.AddIfAny("avoid"u8, request.Avoid?.Text);
         if (request.Secure)
             parameters.Add("secure"u8, 1);
-    }
-
-    private static void WriteView(IBufferWriter<byte> writer, ViewRequest request)
-    {
-        var parameters = Begin(writer, 9, request.Seq);
-        if (request.Events > 0)
-            parameters.Add("events"u8, request.Events);
     }
 
     private static void WriteReply(IBufferWriter<byte> writer, Reply reply)
@@ -152,8 +142,7 @@ public static class MessageWriter
             throw new ArgumentException($"The seq must have at most {Message.MaxSeqLength} characters, not {seq.Length}.", nameof(seq));
         var parameters = new ParameterWriter(writer);
         parameters.Add("action"u8, action);
-        if (seq is not null)
-            parameters.Add("seq"u8, seq);
+        parameters.AddIfAny("seq"u8, seq);
         return parameters;
     }
 

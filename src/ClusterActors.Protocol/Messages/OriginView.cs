@@ -93,28 +93,10 @@ public enum OriginState
 public static class OriginStateWords
 {
     /// <summary>Returns the name of a state.</summary>
-    public static string ToWord(this OriginState state) => state switch
-    {
-        OriginState.Serving => "serving",
-        OriginState.Elsewhere => "elsewhere",
-        OriginState.Degraded => "degraded",
-        OriginState.Restoring => "restoring",
-        OriginState.Waiting => "waiting",
-        OriginState.Broken => "broken",
-        _ => "unknown",
-    };
+    public static string ToWord(this OriginState state) => WireNames.Of(Enum.IsDefined(state) ? state : OriginState.Unknown);
 
     /// <summary>Parses a name. Returns <see cref="OriginState.Unknown"/> for an unknown one.</summary>
-    internal static OriginState FromWord(string word) => word switch
-    {
-        "serving" => OriginState.Serving,
-        "elsewhere" => OriginState.Elsewhere,
-        "degraded" => OriginState.Degraded,
-        "restoring" => OriginState.Restoring,
-        "waiting" => OriginState.Waiting,
-        "broken" => OriginState.Broken,
-        _ => OriginState.Unknown,
-    };
+    internal static OriginState FromWord(string word) => WireNames.Parse<OriginState>(word) ?? OriginState.Unknown;
 }
 
 /// <summary>A replica as its primary sees it: an element of <c>copies</c> (PROTOCOL.md section 4.1).</summary>

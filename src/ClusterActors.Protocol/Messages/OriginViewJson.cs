@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using ClusterActors.Protocol.Data;
 
@@ -16,34 +15,32 @@ internal static class OriginViewJson
         json.WriteString("origin"u8, origin.Origin);
         json.WriteString("state"u8, origin.State.ToWord());
         if (origin.Why is { } why)
-            json.WriteString("why"u8, Truncate(why));
-        if (origin.Owner is { } owner)
-            json.WriteString("owner"u8, owner);
+            json.WriteString("why"u8, Wording.Cut(why, OriginView.MaxWhyLength));
+        json.WriteIfAny("owner"u8, origin.Owner);
         if (origin.IsInCustody)
             json.WriteBoolean("custody"u8, true);
         if (origin.Acks is { } acks)
             json.WriteString("acks"u8, DataWireNames.Of(acks));
         json.WriteNumber("wanted"u8, origin.Wanted);
-        WriteNumber(json, "sequence"u8, origin.Sequence);
-        WriteNumber(json, "committed"u8, origin.Committed);
-        WriteNumber(json, "scrubbed"u8, origin.ScrubbedMs);
-        WriteNumber(json, "repaired"u8, origin.Repaired);
-        WriteNumber(json, "done"u8, origin.ProgressDone);
-        WriteNumber(json, "of"u8, origin.ProgressAll);
+        json.WriteIfAny("sequence"u8, origin.Sequence);
+        json.WriteIfAny("committed"u8, origin.Committed);
+        json.WriteIfAny("scrubbed"u8, origin.ScrubbedMs);
+        json.WriteIfAny("repaired"u8, origin.Repaired);
+        json.WriteIfAny("done"u8, origin.ProgressDone);
+        json.WriteIfAny("of"u8, origin.ProgressAll);
         if (origin.Copies.Count == 0)
             return;
-        json.WritePropertyName("copies"u8);
-        JsonArrays.Write(json, Worst(origin.Copies, OriginView.MaxCopies, Severity), WriteReplica);
+        json.WriteObjects("copies"u8, Worst(origin.Copies, OriginView.MaxCopies, Severity), WriteReplica);
     }
 
-    public static OriginView? Read(JsonObjectReader members)
+    public static OriginView Read(JsonObjectReader members)
     {
-        var origin = new OriginView(members.Text("origin"), OriginStateWords.FromWord(members.Text("state")))
+        var origin = new OriginView(members.Name("origin"), OriginStateWords.FromWord(members.Text("state")))
         {
             Why = members.TextIfAny("why"),
-            Owner = members.TextIfAny("owner"),
+            Owner = members.NameIfAny("owner"),
             IsInCustody = members.FlagIfAny("custody") ?? false,
-            Acks = members.TextIfAny("acks") is { } acks ? DataWireNames.ToAckLevel(Encoding.UTF8.GetBytes(acks)) : null,
+            Acks = WireNames.Parse<AckLevel>(members.TextIfAny("acks")),
             Wanted = (int)members.Whole("wanted", int.MaxValue, 0),
             Sequence = members.OptionalInteger("sequence", long.MaxValue),
             Committed = members.OptionalInteger("committed", long.MaxValue),
@@ -53,11 +50,9 @@ internal static class OriginViewJson
             ProgressAll = members.OptionalInteger("of", long.MaxValue),
             Copies = members.Objects("copies", ReadReplica, OriginView.MaxCopies),
         };
-        CheckName(members, "origin", origin.Origin);
-        CheckName(members, "owner", origin.Owner);
         if (origin.Why is { Length: > OriginView.MaxWhyLength })
             members.Refuse($"why must have at most {OriginView.MaxWhyLength} characters");
-        return members.Reason is null ? origin : null;
+        return origin;
     }
 
     public static void WriteReplica(Utf8JsonWriter json, CopyView replica)
@@ -69,23 +64,12 @@ internal static class OriginViewJson
         json.WriteNumber("behindMs"u8, replica.BehindMs);
     }
 
-    public static CopyView? ReadReplica(JsonObjectReader members)
-    {
-        var replica = new CopyView(
-            members.Text("node"),
-            members.FlagIfAny("counts") ?? false,
-            members.Whole("behind", long.MaxValue, 0),
-            members.Whole("behindMs", long.MaxValue, 0),
-            members.FlagIfAny("there") ?? false);
-        CheckName(members, "node", replica.Node);
-        return members.Reason is null ? replica : null;
-    }
-
-    private static void CheckName(JsonObjectReader members, string member, string? name)
-    {
-        if (name is not null && !CommandRequest.IsName(name))
-            members.Refuse($"{member} {Wording.Quote(name)} must be 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
-    }
+    public static CopyView ReadReplica(JsonObjectReader members) => new(
+        members.Name("node"),
+        members.FlagIfAny("counts") ?? false,
+        members.Whole("behind", long.MaxValue, 0),
+        members.Whole("behindMs", long.MaxValue, 0),
+        members.FlagIfAny("there") ?? false);
 
     private static int Severity(CopyView replica) => replica switch
     {
@@ -98,19 +82,4 @@ internal static class OriginViewJson
     private static IReadOnlyList<T> Worst<T>(IReadOnlyList<T> items, int max, Func<T, int> trouble) => items.Count <= max
         ? items
         : [.. items.Index().OrderByDescending(item => trouble(item.Item)).Take(max).OrderBy(item => item.Index).Select(item => item.Item)];
-
-    private static string Truncate(string why)
-    {
-        if (why.Length <= OriginView.MaxWhyLength)
-            return why;
-
-        // Do not split a surrogate pair.
-        return why[..(char.IsHighSurrogate(why[OriginView.MaxWhyLength - 1]) ? OriginView.MaxWhyLength - 1 : OriginView.MaxWhyLength)];
-    }
-
-    private static void WriteNumber(Utf8JsonWriter json, ReadOnlySpan<byte> name, long? number)
-    {
-        if (number is { } value)
-            json.WriteNumber(name, value);
-    }
 }

@@ -35,6 +35,20 @@ public ref struct ParameterWriter(IBufferWriter<byte> writer)
         _writer.WriteNumber(value);
     }
 
+    /// <summary>Adds a string unless it is null.</summary>
+    internal void AddIfAny(ReadOnlySpan<byte> name, string? value)
+    {
+        if (value is not null)
+            Add(name, value);
+    }
+
+    /// <summary>Adds a whole number unless it is null.</summary>
+    internal void AddIfAny(ReadOnlySpan<byte> name, long? value)
+    {
+        if (value is { } number)
+            Add(name, number);
+    }
+
     /// <summary>Adds a number with exactly two decimals.</summary>
     public void AddDecimal(ReadOnlySpan<byte> name, double value)
     {

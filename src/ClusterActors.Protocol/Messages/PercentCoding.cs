@@ -103,6 +103,9 @@ internal static class PercentCoding
         return scratch[..(length + value.Length)];
     }
 
+    /// <summary>Decodes a well-formed value, and allocates only if it has an escape.</summary>
+    public static ReadOnlySpan<byte> Decode(ReadOnlySpan<byte> value) => value.Contains((byte)'%') ? Decode(value, new byte[value.Length]) : value;
+
     /// <summary>Decodes a well-formed value to text; <see langword="null"/> when it is not UTF-8.</summary>
     public static string? DecodeText(ReadOnlySpan<byte> value)
     {
@@ -114,6 +117,10 @@ internal static class PercentCoding
         ArrayPool<byte>.Shared.Return(scratch);
         return text;
     }
+
+    /// <summary>Decodes a name (<see cref="CommandRequest.IsName"/>); <see langword="null"/> if it is malformed or invalid.</summary>
+    public static string? DecodeName(ReadOnlySpan<byte> value) =>
+        value.Length <= CommandRequest.MaxNameBytes * 3 && IsWellFormed(value) && DecodeText(value) is { } name && CommandRequest.IsName(name) ? name : null;
 
     private static byte HexDigit(int value) => (byte)(value < 10 ? '0' + value : 'A' + value - 10);
 

@@ -27,6 +27,24 @@ public sealed record RegisterRequest(string Name) : Message
 
     /// <summary>Returns whether a text fits in a register.</summary>
     public static bool IsValue(string? text) => text is not null && Encoding.UTF8.GetByteCount(text) <= MaxValueBytes;
+
+    internal static Message? Read(ref RequestReader given)
+    {
+        var (revision, value) = (given.Int64("revision", max: MaxRevision), given.Text("value", $"at most {MaxValueBytes} bytes of UTF-8", IsValue));
+        if (given.Name("name") is not { } name)
+            return given.Refuse("action 48 needs name (the register)");
+        return revision is null == value is null
+            ? new RegisterRequest(name) { Revision = revision, Value = value }
+            : given.Refuse("action 48 needs both revision and value to change a register, and neither to read it");
+    }
+
+    /// <summary>Writes the parameters after action and seq.</summary>
+    internal void Write(ParameterWriter parameters)
+    {
+        parameters.Add("name"u8, Name);
+        parameters.AddIfAny("revision"u8, Revision);
+        parameters.AddIfAny("value"u8, Value);
+    }
 }
 
 /// <summary>The state of a register: the reply to action 48 (PROTOCOL.md section 4.8).</summary>
@@ -68,73 +86,5 @@ public sealed record RegisterReply(long Revision, string? Value, bool IsConflict
         if (reason is null)
             answer = new RegisterReply(revision, value, isConflict);
         return reason is null;
-    }
-}
-
-/// <summary>Reads and writes the parameters of actions 48 and 73 after action and seq (PROTOCOL.md sections 4.8 and 4.9).</summary>
-internal static class RegisterParameters
-{
-    /// <summary>Reads action 48 from a well-formed message, or returns an error message.</summary>
-    public static (Message? Message, string? Reason) Read(ReadOnlySpan<byte> payload)
-    {
-        string? register = null, text = null;
-        long? revision = null;
-        var position = 0;
-        while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
-        {
-            var wrong = name switch
-            {
-                _ when name.SequenceEqual("name"u8) => CommandReader.TakeName("name", value, ref register),
-                _ when name.SequenceEqual("revision"u8) => TakeRevision(value, ref revision),
-                _ when name.SequenceEqual("value"u8) => TakeValue(value, ref text),
-                _ => null,
-            };
-            if (wrong is not null)
-                return (null, wrong);
-        }
-
-        if (register is null)
-            return (null, "action 48 needs name (the register)");
-        return revision is null == text is null
-            ? (new RegisterRequest(register) { Revision = revision, Value = text }, null)
-            : (null, "action 48 needs both revision and value to change a register, and neither to read it");
-    }
-
-    /// <summary>Reads action 73 in the same way.</summary>
-    public static (Message? Message, string? Reason) ReadWorkers(ReadOnlySpan<byte> payload)
-    {
-        string? origin = null;
-        var position = 0;
-        while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
-        {
-            if (name.SequenceEqual("origin"u8) && CommandReader.TakeName("origin", value, ref origin) is { } wrong)
-                return (null, wrong);
-        }
-
-        return origin is null ? (null, "action 73 needs origin (the local store)") : (new WorkersRequest(origin), null);
-    }
-
-    /// <summary>Writes action 48.</summary>
-    public static void Write(ParameterWriter parameters, RegisterRequest request)
-    {
-        parameters.Add("name"u8, request.Name);
-        if (request.Revision is { } revision)
-            parameters.Add("revision"u8, revision);
-        if (request.Value is { } value)
-            parameters.Add("value"u8, value);
-    }
-
-    private static string? TakeRevision(ReadOnlySpan<byte> value, ref long? revision)
-    {
-        if (!NumberReading.TryReadWhole(CommandReader.Plain(value), RegisterRequest.MaxRevision, out var number))
-            return $"revision {Wording.Quote(value)} must be a whole number from 0 to {RegisterRequest.MaxRevision}";
-        revision = number;
-        return null;
-    }
-
-    private static string? TakeValue(ReadOnlySpan<byte> value, ref string? text)
-    {
-        text = value.Length <= RegisterRequest.MaxValueBytes * 3 ? PercentCoding.DecodeText(value) : null;
-        return RegisterRequest.IsValue(text) ? null : $"value {Wording.Quote(value)} must be at most {RegisterRequest.MaxValueBytes} bytes of UTF-8";
     }
 }

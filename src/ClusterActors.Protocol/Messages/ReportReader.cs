@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
 
@@ -175,56 +176,17 @@ internal ref struct ReportReader
         return true;
     }
 
-    private bool Ports(scoped ReadOnlySpan<byte> value)
-    {
-        if (value.IsEmpty)
-            return true;
-        var ports = new int[Math.Min(value.Count((byte)',') + 1, MaxPorts)];
-        var count = 0;
-        foreach (var range in value.Split((byte)','))
-        {
-            if (count == MaxPorts || !NumberReading.TryReadWhole(value[range], 65535, out var port) || port == 0)
-                return Refuse($"at most {MaxPorts} ports from 1 to 65535 with commas in between");
-            ports[count++] = (int)port;
-        }
+    private bool Ports(scoped ReadOnlySpan<byte> value) =>
+        TryReadList(value, MaxPorts, IsPort, ref _ports, item => int.Parse(item, CultureInfo.InvariantCulture))
+        || Refuse($"at most {MaxPorts} ports from 1 to 65535 with commas in between");
 
-        _ports = ports;
-        return true;
-    }
+    private bool Leases(scoped ReadOnlySpan<byte> value) =>
+        TryReadList(value, MaxLeases, LeaseToken.IsValid, ref _leases, item => Encoding.ASCII.GetString(item))
+        || Refuse($"at most {MaxLeases} tokens of {LeaseToken.Form}, with commas in between");
 
-    private bool Leases(scoped ReadOnlySpan<byte> value)
-    {
-        if (value.IsEmpty)
-            return true;
-        var leases = new string[Math.Min(value.Count((byte)',') + 1, MaxLeases)];
-        var count = 0;
-        foreach (var range in value.Split((byte)','))
-        {
-            if (count == MaxLeases || !LeaseToken.IsValid(value[range]))
-                return Refuse($"at most {MaxLeases} tokens of {LeaseToken.Form}, with commas in between");
-            leases[count++] = Encoding.ASCII.GetString(value[range]);
-        }
-
-        _leases = leases;
-        return true;
-    }
-
-    private bool Urls(scoped ReadOnlySpan<byte> value)
-    {
-        if (value.IsEmpty)
-            return true;
-        var urls = new string[Math.Min(value.Count((byte)',') + 1, MaxPorts)];
-        var count = 0;
-        foreach (var range in value.Split((byte)','))
-        {
-            if (count == MaxPorts || !ClientUrl.IsValid(value[range]))
-                return Refuse($"at most {MaxPorts} of {ClientUrl.Form}, with commas in between");
-            urls[count++] = Encoding.ASCII.GetString(value[range]);
-        }
-
-        _urls = urls;
-        return true;
-    }
+    private bool Urls(scoped ReadOnlySpan<byte> value) =>
+        TryReadList(value, MaxPorts, ClientUrl.IsValid, ref _urls, item => Encoding.ASCII.GetString(item))
+        || Refuse($"at most {MaxPorts} of {ClientUrl.Form}, with commas in between");
 
     private bool Origins(scoped ReadOnlySpan<byte> value)
     {
@@ -249,4 +211,24 @@ internal ref struct ReportReader
     }
 
     private static string DescribeIntegerRange(long max) => $"a whole number from 0 to {max}";
+
+    private static bool IsPort(ReadOnlySpan<byte> digits) => NumberReading.TryReadWhole(digits, 65535, out var port) && port > 0;
+
+    private static bool TryReadList<T>(
+        ReadOnlySpan<byte> value, int maxCount, Func<ReadOnlySpan<byte>, bool> isValid, ref T[]? field, Func<ReadOnlySpan<byte>, T> read)
+    {
+        if (value.IsEmpty)
+            return true;
+        var items = new T[Math.Min(value.Count((byte)',') + 1, maxCount)];
+        var count = 0;
+        foreach (var range in value.Split((byte)','))
+        {
+            if (count == maxCount || !isValid(value[range]))
+                return false;
+            items[count++] = read(value[range]);
+        }
+
+        field = items;
+        return true;
+    }
 }

@@ -183,7 +183,7 @@ public static class ServerCommandWords
                     CultureInfo.InvariantCulture, $"move {(count == int.MaxValue ? "all" : (object)count)} clients over {milliseconds / 1000.0:0.#} s"),
             ServerCommand.SetLogLevel(var part, var level) => $"log-level {Wording.Name(part)} {level.ToWord()}",
             ServerCommand.Backup(var what, var origin, var force) =>
-                $"backup {what.ToWord()}{(origin is null ? "" : $" {origin}")}{(force ? " --force" : "")}",
+                $"backup {WireNames.Of(what)}{(origin is null ? "" : $" {origin}")}{(force ? " --force" : "")}",
             ServerCommand.Exchange(var to, var content) => $"exchange {to} --content {Wording.Quote(content)}",
             ServerCommand.SendEntries(var to, var which, var position) =>
                 $"exchange {to} {ToWords(which)}{(position.Length == 0 ? "" : $" behind {Wording.Quote(position)}")}",
@@ -192,17 +192,6 @@ public static class ServerCommandWords
             _ => throw new ArgumentException($"{command.GetType().Name} has no text format.", nameof(command)),
         };
     }
-
-    /// <summary>Returns the name of an operation on the wire and on the console.</summary>
-    internal static string ToWord(this BackupOrder order) => order switch
-    {
-        BackupOrder.Scrub => "scrub",
-        BackupOrder.Restore => "restore",
-        BackupOrder.Adopt => "adopt",
-        BackupOrder.Keep => "keep",
-        BackupOrder.Discard => "discard",
-        _ => throw new ArgumentOutOfRangeException(nameof(order), order, "Unknown backup operation."),
-    };
 
     private static string ToWords(EntrySelection which) => which switch
     {

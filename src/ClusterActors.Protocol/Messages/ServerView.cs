@@ -62,27 +62,3 @@ public enum ServerState
     /// <summary>It left, or was unreachable for too long.</summary>
     Gone,
 }
-
-/// <summary>Converts a <see cref="ServerState"/> to and from its wire name (PROTOCOL.md section 4).</summary>
-internal static class ServerStateNames
-{
-    public static string ToWord(this ServerState state) => state switch
-    {
-        ServerState.Up => "up",
-        ServerState.Late => "late",
-        ServerState.Unreachable => "unreachable",
-        ServerState.Draining => "draining",
-        ServerState.Gone => "gone",
-        _ => throw new ArgumentOutOfRangeException(nameof(state), state, "There is no such state."),
-    };
-
-    public static ServerState? FromWord(string? word) => word switch
-    {
-        "up" => ServerState.Up,
-        "late" => ServerState.Late,
-        "unreachable" => ServerState.Unreachable,
-        "draining" => ServerState.Draining,
-        "gone" => ServerState.Gone,
-        _ => null,
-    };
-}

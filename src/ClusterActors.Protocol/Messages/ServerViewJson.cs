@@ -10,27 +10,19 @@ namespace ClusterActors.Protocol.Messages;
 /// </summary>
 internal static class ServerViewJson
 {
-    private const long NoLeases = -1;
-
     public static void Write(Utf8JsonWriter json, ServerView view)
     {
         json.WriteString("node"u8, view.Node);
-        json.WriteString("state"u8, view.State.ToWord());
+        json.WriteString("state"u8, WireNames.Of(view.State));
         json.WriteString("ip"u8, view.Ip);
         json.WriteNumber("clustersPort"u8, view.ClustersPort);
         json.WriteNumber("role"u8, view.Role);
         json.WriteNumber("lastReport"u8, view.LastReport);
-        if (view.OutstandingLeases is { } leases)
-            json.WriteNumber("outstandingLeases"u8, leases);
+        json.WriteIfAny("outstandingLeases"u8, view.OutstandingLeases);
         if (view.Member is { } member)
-            json.WriteString("member"u8, member.ToWord());
+            json.WriteString("member"u8, WireNames.Of(member));
         if (view.Notes.Count > 0)
-        {
-            json.WriteStartArray("notes"u8);
-            foreach (var note in view.Notes.Take(ServerView.MaxNotes))
-                json.WriteStringValue(note);
-            json.WriteEndArray();
-        }
+            json.WriteTexts("notes"u8, view.Notes.Take(ServerView.MaxNotes));
 
         var sink = new JsonSink(json);
         ReportFields.WriteFirstRow(view.Report, ref sink);
@@ -38,7 +30,7 @@ internal static class ServerViewJson
     }
 
     /// <summary>Reads a view; a report that lacks the identity takes it from the view.</summary>
-    public static ServerView? Read(JsonObjectReader members)
+    public static ServerView Read(JsonObjectReader members)
     {
         var view = new ServerView(
             members.Text("node"),
@@ -49,7 +41,7 @@ internal static class ServerViewJson
             members.Whole("lastReport", long.MaxValue, 0),
             new ServerReport())
         {
-            OutstandingLeases = members.Whole("outstandingLeases", int.MaxValue, NoLeases) is >= 0 and var leases ? (int)leases : null,
+            OutstandingLeases = (int?)members.OptionalInteger("outstandingLeases", int.MaxValue),
             Member = members.Member("member"),
             Notes = members.Texts("notes", ServerView.MaxNotes),
         };
@@ -61,7 +53,7 @@ internal static class ServerViewJson
                 members.Refuse(reason!);
         }
 
-        return members.Reason is null ? view with { Report = report.ToReport() } : null;
+        return view with { Report = report.ToReport() };
     }
 
     private static bool TryTake(ref ReportReader report, JsonProperty member, out string? reason)
@@ -128,18 +120,9 @@ internal static class ServerViewJson
             _json.WriteEndArray();
         }
 
-        public void Texts(ReadOnlySpan<byte> name, IReadOnlyList<string> values)
-        {
-            _json.WriteStartArray(name);
-            foreach (var value in values)
-                _json.WriteStringValue(value);
-            _json.WriteEndArray();
-        }
+        public void Texts(ReadOnlySpan<byte> name, IReadOnlyList<string> values) => _json.WriteTexts(name, values);
 
-        public void Objects<T>(ReadOnlySpan<byte> name, IReadOnlyList<T> items, Action<Utf8JsonWriter, T> writeMembers)
-        {
-            _json.WritePropertyName(name);
-            JsonArrays.Write(_json, items, writeMembers);
-        }
+        public void Objects<T>(ReadOnlySpan<byte> name, IReadOnlyList<T> items, Action<Utf8JsonWriter, T> writeMembers) =>
+            _json.WriteObjects(name, items, writeMembers);
     }
 }

@@ -119,22 +119,6 @@ public sealed record ViewRequest : Message
     /// The number of recent events to return, up to <see cref="FleetEvent.MaxEvents"/>. Parameter <c>events</c> (extension).
     /// </summary>
     public int Events { get; init; }
-
-    /// <summary>Reads the request from a well-formed message.</summary>
-    internal static (Message? Message, string? Reason) Read(ReadOnlySpan<byte> payload)
-    {
-        var position = 0;
-        while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
-        {
-            if (!name.SequenceEqual("events"u8))
-                continue;
-            return NumberReading.TryReadWhole(CommandReader.Plain(value), FleetEvent.MaxEvents, out var events)
-                ? (new ViewRequest { Events = (int)events }, null)
-                : (null, $"events {Wording.Quote(value)} must be a whole number from 0 to {FleetEvent.MaxEvents}");
-        }
-
-        return (new ViewRequest(), null);
-    }
 }
 
 /// <summary>
@@ -191,53 +175,34 @@ internal static class VoterViewJson
     public static void Write(Utf8JsonWriter json, VoterView voter)
     {
         json.WriteString("address"u8, voter.Address);
-        if (voter.Node is { } node)
-            json.WriteString("node"u8, node);
-        WriteNumber(json, "role"u8, voter.Role);
+        json.WriteIfAny("node"u8, voter.Node);
+        json.WriteIfAny("role"u8, voter.Role);
         json.WriteBoolean("linked"u8, voter.Linked);
-        WriteNumber(json, "seen"u8, voter.Seen);
-        WriteNumber(json, "promised"u8, voter.Promised);
+        json.WriteIfAny("seen"u8, voter.Seen);
+        json.WriteIfAny("promised"u8, voter.Promised);
         if (voter.Admitted is { } admitted)
             json.WriteBoolean("admitted"u8, admitted);
-        WriteNumber(json, "silent"u8, voter.Silent);
-        WriteNumber(json, "lease"u8, voter.Lease);
-        if (voter.Holder is { } holder)
-            json.WriteString("holder"u8, holder);
-        WriteNumber(json, "epoch"u8, voter.Epoch);
-        if (voter.Release is { } release)
-            json.WriteString("release"u8, release);
-        WriteNumber(json, "uptime"u8, voter.Uptime);
+        json.WriteIfAny("silent"u8, voter.Silent);
+        json.WriteIfAny("lease"u8, voter.Lease);
+        json.WriteIfAny("holder"u8, voter.Holder);
+        json.WriteIfAny("epoch"u8, voter.Epoch);
+        json.WriteIfAny("release"u8, voter.Release);
+        json.WriteIfAny("uptime"u8, voter.Uptime);
     }
 
-    public static VoterView? Read(JsonObjectReader members)
+    public static VoterView Read(JsonObjectReader members) => new(members.Address("address"))
     {
-        var voter = new VoterView(members.Text("address"))
-        {
-            Node = members.TextIfAny("node"),
-            Role = (int?)members.OptionalInteger("role", 3),
-            Release = members.TextIfAny("release"),
-            Uptime = members.OptionalInteger("uptime", long.MaxValue),
-            Linked = members.FlagIfAny("linked") ?? false,
-            Seen = members.OptionalInteger("seen", long.MaxValue),
-            Promised = members.OptionalInteger("promised", long.MaxValue),
-            Admitted = members.FlagIfAny("admitted"),
-            Silent = members.OptionalInteger("silent", long.MaxValue),
-            Lease = members.OptionalInteger("lease", long.MaxValue),
-            Holder = members.TextIfAny("holder"),
-            Epoch = members.OptionalInteger("epoch", long.MaxValue),
-        };
-        if (!ClusterAddress.IsValid(voter.Address))
-            members.Refuse($"address {Wording.Quote(voter.Address)} must be {ClusterAddress.Form}");
-        if (voter.Holder is { } holder && !ClusterAddress.IsValid(holder))
-            members.Refuse($"holder {Wording.Quote(holder)} must be {ClusterAddress.Form}");
-        if (voter.Node is { } node && !CommandRequest.IsName(node))
-            members.Refuse($"node {Wording.Quote(node)} must be 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
-        return members.Reason is null ? voter : null;
-    }
-
-    private static void WriteNumber(Utf8JsonWriter json, ReadOnlySpan<byte> name, long? number)
-    {
-        if (number is { } value)
-            json.WriteNumber(name, value);
-    }
+        Node = members.NameIfAny("node"),
+        Role = (int?)members.OptionalInteger("role", 3),
+        Release = members.TextIfAny("release"),
+        Uptime = members.OptionalInteger("uptime", long.MaxValue),
+        Linked = members.FlagIfAny("linked") ?? false,
+        Seen = members.OptionalInteger("seen", long.MaxValue),
+        Promised = members.OptionalInteger("promised", long.MaxValue),
+        Admitted = members.FlagIfAny("admitted"),
+        Silent = members.OptionalInteger("silent", long.MaxValue),
+        Lease = members.OptionalInteger("lease", long.MaxValue),
+        Holder = members.AddressIfAny("holder"),
+        Epoch = members.OptionalInteger("epoch", long.MaxValue),
+    };
 }

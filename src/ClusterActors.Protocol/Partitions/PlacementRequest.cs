@@ -11,16 +11,6 @@ public sealed record PlacementRequest(string Report) : Message
 {
     internal const int Action = 74;
 
-    /// <summary>Parses a well-formed payload. Returns the message or a human-readable error.</summary>
-    internal static (Message? Message, string? Reason) Read(ReadOnlySpan<byte> payload)
-    {
-        var position = 0;
-        while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
-        {
-            if (name.SequenceEqual("report"u8) && PercentCoding.DecodeText(value) is { } report)
-                return (new PlacementRequest(report), null);
-        }
-
-        return (null, "action 74 needs report (a JSON object in UTF-8)");
-    }
+    internal static Message? Read(ref RequestReader given) =>
+        given.Text("report", notUtf8: null) is { } report ? new PlacementRequest(report) : given.Refuse("action 74 needs report (a JSON object in UTF-8)");
 }

@@ -19,36 +19,12 @@ public sealed record ReloadRequest : Message
     /// <summary>Parameter <c>by</c>: the caller's name for the audit log.</summary>
     public string? By { get; init; }
 
-    /// <summary>Parses a well-formed payload. Returns the message or a human-readable error.</summary>
-    internal static (Message? Message, string? Reason) Read(ReadOnlySpan<byte> payload)
-    {
-        var (request, position) = (new ReloadRequest(), 0);
-        while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
-        {
-            if (name.SequenceEqual("dryRun"u8))
-            {
-                if (value is not [(byte)'0' or (byte)'1'])
-                    return (null, $"dryRun {Wording.Quote(value)} must be 0 or 1");
-                request = request with { IsDryRun = value[0] == '1' };
-            }
-            else if (name.SequenceEqual("by"u8))
-            {
-                request = request with { By = Backup.BackupWireNames.ToName(value) };
-                if (request.By is null)
-                    return (null, $"by {Wording.Quote(value)} must be 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
-            }
-        }
-
-        return (request, null);
-    }
-
     /// <summary>Writes the parameters after action and seq.</summary>
     internal void Write(ParameterWriter parameters)
     {
         if (IsDryRun)
             parameters.Add("dryRun"u8, "1");
-        if (By is not null)
-            parameters.Add("by"u8, By);
+        parameters.AddIfAny("by"u8, By);
     }
 }
 

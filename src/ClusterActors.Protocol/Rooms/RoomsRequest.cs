@@ -81,62 +81,41 @@ public sealed record RoomsRequest : Message
         _ => null,
     };
 
-    /// <summary>Parses a well-formed payload. Returns the message or a human-readable error.</summary>
-    internal static (Message? Message, string? Reason) Read(ReadOnlySpan<byte> payload)
+    internal static Message? Read(ref RequestReader given)
     {
-        var (request, position) = (new RoomsRequest(), 0);
-        while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
+        // A malformed value is replaced by one that WhyNot refuses.
+        var request = new RoomsRequest
         {
-            if (name.SequenceEqual("type"u8))
-                request = request with { Type = PercentCoding.DecodeText(value) ?? "" };
-            else if (name.SequenceEqual("id"u8))
-                request = request with { Id = PercentCoding.DecodeText(value) ?? "" };
-            else if (name.SequenceEqual("prefix"u8))
-                request = request with { Prefix = PercentCoding.DecodeText(value) ?? "\0" };
-            else if (name.SequenceEqual("count"u8))
-                request = request with { Count = int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : -1 };
-            else if (name.SequenceEqual("node"u8))
-                request = request with { Node = PercentCoding.DecodeText(value) ?? "" };
-            else if (name.SequenceEqual("after"u8))
-                request = request with { After = PercentCoding.DecodeText(value) ?? "" };
-            else if (name.SequenceEqual("by"u8))
-                request = request with { By = PercentCoding.DecodeText(value) ?? "" };
-            else if (name.SequenceEqual("resolve"u8))
-                request = request with { Resolve = PercentCoding.DecodeText(value) ?? "" };
-            else if (name.SequenceEqual("key"u8))
-                request = request with { Key = PercentCoding.DecodeText(value) ?? "" };
-            else if (name.SequenceEqual("delete"u8) && value is not [(byte)'0' or (byte)'1'])
-                return (null, $"delete {Wording.Quote(value)} must be 0 or 1");
-            else if (name.SequenceEqual("delete"u8))
-                request = request with { Deletes = value[0] == '1' };
-        }
-
-        return request.WhyNot() is { } wrong ? (null, wrong) : (request, null);
+            Type = given.Text("type", notUtf8: ""),
+            Id = given.Text("id", notUtf8: ""),
+            Prefix = given.Text("prefix", notUtf8: "\0"),
+            Count = !given.TryFind("count", out var digits) ? 0
+                : int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : -1,
+            Node = given.Text("node", notUtf8: ""),
+            After = given.Text("after", notUtf8: ""),
+            By = given.Text("by", notUtf8: ""),
+            Resolve = given.Text("resolve", notUtf8: ""),
+            Key = given.Text("key", notUtf8: ""),
+            Deletes = given.Flag("delete") ?? false,
+        };
+        return request.WhyNot() is { } wrong ? given.Refuse(wrong) : request;
     }
 
     /// <summary>Writes the parameters after action and seq.</summary>
     internal void Write(ParameterWriter parameters)
     {
-        if (Type is not null)
-            parameters.Add("type"u8, Type);
-        if (Id is not null)
-            parameters.Add("id"u8, Id);
-        if (Prefix is not null)
-            parameters.Add("prefix"u8, Prefix);
+        parameters.AddIfAny("type"u8, Type);
+        parameters.AddIfAny("id"u8, Id);
+        parameters.AddIfAny("prefix"u8, Prefix);
         if (Count > 0)
             parameters.Add("count"u8, Count);
-        if (Node is not null)
-            parameters.Add("node"u8, Node);
+        parameters.AddIfAny("node"u8, Node);
         if (Deletes)
             parameters.Add("delete"u8, "1");
-        if (After is not null)
-            parameters.Add("after"u8, After);
-        if (Resolve is not null)
-            parameters.Add("resolve"u8, Resolve);
-        if (Key is not null)
-            parameters.Add("key"u8, Key);
-        if (By is not null)
-            parameters.Add("by"u8, By);
+        parameters.AddIfAny("after"u8, After);
+        parameters.AddIfAny("resolve"u8, Resolve);
+        parameters.AddIfAny("key"u8, Key);
+        parameters.AddIfAny("by"u8, By);
     }
 
     private static bool IsName(string text, int maxBytes) => text.Length > 0 && Encoding.UTF8.GetByteCount(text) <= maxBytes && !text.Any(char.IsControl);
