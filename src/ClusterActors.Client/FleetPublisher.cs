@@ -144,7 +144,7 @@ public sealed class FleetPublisher : IFleetPublisher, IDisposable
             else
                 json.WriteString(target.Field, target.Name);
             if (target.Except.Count > 0)
-                ReplyJson.WriteTexts(json, "except", target.Except);
+                json.WriteTexts("except"u8, target.Except);
             if (target.KeepAs is { } id)
                 json.WriteString("keepAs", id);
             writeFields(json);

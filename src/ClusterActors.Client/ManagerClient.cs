@@ -52,13 +52,8 @@ public sealed class ManagerClient : IAsyncDisposable
     /// </exception>
     /// <exception cref="InvalidOperationException">Another request is in flight.</exception>
     public Task<WorkerAllocation> AllocateAsync(
-        string? key = null, bool explain = false, string? origin = null, CancellationToken cancellation = default)
-    {
-        CheckKey(key);
-        if (origin is not null)
-            CheckName(origin, nameof(origin));
-        return AskForWorkerAsync(new AllocateRequest(key, explain) { Origin = origin }, cancellation);
-    }
+        string? key = null, bool explain = false, string? origin = null, CancellationToken cancellation = default) =>
+        AskForWorkerAsync(key, explain, origin, avoid: null, cancellation);
 
     /// <summary>Returns all servers and their reports (action 9).</summary>
     /// <param name="cancellation">Cancels the request.</param>
@@ -222,12 +217,8 @@ public sealed class ManagerClient : IAsyncDisposable
     {
         CheckName(node, nameof(node));
         CheckBy(by);
-        var call = new ManagerCall(new AuthorityMove { Node = node, By = by, Seq = CommandSeq.New() }, _settings.CommandTimeout)
-        {
-            LeaderTimeout = _settings.AuthorityWait,
-            IsRepeatable = true,
-            Uncertain = cause => new AuthorityUncertainException($"{node} may have become the leader", cause),
-        };
+        var request = new AuthorityMove { Node = node, By = by, Seq = CommandSeq.New() };
+        var call = ForLeader(request, cause => new AuthorityUncertainException($"{node} may have become the leader", cause));
         return AskAsync(call, Replies.ReadHandover, cancellation);
     }
 
@@ -290,13 +281,8 @@ public sealed class ManagerClient : IAsyncDisposable
     public ValueTask DisposeAsync() => _requester.CloseAsync();
 
     /// <summary>Requests a worker, preferably not one of those in <paramref name="avoid"/>.</summary>
-    internal Task<WorkerAllocation> AllocateAnotherAsync(string? key, string? origin, KeyList? avoid, CancellationToken cancellation)
-    {
-        CheckKey(key);
-        if (origin is not null)
-            CheckName(origin, nameof(origin));
-        return AskForWorkerAsync(new AllocateRequest(key) { Origin = origin, Avoid = avoid }, cancellation);
-    }
+    internal Task<WorkerAllocation> AllocateAnotherAsync(string? key, string? origin, KeyList? avoid, CancellationToken cancellation) =>
+        AskForWorkerAsync(key, explain: false, origin, avoid, cancellation);
 
     /// <summary>Asks any manager about the fleet's rooms.</summary>
     internal async Task<Protocol.Rooms.RoomsView> RoomsAsync(Protocol.Rooms.RoomsRequest request, CancellationToken cancellation)
@@ -318,12 +304,6 @@ public sealed class ManagerClient : IAsyncDisposable
             ? answer with { Reply = Reply.Failed(FailureCode.Internal, "its result is missing or malformed") }
             : answer),
         cancellation);
-
-    private static void CheckKey(string? key)
-    {
-        if (key is { Length: 0 or > AllocateRequest.MaxKeyLength })
-            throw new ArgumentException($"A key must have 1-{AllocateRequest.MaxKeyLength} characters, not {key.Length}.", nameof(key));
-    }
 
     private static void CheckName(string node, string parameter)
     {
@@ -347,12 +327,8 @@ public sealed class ManagerClient : IAsyncDisposable
     {
         CheckName(node, nameof(node));
         CheckBy(by);
-        var call = new ManagerCall(new VoterChangeRequest(node, adds) { By = by, Seq = CommandSeq.New() }, _settings.CommandTimeout)
-        {
-            LeaderTimeout = _settings.AuthorityWait,
-            IsRepeatable = true,
-            Uncertain = cause => new AuthorityUncertainException("the voters may have changed", cause),
-        };
+        var request = new VoterChangeRequest(node, adds) { By = by, Seq = CommandSeq.New() };
+        var call = ForLeader(request, cause => new AuthorityUncertainException("the voters may have changed", cause));
         return AskAsync(call, Replies.ReadVoters, cancellation);
     }
 
@@ -365,6 +341,10 @@ public sealed class ManagerClient : IAsyncDisposable
         Uncertain = cause => new AuthorityUncertainException(what, cause),
     };
 
+    /// <summary>Creates a request for the leader that is safe to repeat, because its seq identifies it.</summary>
+    private ManagerCall ForLeader(Message request, Func<FleetException, FleetException> uncertain) =>
+        new(request, _settings.CommandTimeout) { LeaderTimeout = _settings.AuthorityWait, IsRepeatable = true, Uncertain = uncertain };
+
     private Task<T> CommandAsync<T>(
         string node, ServerCommand command, string? seq, string? by, Func<ManagerReply, CommandRequest, T> read, CancellationToken cancellation)
     {
@@ -373,12 +353,7 @@ public sealed class ManagerClient : IAsyncDisposable
         if (seq is { Length: 0 or > Message.MaxSeqLength })
             throw new ArgumentException($"A seq must have 1-{Message.MaxSeqLength} characters, not {seq.Length}.", nameof(seq));
         var request = new CommandRequest(command) { Node = node, By = by, Seq = seq ?? CommandSeq.New() };
-        var call = new ManagerCall(request, _settings.CommandTimeout)
-        {
-            LeaderTimeout = _settings.AuthorityWait,
-            IsRepeatable = true,
-            Uncertain = cause => new CommandUncertainException(node, request.Seq, cause),
-        };
+        var call = ForLeader(request, cause => new CommandUncertainException(node, request.Seq, cause));
         return AskAsync(call, answer => read(answer, request), cancellation);
     }
 
@@ -387,10 +362,15 @@ public sealed class ManagerClient : IAsyncDisposable
         answer => answer.Reply.IsDone ? read(answer.Reply) : throw Replies.Refusal(answer),
         cancellation);
 
-    private Task<WorkerAllocation> AskForWorkerAsync(AllocateRequest request, CancellationToken cancellation)
+    private Task<WorkerAllocation> AskForWorkerAsync(string? key, bool explain, string? origin, KeyList? avoid, CancellationToken cancellation)
     {
+        if (key is { Length: 0 or > AllocateRequest.MaxKeyLength })
+            throw new ArgumentException($"A key must have 1-{AllocateRequest.MaxKeyLength} characters, not {key.Length}.", nameof(key));
+        if (origin is not null)
+            CheckName(origin, nameof(origin));
+        var request = new AllocateRequest(key, explain) { Origin = origin, Avoid = avoid };
         var call = new ManagerCall(request, _settings.Timeout) { LeaderTimeout = _settings.AuthorityWait };
-        return AskAsync(call, answer => Replies.ReadAllocation(answer) with { Origin = request.Origin }, cancellation);
+        return AskAsync(call, answer => Replies.ReadAllocation(answer) with { Origin = origin }, cancellation);
     }
 
     private async Task<T> AskAsync<T>(ManagerCall call, Func<ManagerReply, T> read, CancellationToken cancellation)

@@ -52,14 +52,6 @@ internal static class ReplyJson
             field.WriteTo(json);
     }
 
-    public static void WriteTexts(Utf8JsonWriter json, string name, IEnumerable<string> texts)
-    {
-        json.WriteStartArray(name);
-        foreach (var text in texts)
-            json.WriteStringValue(text);
-        json.WriteEndArray();
-    }
-
     /// <summary>Formats an object that has no record.</summary>
     public static string Write(Action<Utf8JsonWriter> members)
     {

@@ -14,23 +14,18 @@ internal static class AllocateCommand
 {
     public static Command Create(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var request = new RequestOptions();
         var explain = new Option<bool>("--explain") { Description = "List every worker with its load and the reason why it was or was not chosen." };
         var command = new Command("allocate", "Show which worker a new client is sent to.");
-        options.AddTo(command);
-        request.AddTo(command);
-        command.Options.Add(explain);
-        command.SetAction(async (parsed, cancellation) =>
+        _ = command.Runs(console, async call =>
         {
-            await using var client = options.Client(parsed, console);
-            var (json, explained) = (parsed.GetValue(options.Json), parsed.GetValue(explain));
+            var (json, explained) = (call.IsJson, call.Get(explain));
             var allocations = new List<WorkerAllocation>();
             try
             {
-                for (var i = 0; i < parsed.GetValue(request.Count) && (i == 0 || console.IsRead()); i++)
+                for (var i = 0; i < call.Get(request.Count) && (i == 0 || console.IsRead()); i++)
                 {
-                    allocations.Add(await client.AllocateAsync(parsed.GetValue(request.Key), explained, parsed.GetValue(request.Origin), cancellation));
+                    allocations.Add(await call.Client.AllocateAsync(call.Get(request.Key), explained, call.Get(request.Origin), call.Cancellation));
                     if (json)
                         console.WriteLine(ReplyJson.Of(allocations[^1]));
                 }
@@ -45,6 +40,8 @@ internal static class AllocateCommand
                 Show(allocations, console);
             return ExitCodes.Success;
         });
+        request.AddTo(command);
+        command.Options.Add(explain);
         return command;
     }
 
@@ -82,22 +79,9 @@ internal static class AllocateCommand
 /// <summary>Renders the explanation of an allocation: one row per worker, with the chosen one marked.</summary>
 internal static class ExplanationTable
 {
-    private const int Gap = 2;
-
     public static Table Of(IEnumerable<AllocationCandidate> candidates)
     {
-        var table = new Table { Border = TableBorder.None };
-        string[] titles = ["", "node", "state", "load", "cpu", "leases", "reason"];
-        foreach (var title in titles)
-        {
-            _ = table.AddColumn(new TableColumn(PlainText.Show(title, new Style(Color.Grey)))
-            {
-                NoWrap = title != "reason",
-                Padding = new Padding(0, 0, title == "reason" ? 0 : Gap, 0),
-                Alignment = title is "load" or "cpu" or "leases" ? Justify.Right : Justify.Left,
-            });
-        }
-
+        var table = PlainTable.Create(["", "node", "state", "load", "cpu", "leases", "reason"], numbers: ["load", "cpu", "leases"], wrapsLast: true);
         foreach (var candidate in candidates.OrderBy(candidate => candidate.Node, StringComparer.Ordinal))
             _ = table.AddRow(Cells(candidate).Select(cell => PlainText.Show(cell, candidate.Chosen ? new Style(Color.Green) : Style.Plain)));
         return table;

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using ClusterActors.Client;
-using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Messages;
 using Spectre.Console;
 using Spectre.Console.Rendering;
@@ -16,48 +15,38 @@ internal static class ClientsCommand
 {
     public static Command CreateList(OperatorConsole console)
     {
-        var (options, filter) = (new OperatorOptions(), new ClientOptions());
+        var filter = new ClientOptions();
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne);
         var count = new Option<int>("--count", "-n")
         {
             Description = "Maximum number of clients to list, newest first.",
             HelpName = "N",
-            CustomParser = result => (int)ClientOptions.ParseNumber(result, "--count", 1, ClientPage.MaxClients),
+            CustomParser = result => WholeNumber.Parse(result, "--count", 1, ClientPage.MaxClients),
             DefaultValueFactory = _ => ClientPage.UsualClients,
         };
         var before = new Option<long?>("--before")
         {
             Description = "List only clients that connected before the client with this id. Use it to get the next page.",
             HelpName = "id",
-            CustomParser = result => ClientOptions.ParseNumber(result, "--before", 0, long.MaxValue),
+            CustomParser = result => WholeNumber.Parse(result, "--before", 0, long.MaxValue),
         };
         var command = new Command("clients", "List the clients of a worker.") { node, filter.Address, filter.User, count, before };
-        options.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            await using var client = options.Client(parsed, console);
-            var which = new ClientFilter { Address = parsed.GetValue(filter.Address), User = parsed.GetValue(filter.User) };
-            return await ShowAsync(
-                client,
-                console,
-                parsed.GetValue(node)!,
-                new ServerCommand.ListClients(which, parsed.GetValue(before), parsed.GetValue(count)),
-                "",
-                parsed.GetValue(options.Json),
-                cancellation);
+            var which = new ClientFilter { Address = call.Get(filter.Address), User = call.Get(filter.User) };
+            return await ShowAsync(call, call.Get(node)!, new ServerCommand.ListClients(which, call.Get(before), call.Get(count)), "");
         });
-        return command;
     }
 
     public static Command CreateDisconnect(OperatorConsole console)
     {
-        var (options, filter) = (new OperatorOptions(), new ClientOptions());
+        var filter = new ClientOptions();
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne);
         var id = new Argument<long?>("CLIENT")
         {
             Description = "Id of the client, as shown by 'clients'.",
             Arity = ArgumentArity.ZeroOrOne,
-            CustomParser = result => ClientOptions.ParseNumber(result, "CLIENT", 0, long.MaxValue),
+            CustomParser = result => WholeNumber.Parse(result, "CLIENT", 0, long.MaxValue),
         };
         var reason = new Option<string?>("--reason")
         {
@@ -70,23 +59,19 @@ internal static class ClientsCommand
         {
             node, id, filter.Address, filter.User, reason, dryRun,
         };
-        options.AddTo(command);
         command.Validators.Add(result =>
         {
             if (result.GetResult(id) is not { Tokens.Count: > 0 } && result.GetResult(filter.Address) is null && result.GetResult(filter.User) is null)
                 result.AddError("Specify the clients with CLIENT, --address or --user.");
         });
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            await using var client = options.Client(parsed, console);
-            var (name, json) = (parsed.GetValue(node)!, parsed.GetValue(options.Json));
-            var which = new ClientFilter { Id = parsed.GetValue(id), Address = parsed.GetValue(filter.Address), User = parsed.GetValue(filter.User) };
-            return parsed.GetValue(dryRun)
-                ? await ShowAsync(client, console, name, new ServerCommand.ListClients(which), " would be disconnected", json, cancellation)
-                : await CommandCommand.RunOneAsync(
-                    client, console, name, new ServerCommand.Disconnect(which, parsed.GetValue(reason)), null, json, cancellation);
+            var name = call.Get(node)!;
+            var which = new ClientFilter { Id = call.Get(id), Address = call.Get(filter.Address), User = call.Get(filter.User) };
+            return call.Get(dryRun)
+                ? await ShowAsync(call, name, new ServerCommand.ListClients(which), " would be disconnected")
+                : await call.SendAsync(name, new ServerCommand.Disconnect(which, call.Get(reason)));
         });
-        return command;
     }
 
     private static string ParseReason(ArgumentResult result)
@@ -97,26 +82,14 @@ internal static class ClientsCommand
         return reason;
     }
 
-    private static async Task<int> ShowAsync(
-        ManagerClient client, OperatorConsole console, string node, ServerCommand.ListClients list, string what, bool json, CancellationToken cancellation)
-    {
-        try
+    private static Task<int> ShowAsync(OperatorCall call, string node, ServerCommand.ListClients list, string what) =>
+        call.ShowAsync(node, call.Client.ClientsAsync(node, list.Which, list.Before, list.Most, call.Console.By, call.Cancellation), page =>
         {
-            var page = await client.ClientsAsync(node, list.Which, list.Before, list.Most, console.By, cancellation);
-            if (json)
-                console.WriteLine(ReplyJson.Of(node, page));
+            if (call.IsJson)
+                call.Console.WriteLine(ReplyJson.Of(node, page));
             else
-                console.Out.Write(ClientTable.Of(node, list.Which, page, what));
-            return ExitCodes.Success;
-        }
-        catch (RequestRefusedException refusal)
-        {
-            if (json)
-                console.WriteLine(ReplyJson.Of(node, refusal));
-            console.WriteError(CommandLines.Of(node, refusal));
-            return ExitCodes.Failed;
-        }
-    }
+                call.Console.Out.Write(ClientTable.Of(node, list.Which, page, what));
+        });
 }
 
 /// <summary>The options that select clients.</summary>
@@ -135,15 +108,6 @@ internal sealed class ClientOptions
         HelpName = "name",
         CustomParser = result => Check(result, "--user", text => new ClientFilter { User = text }),
     };
-
-    /// <summary>Parses an integer in a range, or adds an error to the result.</summary>
-    public static long ParseNumber(ArgumentResult result, string name, long min, long max)
-    {
-        var text = result.Tokens[0].Value;
-        if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number < min || number > max)
-            result.AddError($"{name} '{text}' must be a whole number from {min} to {max}.");
-        return number;
-    }
 
     private static string Check(ArgumentResult result, string option, Func<string, ClientFilter> filter)
     {
@@ -174,17 +138,7 @@ internal static class ClientTable
 
     private static Table Table(IReadOnlyList<ClientView> clients)
     {
-        var table = new Table { Border = TableBorder.None, ShowHeaders = true };
-        foreach (var title in (string[])["id", "user", "address", "port", "connected", "protocol"])
-        {
-            _ = table.AddColumn(new TableColumn(PlainText.Show(title, new Style(Color.Grey)))
-            {
-                NoWrap = true,
-                Padding = new Padding(0, 0, title == "protocol" ? 0 : StatusColumn.Gap, 0),
-                Alignment = title is "id" or "port" or "connected" ? Justify.Right : Justify.Left,
-            });
-        }
-
+        var table = PlainTable.Create(["id", "user", "address", "port", "connected", "protocol"], numbers: ["id", "port", "connected"]);
         foreach (var client in clients)
         {
             string[] cells =

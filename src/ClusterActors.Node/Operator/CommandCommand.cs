@@ -3,7 +3,6 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Net;
 using ClusterActors.Client;
-using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator;
@@ -38,30 +37,10 @@ internal static class CommandCommand
 
         async Task<int> RunAsync(ServerCommand what, ParseResult parsed, CancellationToken cancellation)
         {
-            var json = parsed.GetValue(options.Json);
-            if (parsed.GetValue(all))
-                return await new FleetCommand(() => options.Client(parsed, console), console, json).RunAsync(what, cancellation);
-            await using var client = options.Client(parsed, console);
-            return await RunOneAsync(client, console, parsed.GetValue(node)!, what, parsed.GetValue(seq), json, cancellation);
-        }
-    }
-
-    /// <summary>Sends a command to one worker, prints the outcome or the refusal, and returns the exit code.</summary>
-    public static async Task<int> RunOneAsync(
-        ManagerClient client, OperatorConsole console, string node, ServerCommand what, string? seq, bool json, CancellationToken cancellation)
-    {
-        try
-        {
-            var outcome = await client.CommandAsync(node, what, seq, console.By, cancellation);
-            console.WriteLine(json ? ReplyJson.Of(outcome) : CommandLines.Of(outcome));
-            return ExitCodes.Success;
-        }
-        catch (RequestRefusedException refusal)
-        {
-            if (json)
-                console.WriteLine(ReplyJson.Of(node, refusal));
-            console.WriteError(CommandLines.Of(node, refusal));
-            return ExitCodes.Failed;
+            await using var call = new OperatorCall(options, parsed, console, cancellation);
+            return call.Get(all)
+                ? await new FleetCommand(() => options.Client(parsed, console), console, call.IsJson).RunAsync(what, cancellation)
+                : await call.SendAsync(call.Get(node)!, what, call.Get(seq));
         }
     }
 
@@ -156,7 +135,7 @@ internal static class CommandVerbs
         {
             Description = "Ask the port's clients to leave, and disconnect the rest after this time. By default, they stay connected.",
             HelpName = "seconds",
-            CustomParser = result => Parse(result, "--drain", 0, int.MaxValue),
+            CustomParser = result => WholeNumber.Parse(result, "--drain", 0, int.MaxValue),
         };
         var command = new Command("close-port", "Close a client port.") { port, drain };
         command.SetAction((parsed, cancellation) =>
@@ -188,16 +167,8 @@ internal static class CommandVerbs
     private static Argument<int> Number(string name, string description, int min, int max) => new(name)
     {
         Description = description,
-        CustomParser = result => Parse(result, name, min, max),
+        CustomParser = result => WholeNumber.Parse(result, name, min, max),
     };
-
-    private static int Parse(ArgumentResult result, string name, int min, int max)
-    {
-        var text = result.Tokens[0].Value;
-        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number < min || number > max)
-            result.AddError($"{name} '{text}' must be a whole number from {min} to {max}.");
-        return number;
-    }
 }
 
 /// <summary>Formats the outcome of a command as one line.</summary>
@@ -250,7 +221,7 @@ internal static class CommandLines
     public static string Clients(long count) => Counted(count, "client");
 
     /// <summary><c>1 entry</c>, <c>2 entries</c>, <c>no entry</c>.</summary>
-    public static string Entries(long count) => count is 0 or 1 ? Counted(count, "entry") : $"{HumanUnits.Count(count)} entries";
+    public static string Entries(long count) => Counted(count, "entry");
 
     public static string Counted(long count, string what) => count switch
     {

@@ -43,8 +43,7 @@ internal static class CommandLine
         }
         catch (FleetException failure)
         {
-            console.WriteError(failure.Message);
-            return ExitCodes.Failed;
+            return console.Fail(failure.Message);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -52,8 +51,7 @@ internal static class CommandLine
         }
         catch (OutputFailedException failure)
         {
-            console.WriteError($"Cannot write the output: {failure.Message.TrimEnd('.')}.");
-            return ExitCodes.Failed;
+            return console.Fail($"Cannot write the output: {failure.Message.TrimEnd('.')}.");
         }
         catch (OutputClosedException)
         {

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Globalization;
 using System.Net;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Node.Run;
@@ -15,7 +14,6 @@ internal static class DashboardCommand
 
     public static Command Create(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var port = new Option<int>("--port", "-p")
         {
             Description = "Local port to listen on. If it is in use, a free port is chosen.",
@@ -24,28 +22,20 @@ internal static class DashboardCommand
             DefaultValueFactory = _ => DefaultPort,
         };
         var command = new Command("dashboard", "Serve the fleet's dashboard on this machine until you press Ctrl-C.") { port };
-        options.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            if (SecuritySettings.WhyNoSecret(parsed.GetValue(options.Secret)) is { } warning)
+            if (SecuritySettings.WhyNoSecret(call.Get(call.Options.Secret)) is { } warning)
                 console.WriteError(warning);
-            var page = new StandaloneDashboard(parsed.GetValue(options.Managers)!, options.Settings(parsed), console.By, console.Time);
+            var page = new StandaloneDashboard(call.Get(call.Options.Managers)!, call.Settings, console.By, console.Time);
             await page.RunAsync(
-                parsed.GetValue(port),
+                call.Get(port),
                 address => console.WriteLine(
-                    parsed.GetValue(options.Json) ? $"{{\"url\":\"{address}\"}}" : $"Open {address} in a browser. Press Ctrl-C to stop."),
+                    call.IsJson ? $"{{\"url\":\"{address}\"}}" : $"Open {address} in a browser. Press Ctrl-C to stop."),
                 console.WriteError,
-                cancellation);
+                call.Cancellation);
             return ExitCodes.Success;
         });
-        return command;
     }
 
-    public static int ParsePort(ArgumentResult result)
-    {
-        var text = result.Tokens[0].Value;
-        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port > IPEndPoint.MaxPort)
-            result.AddError($"--port '{text}' must be a whole number from 0 to {IPEndPoint.MaxPort}.");
-        return port;
-    }
+    public static int ParsePort(ArgumentResult result) => WholeNumber.Parse(result, "--port", 0, IPEndPoint.MaxPort);
 }

@@ -11,7 +11,6 @@ internal static class DrainCommand
 {
     public static Command CreateDrain(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne);
         var wait = new Option<bool>("--wait", "-w")
         {
@@ -22,7 +21,6 @@ internal static class DrainCommand
         var command = new Command(
             "drain", "Stop sending new clients to a worker. Its current clients stay, unless you give --over or --rate.") { node, wait, timeout };
         pace.AddTo(command);
-        options.AddTo(command, withTimeout: false);
         command.Validators.Add(result =>
         {
             if (result.GetResult(timeout) is { Implicit: false } && !result.GetValue(wait))
@@ -30,33 +28,23 @@ internal static class DrainCommand
             if (pace.IsGiven(result) && result.GetValue(wait))
                 result.AddError("--over and --rate already wait until the clients have moved. Omit --wait.");
         });
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            await using var client = options.Client(parsed, console);
-            var (name, json) = (parsed.GetValue(node)!, parsed.GetValue(options.Json));
-            if (pace.IsGiven(parsed.CommandResult))
-                return await MoveAsync(client, console, name, pace.Read(parsed), json, cancellation);
-            var code = await CommandCommand.RunOneAsync(client, console, name, new ServerCommand.Drain(true), null, json, cancellation);
-            return code == ExitCodes.Success && parsed.GetValue(wait)
-                ? await new DrainWatch(client, console, name, json).RunAsync(parsed.GetValue(timeout), cancellation)
+            var (name, json) = (call.Get(node)!, call.IsJson);
+            if (pace.IsGiven(call.Parsed.CommandResult))
+                return await MoveAsync(call.Client, console, name, pace.Read(call.Parsed), json, call.Cancellation);
+            var code = await call.SendAsync(name, new ServerCommand.Drain(true));
+            return code == ExitCodes.Success && call.Get(wait)
+                ? await new DrainWatch(call.Client, console, name, json).RunAsync(call.Get(timeout), call.Cancellation)
                 : code;
-        });
-        return command;
+        }, withTimeout: false);
     }
 
     public static Command CreateUndrain(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne);
         var command = new Command("undrain", "Send new clients to a drained worker again.") { node };
-        options.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            await using var client = options.Client(parsed, console);
-            return await CommandCommand.RunOneAsync(
-                client, console, parsed.GetValue(node)!, new ServerCommand.Drain(false), null, parsed.GetValue(options.Json), cancellation);
-        });
-        return command;
+        return command.Runs(console, call => call.SendAsync(call.Get(node)!, new ServerCommand.Drain(false)));
     }
 
     private static async Task<int> MoveAsync(
@@ -64,11 +52,7 @@ internal static class DrainCommand
     {
         var undo = $"it stays drained (undo with 'clusteractors undrain {node}')";
         if (WorkerMoves.ExplainMissingCapacity(await client.ViewAsync(cancellation), node) is { } reason)
-        {
-            console.WriteError($"{reason}. Nothing was changed.");
-            return ExitCodes.Failed;
-        }
-
+            return console.Fail($"{reason}. Nothing was changed.");
         var drained = await client.CommandAsync(node, new ServerCommand.Drain(true) { IsPaced = true }, by: console.By, cancellation: cancellation);
         console.WriteLine(json ? ReplyJson.Of(drained) : CommandLines.Of(drained));
         var moves = new WorkerMoves(client, console, WorkerMoves.Printer(console, json));
@@ -148,19 +132,14 @@ internal sealed class DrainWatch(ManagerClient client, OperatorConsole console, 
         string? sentence;
         try
         {
-            sentence = !json && console.Out.Profile.Capabilities.Ansi
-                ? await console.Out.Live(Text.Empty).StartAsync(live => LoopAsync(words => live.UpdateTarget(PlainText.Show(words)), limit, cancellation))
-                : await LoopAsync(console.WriteLine, limit, cancellation);
+            sentence = await console.FollowAsync(json, show => LoopAsync(show, limit, cancellation));
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
             sentence = $"Stopped waiting for {node}; {Undo}.";
         }
 
-        if (sentence is null)
-            return ExitCodes.Success;
-        console.WriteError(sentence);
-        return ExitCodes.Failed;
+        return sentence is null ? ExitCodes.Success : console.Fail(sentence);
     }
 
     /// <returns>Null if the worker is empty, otherwise why the wait ended.</returns>

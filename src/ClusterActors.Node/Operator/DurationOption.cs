@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
+using System.Numerics;
 
 namespace ClusterActors.Node.Operator;
 
@@ -26,5 +27,19 @@ internal static class DurationOption
             return TimeSpan.FromSeconds(number * unit);
         result.AddError($"{name} '{text}' must be a duration above 0 and at most 168h, such as 60s, 5m, 1h or 60 (seconds).");
         return null;
+    }
+}
+
+/// <summary>Parses the value of an option or argument that is a whole number.</summary>
+internal static class WholeNumber
+{
+    /// <summary>Parses a number in a range, or adds an error to the result.</summary>
+    public static T Parse<T>(ArgumentResult result, string name, T min, T max)
+        where T : struct, IBinaryInteger<T>
+    {
+        var text = result.Tokens[0].Value;
+        if (!T.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number < min || number > max)
+            result.AddError($"{name} '{text}' must be a whole number from {min} to {max}.");
+        return number;
     }
 }

@@ -5,7 +5,6 @@ using ClusterActors.Node.Operator.Backups;
 using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
-using Spectre.Console;
 
 namespace ClusterActors.Node.Operator;
 
@@ -14,7 +13,6 @@ internal static class ExchangeCommand
 {
     public static Command Create(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var from = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the sending worker.", "FROM");
         var to = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the receiving worker, or its cluster address as host:port.", "TO");
         var content = new Option<string?>("--content") { Description = "Send this text to the receiver's handler and print the reply.", HelpName = "text" };
@@ -30,22 +28,19 @@ internal static class ExchangeCommand
             CustomParser = ParseKeys,
         };
         var command = new Command("exchange", "Send a text or store entries from one worker to another.") { from, to, content, data, keys };
-        options.AddTo(command);
         command.Validators.Add(result =>
         {
             if (new Option[] { content, data, keys }.Count(option => result.GetResult(option) is not null) != 1)
                 result.AddError("Specify exactly one of --content, --data and --keys.");
         });
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            await using var client = options.Client(parsed, console);
-            var (sender, receiver, json) = (parsed.GetValue(from)!, parsed.GetValue(to)!, parsed.GetValue(options.Json));
-            if (parsed.GetValue(content) is { } text)
-                return await CommandCommand.RunOneAsync(client, console, sender, new ServerCommand.Exchange(receiver, text), null, json, cancellation);
-            EntrySelection which = parsed.GetValue(keys) is { } named ? new EntrySelection.ByKeys(named) : new EntrySelection.ByPrefix(parsed.GetValue(data)!);
-            return await new EntryRun(client, console, json).RunAsync(sender, new ServerCommand.SendEntries(receiver, which, ""), cancellation);
+            var (sender, receiver, json) = (call.Get(from)!, call.Get(to)!, call.IsJson);
+            if (call.Get(content) is { } text)
+                return await call.SendAsync(sender, new ServerCommand.Exchange(receiver, text));
+            EntrySelection which = call.Get(keys) is { } named ? new EntrySelection.ByKeys(named) : new EntrySelection.ByPrefix(call.Get(data)!);
+            return await new EntryRun(call.Client, console, json).RunAsync(sender, new ServerCommand.SendEntries(receiver, which, ""), call.Cancellation);
         });
-        return command;
     }
 
     private static KeyList? ParseKeys(ArgumentResult result)
@@ -65,18 +60,8 @@ internal sealed class EntryRun(ManagerClient client, OperatorConsole console, bo
     private const int MaxFailures = 5;
 
     /// <summary>Runs the transfer and returns the exit code. It also fails if the sender lacks a requested key.</summary>
-    public async Task<int> RunAsync(string node, ServerCommand.SendEntries order, CancellationToken cancellation)
-    {
-        if (json || !console.Out.Profile.Capabilities.Ansi)
-            return await LoopAsync(node, order, console.WriteLine, cancellation);
-        var code = ExitCodes.Failed;
-        await console.Out.Live(Text.Empty).StartAsync(async live => code = await LoopAsync(
-            node,
-            order,
-            line => live.UpdateTarget(PlainText.Show(line)),
-            cancellation));
-        return code;
-    }
+    public Task<int> RunAsync(string node, ServerCommand.SendEntries order, CancellationToken cancellation) =>
+        console.FollowAsync(json, show => LoopAsync(node, order, show, cancellation));
 
     private async Task<int> LoopAsync(string node, ServerCommand.SendEntries order, Action<string> show, CancellationToken cancellation)
     {
@@ -99,8 +84,7 @@ internal sealed class EntryRun(ManagerClient client, OperatorConsole console, bo
             }
             catch (RequestRefusedException refusal) when (IsFinal(refusal.Code) || ++failures >= MaxFailures)
             {
-                console.WriteError($"{CommandLines.Of(node, refusal)}; {CommandLines.Counted(done, "entry")} sent.");
-                return ExitCodes.Failed;
+                return console.Fail($"{CommandLines.Of(node, refusal)}; {CommandLines.Counted(done, "entry")} sent.");
             }
             catch (Exception failure) when (failure is RequestRefusedException || (failure is CommandUncertainException && ++failures < MaxFailures))
             {
@@ -114,8 +98,7 @@ internal sealed class EntryRun(ManagerClient client, OperatorConsole console, bo
     {
         if (missing.Count == 0)
             return ExitCodes.Success;
-        console.WriteError(CommandLines.Line(node, $"has no entry for {CommandLines.Counted(missing.Count, "key")}: {string.Join(", ", missing)}", 0));
-        return ExitCodes.Failed;
+        return console.Fail(CommandLines.Line(node, $"has no entry for {CommandLines.Counted(missing.Count, "key")}: {string.Join(", ", missing)}", 0));
     }
 
     private static bool IsFinal(string code) => code is not (FailureCode.Unreachable or FailureCode.Timeout or FailureCode.Conflict or FailureCode.Refused);

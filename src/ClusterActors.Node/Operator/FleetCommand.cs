@@ -22,11 +22,7 @@ internal sealed class FleetCommand(Func<ManagerClient> connect, OperatorConsole 
         foreach (var other in workers.Where(worker => !IsTarget(worker.State)))
             Skip(other, width);
         if (targets.IsEmpty)
-        {
-            console.WriteError("No worker is up. See 'clusteractors status'.");
-            return ExitCodes.Failed;
-        }
-
+            return console.Fail("No worker is up. See 'clusteractors status'.");
         var lines = Channel.CreateBounded<(string Line, bool Done)>(MaxConcurrency);
         var senders = Enumerable.Range(0, Math.Min(MaxConcurrency, targets.Count)).Select(_ => SendAsync(what, targets, width, lines.Writer, cancellation));
         var sending = CompleteAsync(senders, lines.Writer);

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
@@ -24,24 +23,14 @@ internal sealed record FleetStatus(ViewReply View)
 
 /// <summary>Reads a <see cref="FleetStatus"/>.</summary>
 /// <remarks>The data has its own client, because that client follows redirects, and the view must stay with its manager.</remarks>
-internal sealed class FleetReader : IAsyncDisposable
+internal sealed class FleetReader(OperatorCall call) : IAsyncDisposable
 {
-    private readonly ManagerClient _leader;
-
-    public FleetReader(OperatorOptions options, ParseResult parsed, OperatorConsole console)
-    {
-        Client = options.Client(parsed, console);
-        var settings = options.Settings(parsed);
-        _leader = new ManagerClient(Client.Managers, settings with { AuthorityWait = settings.Timeout }, console.Time);
-    }
-
-    /// <summary>The client for views and commands.</summary>
-    public ManagerClient Client { get; }
+    private readonly ManagerClient _leader = new(call.Client.Managers, call.Settings with { AuthorityWait = call.Settings.Timeout }, call.Console.Time);
 
     /// <exception cref="FleetException">No manager returned its view.</exception>
     public async Task<FleetStatus> ReadAsync(int events, CancellationToken cancellation)
     {
-        var status = new FleetStatus(await Client.ViewAsync(events, cancellation));
+        var status = new FleetStatus(await call.Client.ViewAsync(events, cancellation));
         if (!status.View.HasDataView)
             return status;
         if (string.IsNullOrEmpty(status.View.Authority))
@@ -61,9 +50,5 @@ internal sealed class FleetReader : IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        await _leader.DisposeAsync();
-        await Client.DisposeAsync();
-    }
+    public ValueTask DisposeAsync() => _leader.DisposeAsync();
 }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using ClusterActors.Client;
-using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator;
@@ -11,7 +10,6 @@ internal static class ForceAuthorityCommand
 {
     public static Command Create(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var voters = new Option<ServerAddress[]?>("--voters")
         {
             Description = "The new voters, by the addresses that the servers use for each other. Default: only the server given by --manager.",
@@ -27,30 +25,21 @@ internal static class ForceAuthorityCommand
             voters,
             yes,
         };
-        options.AddTo(command);
-        options.AllowOneManager(command);
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            var server = parsed.GetValue(options.Managers)![0];
-            await using var client = options.Client(parsed, console, settings => settings with { MaxRedirects = 0 });
-            var known = await GetVotersAsync(client, cancellation);
-            ServerAddress[] chosen = parsed.GetValue(voters) is { Length: > 0 } given ? given : [known.Self ?? server];
+            var server = call.Get(call.Options.Managers)![0];
+            await using var client = call.Options.Client(call.Parsed, console, settings => settings with { MaxRedirects = 0 });
+            var known = await GetVotersAsync(client, call.Cancellation);
+            ServerAddress[] chosen = call.Get(voters) is { Length: > 0 } given ? given : [known.Self ?? server];
             var others = known.Voters.Except(chosen.Select(voter => voter.ToString())).ToList();
-            if (!parsed.GetValue(yes) && await new ForceConfirmation(console, server, chosen, others).AskAsync(cancellation) is { } no)
-            {
-                console.WriteError(no);
-                return ExitCodes.Failed;
-            }
-
-            var json = parsed.GetValue(options.Json);
-            return await AuthorityOrder.RunAsync(
-                console,
+            if (!call.Get(yes) && await new ForceConfirmation(console, server, chosen, others).AskAsync(call.Cancellation) is { } no)
+                return console.Fail(no);
+            return await call.PrintAsync(
                 server.ToString(),
-                client.ForceAuthorityAsync(chosen, console.By, cancellation),
-                outcome => json ? ReplyJson.Of(outcome, chosen) : AuthorityLines.Forced(server, chosen, outcome),
-                json);
-        });
-        return command;
+                client.ForceAuthorityAsync(chosen, console.By, call.Cancellation),
+                outcome => ReplyJson.Of(outcome, chosen),
+                outcome => AuthorityLines.Forced(server, chosen, outcome));
+        }, oneManager: true);
     }
 
     /// <summary>Gets the server's own voter address and the list of voters. The command also works without them.</summary>

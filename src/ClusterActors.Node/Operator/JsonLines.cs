@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using ClusterActors.Client;
 using ClusterActors.Node.Operator.Backups.Files;
 
@@ -6,28 +8,16 @@ namespace ClusterActors.Node.Operator;
 /// <summary>Formats the console's own results for <c>--json</c>, in the style of <see cref="ReplyJson"/>.</summary>
 internal static class JsonLines
 {
-    public static string Of(string node, DrainProgress progress) => ReplyJson.Write(json =>
-    {
-        json.WriteString("node", node);
-        if (progress.State is { } state)
-            json.WriteString("state", state.ToString().ToLowerInvariant());
-        json.WriteNumber("clientCount", progress.Clients);
-        json.WriteNumber("outstandingLeases", progress.Leases);
-    });
+    private static readonly JsonSerializerOptions Options = new(ReplyJson.Options) { TypeInfoResolver = new DefaultJsonTypeInfoResolver() };
 
-    public static string Of(FileTransfer transfer) => ReplyJson.Write(json =>
-    {
-        json.WriteString("file", transfer.File);
-        json.WriteString("origin", transfer.Origin);
-        json.WriteString("node", transfer.Node);
-        json.WriteNumber("count", transfer.Count);
-        if (transfer.Point is { } point)
-            json.WriteString("point", point.ToString());
-        if (transfer.Expired is { } expired)
-            json.WriteNumber("expired", expired);
-        if (transfer.Present is { } present)
-            json.WriteNumber("present", present);
-    });
+    /// <summary>Formats the properties of an object, usually an anonymous one, in camel case. Null values are omitted.</summary>
+    public static string Serialize(object fields) => JsonSerializer.Serialize(fields, Options);
+
+    public static string Of(string node, DrainProgress progress) =>
+        Serialize(new { node, State = progress.State?.ToString().ToLowerInvariant(), ClientCount = progress.Clients, OutstandingLeases = progress.Leases });
+
+    public static string Of(FileTransfer transfer) => Serialize(
+        new { transfer.File, transfer.Origin, transfer.Node, transfer.Count, Point = transfer.Point?.ToString(), transfer.Expired, transfer.Present });
 
     public static string Of(WorkerTry tried) => ReplyJson.Write(json =>
     {

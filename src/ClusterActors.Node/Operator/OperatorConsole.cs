@@ -85,6 +85,18 @@ internal sealed record OperatorConsole(IAnsiConsole Out, TextWriter Error, TimeP
         }
     }
 
+    /// <summary>Prints why a command has failed, and returns its exit code.</summary>
+    public int Fail(string sentence)
+    {
+        WriteError(sentence);
+        return ExitCodes.Failed;
+    }
+
+    /// <summary>Runs work that shows its progress in lines. On a terminal, each line replaces the previous one, unless it is JSON.</summary>
+    public Task<T> FollowAsync<T>(bool json, Func<Action<string>, Task<T>> work) => json || !Out.Profile.Capabilities.Ansi
+        ? work(WriteLine)
+        : Out.Live(Text.Empty).StartAsync(live => work(line => live.UpdateTarget(PlainText.Show(line))));
+
     /// <summary>Returns <c>user@machine</c>. In a container, the user name or the whole user database can be missing.</summary>
     internal static string UserAt(Func<string> user, string machine)
     {

@@ -144,7 +144,7 @@ internal sealed class RequestOptions
     {
         Description = "Number of requests. With more than one, print totals per worker.",
         HelpName = "N",
-        CustomParser = ParseCount,
+        CustomParser = result => WholeNumber.Parse(result, "--count", 1, MaxCount),
         DefaultValueFactory = _ => 1,
     };
 
@@ -161,13 +161,5 @@ internal sealed class RequestOptions
         if (key.Length is 0 or > AllocateRequest.MaxKeyLength)
             result.AddError($"--key has {key.Length} characters; it must have 1 to {AllocateRequest.MaxKeyLength}.");
         return key;
-    }
-
-    private static int ParseCount(ArgumentResult result)
-    {
-        var text = result.Tokens[0].Value;
-        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) || count is < 1 or > MaxCount)
-            result.AddError($"--count '{text}' must be a whole number from 1 to {MaxCount}.");
-        return count;
     }
 }

@@ -15,7 +15,6 @@ internal static class RebalanceCommand
 
     public static Command Create(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var pace = new MoveOptions("the clients", hasDefault: true);
         var within = new Option<double?>("--within")
         {
@@ -34,34 +33,28 @@ internal static class RebalanceCommand
         var stop = new Option<bool>("--stop") { Description = "Stop a rebalance that is in progress." };
         var command = new Command("rebalance", "Move clients from the fullest workers to the emptiest. Ctrl-C stops it.") { within, dryRun, stop };
         pace.AddTo(command);
-        options.AddTo(command);
         command.Validators.Add(result =>
         {
             if (result.GetValue(stop) && (result.GetValue(dryRun) || result.GetResult(within) is not null || pace.IsGiven(result)))
                 result.AddError("--stop cannot be combined with --dry-run, --within, --over or --rate.");
         });
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            await using var client = options.Client(parsed, console);
-            var (json, tolerance) = (parsed.GetValue(options.Json), parsed.GetValue(within) ?? BalancePlan.Tolerance);
-            if (parsed.GetValue(stop))
-                return await StopAsync(client, console, json, cancellation);
-            var plan = BalancePlan.Of((await client.ViewAsync(cancellation)).Nodes, tolerance);
+            var (json, tolerance) = (call.IsJson, call.Get(within) ?? BalancePlan.Tolerance);
+            if (call.Get(stop))
+                return await StopAsync(call);
+            var plan = BalancePlan.Of((await call.Client.ViewAsync(call.Cancellation)).Nodes, tolerance);
             Print(plan, console, json, isResult: false);
-            if (parsed.GetValue(dryRun))
+            if (call.Get(dryRun))
                 return ExitCodes.Success;
             if (plan.Moves > 0)
             {
-                plan = await RunAsync(client, console, plan, tolerance, pace.Read(parsed), WorkerMoves.Printer(console, json), cancellation);
+                plan = await RunAsync(call.Client, console, plan, tolerance, pace.Read(call.Parsed), WorkerMoves.Printer(console, json), call.Cancellation);
                 Print(plan, console, json, isResult: true);
             }
 
-            if (WhyUnbalanced(plan) is not { } reason)
-                return ExitCodes.Success;
-            console.WriteError(reason);
-            return ExitCodes.Failed;
+            return WhyUnbalanced(plan) is { } reason ? console.Fail(reason) : ExitCodes.Success;
         });
-        return command;
     }
 
     /// <summary>Executes a plan, and returns the balance afterwards. Stops the moves if it is interrupted.</summary>
@@ -103,14 +96,14 @@ internal static class RebalanceCommand
             + "or if its worker runs version 0.6 or older.",
     };
 
-    private static async Task<int> StopAsync(ManagerClient client, OperatorConsole console, bool json, CancellationToken cancellation)
+    private static async Task<int> StopAsync(OperatorCall call)
     {
-        var workers = (await client.ViewAsync(cancellation)).Nodes.Where(server => server is { State: ServerState.Up, Report.Moving: > 0 }).ToList();
-        if (workers.Count == 0 && !json)
-            console.WriteLine("No rebalance is in progress.");
+        var workers = (await call.Client.ViewAsync(call.Cancellation)).Nodes.Where(server => server is { State: ServerState.Up, Report.Moving: > 0 }).ToList();
+        if (workers.Count == 0 && !call.IsJson)
+            call.Console.WriteLine("No rebalance is in progress.");
         var code = ExitCodes.Success;
         foreach (var worker in workers)
-            code = Math.Max(code, await CommandCommand.RunOneAsync(client, console, worker.Node, ServerCommand.MoveClients.Stop, null, json, cancellation));
+            code = Math.Max(code, await call.SendAsync(worker.Node, ServerCommand.MoveClients.Stop));
         return code;
     }
 
@@ -121,14 +114,7 @@ internal static class RebalanceCommand
         {
             var (share, move) = ((long)Math.Round(worker.Share), isResult ? 0 : worker.Move);
             console.WriteLine(json
-                ? ReplyJson.Write(writer =>
-                {
-                    writer.WriteString("node", worker.Node);
-                    writer.WriteNumber("clientCount", worker.Clients);
-                    writer.WriteNumber("share", share);
-                    writer.WriteNumber("move", move);
-                    writer.WriteBoolean("final", isResult);
-                })
+                ? JsonLines.Serialize(new { worker.Node, ClientCount = worker.Clients, share, move, Final = isResult })
                 : CommandLines.Line(
                     worker.Node,
                     $"{CommandLines.Clients(worker.Clients)}, share {HumanUnits.Count(share)}{(move > 0 ? $", move {HumanUnits.Count(move)}" : "")}",

@@ -31,27 +31,23 @@ internal static class ReloadCommand
         };
         var dryRun = new Option<bool>("--dry-run") { Description = "Only show what would change, and which secrets each node accepts." };
         var command = new Command("reload", "Apply changed settings to running nodes, and list the changes that need a restart.") { nodes, dryRun };
-        var options = new OperatorOptions();
-        options.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            await using var manager = options.Client(parsed, console);
-            if (await FindAsync(manager, parsed.GetValue(nodes) ?? [], console, cancellation) is not { } targets)
+            if (await FindAsync(call.Client, call.Get(nodes) ?? [], console, call.Cancellation) is not { } targets)
                 return ExitCodes.Failed;
-            var (settings, request) = (options.Settings(parsed), new ReloadRequest { By = console.By, IsDryRun = true });
+            var (settings, request) = (call.Settings, new ReloadRequest { By = console.By, IsDryRun = true });
 
             // Check every node first, so that an error in one file does not leave the fleet half changed.
-            targets = await AskAsync(targets, request, settings, console.Time, cancellation);
-            var isApplied = !parsed.GetValue(dryRun) && !HasErrors(targets);
+            targets = await AskAsync(targets, request, settings, console.Time, call.Cancellation);
+            var isApplied = !call.Get(dryRun) && !HasErrors(targets);
             if (isApplied)
-                targets = await AskAsync(targets, request with { IsDryRun = false }, settings, console.Time, cancellation);
+                targets = await AskAsync(targets, request with { IsDryRun = false }, settings, console.Time, call.Cancellation);
             foreach (var target in targets)
-                Print(console, target, isApplied, parsed.GetValue(options.Json));
+                Print(console, target, isApplied, call.IsJson);
             if (HasErrors(targets) && !isApplied)
                 console.WriteError("Nothing has changed on any node. Fix the errors and reload again.");
             return HasErrors(targets) ? ExitCodes.Configuration : targets.Any(target => target.Failure is not null) ? ExitCodes.Failed : ExitCodes.Success;
         });
-        return command;
     }
 
     private static bool HasErrors(Target[] targets) => targets.Any(target => target.Result is { Errors.Count: > 0 });

@@ -41,7 +41,7 @@ internal static class RoomsCommand
         {
             Description = "Maximum number of running rooms to list. With 0, only the counts are shown, which viewers may see too.",
             HelpName = "N",
-            CustomParser = result => (int)ClientOptions.ParseNumber(result, "--count", 0, RoomsRequest.MaxCount),
+            CustomParser = result => WholeNumber.Parse(result, "--count", 0, RoomsRequest.MaxCount),
             DefaultValueFactory = _ => UsualCount,
         };
         var command = new Command("list", "Count the rooms by type and worker, and list the schedules and the running rooms.") { type, count };

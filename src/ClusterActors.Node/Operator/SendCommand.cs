@@ -9,8 +9,6 @@ namespace ClusterActors.Node.Operator;
 /// <summary><c>send --user NAME TEXT</c>: the push API on the console (PROTOCOL.md section 4.17).</summary>
 internal sealed class SendCommand(OperatorConsole console)
 {
-    private readonly OperatorOptions _options = new();
-
     private readonly Argument<string?> _text = new("TEXT")
     {
         Description = "The message. With --hub, the JSON array of the arguments. With --disconnect, the reason.",
@@ -34,25 +32,22 @@ internal sealed class SendCommand(OperatorConsole console)
         {
             _text, _user, _group, _connection, _everyone, _hub, _method, _who, _disconnect,
         };
-        _options.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            var request = RequestOf(parsed);
-            if ((UsageError(parsed) ?? request.WhyInvalid()) is { } error)
+            var request = RequestOf(call.Parsed);
+            if ((UsageError(call.Parsed) ?? request.WhyInvalid()) is { } error)
             {
                 console.WriteError($"{error} Run '{Banner.ProgramName} send --help' for usage.");
                 return ExitCodes.Configuration;
             }
 
-            await using var client = _options.Client(parsed, console);
-            using var relay = new PushRelay(client.ViewAsync, _options.Settings(parsed), console.Time);
+            using var relay = new PushRelay(call.Client.ViewAsync, call.Settings, console.Time);
             if (request.Action == PushAction.Presence)
-                Show(await relay.ExecuteAsync<Presence>(request, cancellation), parsed.GetValue(_options.Json));
+                Show(await relay.ExecuteAsync<Presence>(request, call.Cancellation), call.IsJson);
             else
-                Show(request, await relay.ExecuteAsync<PushResult>(request, cancellation), parsed.GetValue(_options.Json));
+                Show(request, await relay.ExecuteAsync<PushResult>(request, call.Cancellation), call.IsJson);
             return ExitCodes.Success;
         });
-        return command;
     }
 
     private string? UsageError(ParseResult parsed) => (parsed.GetValue(_who), parsed.GetValue(_disconnect), parsed.GetValue(_text)) switch

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using System.Globalization;
 using ClusterActors.Client;
 using ClusterActors.Node.Operator.Inventory;
@@ -15,37 +14,27 @@ internal static class StatusCommand
 {
     public static Command Create(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var watch = new Option<bool>("--watch", "-w") { Description = "Refresh every second until you press Ctrl-C." };
         var events = new Option<int>("--events")
         {
             Description = $"Also show the last N events (at most {FleetEvent.MaxEvents}), such as server state changes, commands and leader changes.",
             HelpName = "N",
-            CustomParser = ParseEvents,
+            CustomParser = result => WholeNumber.Parse(result, "--events", 0, FleetEvent.MaxEvents),
         };
         var command = new Command("status", "Show the state and load of every server.");
-        options.AddTo(command);
-        command.Options.Add(events);
-        command.Options.Add(watch);
-        command.SetAction(async (parsed, cancellation) =>
+        _ = command.Runs(console, async call =>
         {
-            await using var reader = new FleetReader(options, parsed, console);
-            var (json, newest) = (parsed.GetValue(options.Json), parsed.GetValue(events));
-            if (parsed.GetValue(watch))
-                await new StatusWatch(reader, console, status => Table(status, console), Json) { Events = newest }.RunAsync(json, cancellation);
+            await using var reader = new FleetReader(call);
+            var (json, newest) = (call.IsJson, call.Get(events));
+            if (call.Get(watch))
+                await new StatusWatch(reader, console, status => Table(status, console), Json) { Events = newest }.RunAsync(json, call.Cancellation);
             else
-                await ShowAsync(reader, console, newest, json, cancellation);
+                await ShowAsync(reader, console, newest, json, call.Cancellation);
             return ExitCodes.Success;
         });
+        command.Options.Add(events);
+        command.Options.Add(watch);
         return command;
-    }
-
-    private static int ParseEvents(ArgumentResult result)
-    {
-        var text = result.Tokens[0].Value;
-        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var events) || events > FleetEvent.MaxEvents)
-            result.AddError($"--events '{text}' must be a whole number from 0 to {FleetEvent.MaxEvents}.");
-        return events;
     }
 
     private static async Task ShowAsync(FleetReader reader, OperatorConsole console, int events, bool json, CancellationToken cancellation)
@@ -60,7 +49,7 @@ internal static class StatusCommand
     private static string Json(FleetStatus status) => status.Unserved is not { Count: > 0 } unserved ? ReplyJson.Of(status.View) : ReplyJson.Write(json =>
     {
         ReplyJson.WriteMembers(json, ReplyJson.Of(status.View));
-        ReplyJson.WriteTexts(json, "unserved", unserved.Select(store => store.Name));
+        json.WriteTexts("unserved"u8, unserved.Select(store => store.Name));
     });
 
     private static Rows Table(FleetStatus status, OperatorConsole console)

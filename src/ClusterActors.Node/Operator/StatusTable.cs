@@ -80,19 +80,8 @@ internal static class StatusTable
 
     private static Table Servers(IReadOnlyList<ServerRow> rows, int width)
     {
-        var table = new Table { Border = TableBorder.None, ShowHeaders = true };
         var columns = StatusColumn.SelectForWidth(rows, width);
-        foreach (var column in columns)
-        {
-            var padding = column == columns[^1] ? 0 : StatusColumn.Gap;
-            _ = table.AddColumn(new TableColumn(PlainText.Show($"{column.Group}\n{column.Title}", new Style(Color.Grey)))
-            {
-                NoWrap = true,
-                Padding = new Padding(0, 0, padding, 0),
-                Alignment = column.IsNumber ? Justify.Right : Justify.Left,
-            });
-        }
-
+        var table = PlainTable.Create([.. columns.Select(column => column.Header)], columns.Where(column => column.IsNumber).Select(column => column.Header));
         foreach (var row in rows)
             _ = table.AddRow(columns.Select(column => PlainText.Cell(column.Cell(row), StyleOf(column, row))));
         return table;
@@ -106,17 +95,7 @@ internal static class StatusTable
 
     private static Table Programs(IReadOnlyList<ProgramRow> programs, int nameLimit, bool unicode)
     {
-        var table = new Table { Border = TableBorder.None, ShowHeaders = true };
-        foreach (var title in (string[])["program", "role", "version", "handler", "uptime"])
-        {
-            _ = table.AddColumn(new TableColumn(PlainText.Show(title, new Style(Color.Grey)))
-            {
-                NoWrap = true,
-                Padding = new Padding(0, 0, title == "uptime" ? 0 : StatusColumn.Gap, 0),
-                Alignment = title == "uptime" ? Justify.Right : Justify.Left,
-            });
-        }
-
+        var table = PlainTable.Create(["program", "role", "version", "handler", "uptime"], numbers: ["uptime"]);
         foreach (var program in programs)
         {
             string[] cells = [Shortened(program.Node, nameLimit, unicode), program.Role, program.Release, program.Handler, program.Uptime];
@@ -128,17 +107,7 @@ internal static class StatusTable
 
     private static Table Voters(IReadOnlyList<VoterRow> voters, int nameLimit, bool unicode)
     {
-        var table = new Table { Border = TableBorder.None, ShowHeaders = true };
-        foreach (var title in (string[])["voter", "address", "link", "promised", ""])
-        {
-            _ = table.AddColumn(new TableColumn(PlainText.Show(title, new Style(Color.Grey)))
-            {
-                NoWrap = title.Length > 0,
-                Padding = new Padding(0, 0, title.Length > 0 ? StatusColumn.Gap : 0, 0),
-                Alignment = title == "promised" ? Justify.Right : Justify.Left,
-            });
-        }
-
+        var table = PlainTable.Create(["voter", "address", "link", "promised", ""], numbers: ["promised"], wrapsLast: true);
         foreach (var voter in voters)
         {
             var style = voter.IsHealthy ? Style.Plain : new Style(PlainText.Warning);
@@ -184,6 +153,8 @@ internal sealed record StatusColumn(string Group, string Title, int Rank, Func<S
         new("", "queue", 5, row => row.Queue, IsNumber: true),
         new("", "report", 1, row => row.Age, IsNumber: true),
     ];
+
+    public string Header => $"{Group}\n{Title}";
 
     /// <summary>Returns the columns that fit the terminal, in display order.</summary>
     public static IReadOnlyList<StatusColumn> SelectForWidth(IReadOnlyList<ServerRow> rows, int width)

@@ -10,7 +10,6 @@ internal static class TryCommand
 {
     public static Command Create(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var request = new RequestOptions();
         var line = new Argument<string>("LINE")
         {
@@ -24,22 +23,19 @@ internal static class TryCommand
                 result.AddError("--token must be ASCII without spaces. Pass the token exactly as it was issued.");
         });
         var command = new Command("try", "Connect as a client, send one message and print the reply.") { line, token };
-        options.AddTo(command);
-        request.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        _ = command.Runs(console, async call =>
         {
-            await using var managers = options.Client(parsed, console);
-            var settings = options.Settings(parsed);
-            if (parsed.GetValue(token) is { } proof)
+            var settings = call.Settings;
+            if (call.Get(token) is { } proof)
                 settings = settings with { Token = _ => ValueTask.FromResult(proof) };
-            var trial = new WorkerTrial(new FleetClient(managers, settings, console.Time), settings.Timeout, console.Time);
-            var (count, json) = (parsed.GetValue(request.Count), parsed.GetValue(options.Json));
+            var trial = new WorkerTrial(new FleetClient(call.Client, settings, console.Time), settings.Timeout, console.Time);
+            var (count, json) = (call.Get(request.Count), call.IsJson);
             var done = new List<WorkerTry>();
             try
             {
                 for (var i = 0; i < count && (i == 0 || console.IsRead()); i++)
                 {
-                    done.Add(await trial.RunAsync(parsed.GetValue(request.Key), parsed.GetValue(request.Origin), parsed.GetRequiredValue(line), cancellation));
+                    done.Add(await trial.RunAsync(call.Get(request.Key), call.Get(request.Origin), call.Get(line)!, call.Cancellation));
                     if (json)
                         console.WriteLine(JsonLines.Of(done[^1]));
                 }
@@ -52,6 +48,7 @@ internal static class TryCommand
 
             return ExitCodes.Success;
         });
+        request.AddTo(command);
         return command;
     }
 

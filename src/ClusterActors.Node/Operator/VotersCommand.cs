@@ -15,16 +15,15 @@ internal static class VotersCommand
 
     private static Command CreateChange(OperatorConsole console, string name, string description, bool adds)
     {
-        var options = new OperatorOptions();
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id or cluster address of the server, as shown by 'status'.");
         var command = new Command(name, description) { node };
-        options.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            await using var client = options.Client(parsed, console);
-            var server = parsed.GetValue(node)!;
-            var voters = await (adds ? client.AddVoterAsync(server, console.By, cancellation) : client.RemoveVoterAsync(server, console.By, cancellation));
-            if (parsed.GetValue(options.Json))
+            var (client, server) = (call.Client, call.Get(node)!);
+            var voters = await (adds
+                ? client.AddVoterAsync(server, console.By, call.Cancellation)
+                : client.RemoveVoterAsync(server, console.By, call.Cancellation));
+            if (call.IsJson)
             {
                 console.WriteLine(new JsonObject { ["voters"] = new JsonArray([.. voters.Select(voter => JsonValue.Create(voter))]) }.ToJsonString());
             }
@@ -36,6 +35,5 @@ internal static class VotersCommand
 
             return ExitCodes.Success;
         });
-        return command;
     }
 }

@@ -25,7 +25,6 @@ internal static class BackupStatusCommand
 {
     public static Command Create(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var node = CommandTarget.Create(
             ArgumentArity.ZeroOrOne, "Show only this worker's own store and the stores and partitions for which it is the primary or a replica.");
         var watch = new Option<bool>("--watch", "-w") { Description = "Refresh every second until you press Ctrl-C." };
@@ -36,32 +35,26 @@ internal static class BackupStatusCommand
             node,
             watch,
         };
-        options.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            await using var reader = new FleetReader(options, parsed, console);
-            var (name, json) = (parsed.GetValue(node), parsed.GetValue(options.Json));
-            if (parsed.GetValue(watch))
+            await using var reader = new FleetReader(call);
+            var (name, json) = (call.Get(node), call.IsJson);
+            if (call.Get(watch))
             {
                 await new StatusWatch(reader, console, seen => new BackupReport(seen, name).Render(console), seen => new BackupReport(seen, name).ToJson())
-                    .RunAsync(json, cancellation);
+                    .RunAsync(json, call.Cancellation);
                 return ExitCodes.Success;
             }
 
-            var status = await reader.ReadAsync(0, cancellation);
+            var status = await reader.ReadAsync(0, call.Cancellation);
             var report = new BackupReport(status, name);
             if (name is not null && report.IsEmpty && status.DataError is null)
-            {
-                console.WriteError($"Manager {status.View.Manager} knows of no store or replica on {name}.");
-                return ExitCodes.Failed;
-            }
-
+                return console.Fail($"Manager {status.View.Manager} knows of no store or replica on {name}.");
             if (json)
                 console.WriteLine(report.ToJson());
             else
                 console.Out.Write(report.Render(console));
             return report.IsHealthy ? ExitCodes.Success : ExitCodes.Failed;
         });
-        return command;
     }
 }

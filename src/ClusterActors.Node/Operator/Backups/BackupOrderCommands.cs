@@ -1,6 +1,5 @@
 using System.CommandLine;
 using ClusterActors.Client;
-using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 
@@ -12,36 +11,30 @@ internal static class BackupOrderCommands
     /// <summary><c>scrub NODE|--all</c>.</summary>
     public static Command CreateScrub(OperatorConsole console)
     {
-        var (options, noWait) = (new OperatorOptions(), NoWait());
+        var noWait = NoWait();
         var node = CommandTarget.Create(
             ArgumentArity.ZeroOrOne, "Name of the store: the node id of its original worker, even if it has moved, or a partition such as fleet/7.");
         var all = new Option<bool>("--all") { Description = "Scrub every store that is being served, instead of NODE." };
         var command = new Command(
             "scrub", "Compare the replicas of a store with its primary and repair differences. The store stays online.") { node, all, noWait };
-        options.AddTo(command);
         command.Validators.Add(result =>
         {
             if (result.GetValue(all) == CommandTarget.TextOf(result.GetResult(node)) is not null)
                 result.AddError(result.GetValue(all) ? "Specify NODE or --all, not both." : "Specify a worker as NODE, or use --all.");
         });
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            await using var reader = new FleetReader(options, parsed, console);
-            var status = await reader.ReadAsync(0, cancellation);
+            await using var reader = new FleetReader(call);
+            var status = await reader.ReadAsync(0, call.Cancellation);
             var origins = FleetData.Of(status.View, status.Data, null).Concat(FleetData.Partitions(status.Data, null).Select(FleetData.AsOrigin));
-            var targets = parsed.GetValue(node) is { } name
+            var targets = call.Get(node) is { } name
                 ? [BackupTarget.Scrub(name, origins.FirstOrDefault(origin => origin.Origin == name)?.Owner ?? name)]
                 : origins.Where(origin => origin.State is OriginState.Serving or OriginState.Degraded)
                     .Select(origin => BackupTarget.Scrub(origin.Origin, origin.Owner!)).ToList();
             if (targets.Count == 0)
-            {
-                console.WriteError("No worker serves a store. See 'clusteractors backup status'.");
-                return ExitCodes.Failed;
-            }
-
-            return await new BackupRun(reader.Client, console, parsed.GetValue(options.Json)).RunAsync(targets, !parsed.GetValue(noWait), cancellation);
+                return console.Fail("No worker serves a store. See 'clusteractors backup status'.");
+            return await new BackupRun(call).RunAsync(targets, !call.Get(noWait));
         });
-        return command;
     }
 
     /// <summary><c>restore NODE [--force]</c>.</summary>
@@ -49,8 +42,8 @@ internal static class BackupOrderCommands
     {
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the worker whose store to restore.");
         var command = new Command("restore", "Restore a worker's own store from its replicas or from its current primary.") { node };
-        return Forcible(command, console, (parsed, force) => new BackupTarget(
-            parsed.GetValue(node)!, new ServerCommand.Backup(BackupOrder.Restore, Origin: null, force)));
+        return Forcible(command, console, (call, force) => new BackupTarget(
+            call.Get(node)!, new ServerCommand.Backup(BackupOrder.Restore, Origin: null, force)));
     }
 
     /// <summary><c>adopt ORIGIN --by NODE [--force]</c>.</summary>
@@ -68,37 +61,30 @@ internal static class BackupOrderCommands
             CustomParser = result => CommandTarget.Parse(result, "--by"),
         };
         var command = new Command("adopt", "Make another worker the primary of a store, after a failure or to move the store.") { origin, by };
-        return Forcible(command, console, (parsed, force) => new BackupTarget(
-            parsed.GetValue(by)!, new ServerCommand.Backup(BackupOrder.Adopt, parsed.GetValue(origin), force)));
+        return Forcible(command, console, (call, force) => new BackupTarget(
+            call.Get(by)!, new ServerCommand.Backup(BackupOrder.Adopt, call.Get(origin), force)));
     }
 
-    private static Command Forcible(Command command, OperatorConsole console, Func<ParseResult, bool, BackupTarget> target)
+    private static Command Forcible(Command command, OperatorConsole console, Func<OperatorCall, bool, BackupTarget> target)
     {
-        var (options, noWait) = (new OperatorOptions(), NoWait());
+        var noWait = NoWait();
         var force = new Option<bool>("--force") { Description = "Continue even if too few replicas respond. Acknowledged writes may be lost." };
         var yes = new Option<bool>("--yes", "-y") { Description = "Skip the confirmation prompt of --force." };
         command.Options.Add(force);
         command.Options.Add(yes);
         command.Options.Add(noWait);
-        options.AddTo(command);
         command.Validators.Add(result =>
         {
             if (result.GetValue(yes) && !result.GetValue(force))
                 result.AddError("--yes requires --force.");
         });
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            var order = target(parsed, parsed.GetValue(force));
-            if (order.Order.Force && !parsed.GetValue(yes) && await AskAsync(console, order, cancellation) is { } no)
-            {
-                console.WriteError(no);
-                return ExitCodes.Failed;
-            }
-
-            await using var client = options.Client(parsed, console);
-            return await new BackupRun(client, console, parsed.GetValue(options.Json)).RunAsync([order], !parsed.GetValue(noWait), cancellation);
+            var order = target(call, call.Get(force));
+            if (order.Order.Force && !call.Get(yes) && await AskAsync(console, order, call.Cancellation) is { } no)
+                return console.Fail(no);
+            return await new BackupRun(call).RunAsync([order], !call.Get(noWait));
         });
-        return command;
     }
 
     private static Task<string?> AskAsync(OperatorConsole console, BackupTarget target, CancellationToken cancellation)

@@ -75,18 +75,7 @@ internal static class BackupTable
 
     private static Table Table(IEnumerable<BackupRow> rows, int nameLimit, bool unicode)
     {
-        var table = new Table { Border = TableBorder.None, ShowHeaders = true };
-        string[] titles = ["origin", "at", "state", "acks", "sequence", "behind", "scrubbed"];
-        foreach (var title in titles)
-        {
-            _ = table.AddColumn(new TableColumn(PlainText.Show(title, new Style(Color.Grey)))
-            {
-                NoWrap = true,
-                Padding = new Padding(0, 0, title == titles[^1] ? 0 : StatusColumn.Gap, 0),
-                Alignment = title is "sequence" or "behind" or "scrubbed" ? Justify.Right : Justify.Left,
-            });
-        }
-
+        var table = PlainTable.Create(["origin", "at", "state", "acks", "sequence", "behind", "scrubbed"], numbers: ["sequence", "behind", "scrubbed"]);
         foreach (var row in rows)
         {
             var state = PlainText.Show(row.State, new Style(row.Severity switch { 0 => Color.Green, 1 => PlainText.Warning, _ => Color.Red }));

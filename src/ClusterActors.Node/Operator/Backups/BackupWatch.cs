@@ -26,8 +26,7 @@ internal sealed class BackupWatch(ManagerClient client, OperatorConsole console,
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            console.WriteError("Stopped waiting. Started operations continue; follow them with 'clusteractors backup status'.");
-            return ExitCodes.Failed;
+            return console.Fail("Stopped waiting. Started operations continue; follow them with 'clusteractors backup status'.");
         }
     }
 
@@ -91,37 +90,37 @@ internal sealed class BackupWatch(ManagerClient client, OperatorConsole console,
 }
 
 /// <summary>Starts backup operations one after another, and follows those that started.</summary>
-internal sealed class BackupRun(ManagerClient client, OperatorConsole console, bool json)
+internal sealed class BackupRun(OperatorCall call)
 {
     /// <summary>
     /// Returns the exit code: success if all operations completed or, without <paramref name="wait"/>, started.
     /// </summary>
     /// <exception cref="FleetException">No manager accepts commands.</exception>
-    public async Task<int> RunAsync(IReadOnlyList<BackupTarget> targets, bool wait, CancellationToken cancellation)
+    public async Task<int> RunAsync(IReadOnlyList<BackupTarget> targets, bool wait)
     {
         var started = new List<BackupProgress>();
         foreach (var target in targets)
         {
-            var sentAt = BackupWatch.Now(console);
-            if (await SendAsync(target, cancellation) == ExitCodes.Success)
-                started.Add(new BackupProgress(target, sentAt, BackupWatch.Now(console)));
+            var sentAt = BackupWatch.Now(call.Console);
+            if (await SendAsync(target) == ExitCodes.Success)
+                started.Add(new BackupProgress(target, sentAt, BackupWatch.Now(call.Console)));
         }
 
         var code = started.Count == targets.Count ? ExitCodes.Success : ExitCodes.Failed;
-        return wait && started.Count > 0 ? Math.Max(code, await new BackupWatch(client, console, json).RunAsync(started, cancellation)) : code;
+        var watch = new BackupWatch(call.Client, call.Console, call.IsJson);
+        return wait && started.Count > 0 ? Math.Max(code, await watch.RunAsync(started, call.Cancellation)) : code;
     }
 
-    private async Task<int> SendAsync(BackupTarget target, CancellationToken cancellation)
+    private async Task<int> SendAsync(BackupTarget target)
     {
         try
         {
-            return await CommandCommand.RunOneAsync(client, console, target.Node, target.Order, null, json, cancellation);
+            return await call.SendAsync(target.Node, target.Order);
         }
         catch (CommandUncertainException failure)
         {
             // One unresponsive worker must not block the others.
-            console.WriteError(failure.Message);
-            return ExitCodes.Failed;
+            return call.Console.Fail(failure.Message);
         }
     }
 }

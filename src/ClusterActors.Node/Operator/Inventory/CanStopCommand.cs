@@ -11,20 +11,16 @@ internal static class CanStopCommand
 {
     public static Command Create(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of a worker or a voter.");
         var command = new Command(
             "can-stop", "Check that a node can stop for good without costing the quorum or an acknowledged write. Exits with 0 only if it can.") { node };
-        options.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            await using var client = options.Client(parsed, console);
-            var verdict = await StopVerdict.ReadAsync(client, parsed.GetValue(node)!, cancellation);
-            foreach (var line in parsed.GetValue(options.Json) ? [verdict.ToJson()] : verdict.Lines)
+            var verdict = await StopVerdict.ReadAsync(call.Client, call.Get(node)!, call.Cancellation);
+            foreach (var line in call.IsJson ? [verdict.ToJson()] : verdict.Lines)
                 console.WriteLine(line);
             return verdict.IsSafe ? ExitCodes.Success : ExitCodes.Failed;
         });
-        return command;
     }
 }
 
@@ -73,13 +69,7 @@ internal sealed record StopVerdict(string Node, IReadOnlyList<string> Reasons, I
         return new StopVerdict(node, [.. Quorum(node, view.Voters), .. risks], [.. paused]);
     }
 
-    public string ToJson() => ReplyJson.Write(json =>
-    {
-        json.WriteString("node", Node);
-        json.WriteBoolean("safe", IsSafe);
-        ReplyJson.WriteTexts(json, "reasons", Reasons);
-        ReplyJson.WriteTexts(json, "notes", Notes);
-    });
+    public string ToJson() => JsonLines.Serialize(new { Node, Safe = IsSafe, Reasons, Notes });
 
     /// <summary>Returns why the voters cannot do without a node, or nothing.</summary>
     public static IEnumerable<string> Quorum(string node, IReadOnlyList<VoterView> voters)

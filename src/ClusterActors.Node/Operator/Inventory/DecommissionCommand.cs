@@ -11,30 +11,25 @@ internal static class DecommissionCommand
 {
     public static Command Create(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne);
         var undo = new Option<bool>("--undo") { Description = "Use the worker again. It takes back its local store and its share of the partitions." };
         var noWait = new Option<bool>("--no-wait") { Description = "Return as soon as the worker has started. Run the command again to follow it." };
         var command = new Command("decommission", "Drain a worker and move all data off it. Exits with 0 when its disk may be deleted.") { node, undo, noWait };
-        options.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            await using var client = options.Client(parsed, console);
-            var (name, json, on) = (parsed.GetValue(node)!, parsed.GetValue(options.Json), !parsed.GetValue(undo));
-            var code = await CommandCommand.RunOneAsync(client, console, name, new ServerCommand.Decommission(on), null, json, cancellation);
-            if (code != ExitCodes.Success || !on || parsed.GetValue(noWait))
+            var (name, json, on) = (call.Get(node)!, call.IsJson, !call.Get(undo));
+            var code = await call.SendAsync(name, new ServerCommand.Decommission(on));
+            if (code != ExitCodes.Success || !on || call.Get(noWait))
                 return code;
             try
             {
-                return await FollowAsync(client, console, name, json, cancellation);
+                return await FollowAsync(call.Client, console, name, json, call.Cancellation);
             }
-            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+            catch (OperationCanceledException) when (call.Cancellation.IsCancellationRequested)
             {
-                console.WriteError($"Stopped waiting. The data keeps moving off {name}; keep its disk until this command has succeeded.");
-                return ExitCodes.Failed;
+                return console.Fail($"Stopped waiting. The data keeps moving off {name}; keep its disk until this command has succeeded.");
             }
         });
-        return command;
     }
 
     /// <summary>Prints each change of the progress. Retries while there is no leader.</summary>
@@ -123,14 +118,5 @@ internal sealed record DecommissionProgress(string Node)
         };
     }
 
-    public string ToJson() => ReplyJson.Write(json =>
-    {
-        json.WriteString("node", Node);
-        json.WriteNumber("partitions", Partitions);
-        json.WriteNumber("localStores", LocalStores);
-        ReplyJson.WriteTexts(json, "waiting", Waits);
-        json.WriteBoolean("done", IsDone);
-        if (IsVoter)
-            json.WriteBoolean("voter", true);
-    });
+    public string ToJson() => JsonLines.Serialize(new { Node, Partitions, LocalStores, Waiting = Waits, Done = IsDone, Voter = IsVoter ? true : (bool?)null });
 }

@@ -14,7 +14,6 @@ internal static class LocateCommand
 {
     public static Command Create(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var key = new Argument<string>("KEY") { Description = "A key of the fleet store. It does not have to exist." };
         key.Validators.Add(result =>
         {
@@ -22,25 +21,21 @@ internal static class LocateCommand
                 result.AddError($"KEY has {bytes} bytes; it must have 1 to {DataLimits.MaxKeyBytes}.");
         });
         var command = new Command("locate", "Show the partition of a key in the fleet store, with its primary and replicas.") { key };
-        options.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            await using var client = options.Client(parsed, console);
-            var (text, data) = (parsed.GetRequiredValue(key), await client.DataAsync(cancellation));
+            var (text, data) = (call.Get(key)!, await call.Client.DataAsync(call.Cancellation));
             if (data.PartitionCount == 0)
             {
-                console.WriteError(data.Schema is { } schema
+                return console.Fail(data.Schema is { } schema
                     ? $"The fleet store has no partitions. Every key is in PostgreSQL, in the schema {schema}."
                     : "The fleet store has no partitions yet. They are created at its first use.");
-                return ExitCodes.Failed;
             }
 
             var number = FleetPartitions.Of(Encoding.UTF8.GetBytes(text), data.PartitionCount);
-            foreach (var line in parsed.GetValue(options.Json) ? [Json(text, number, data)] : Lines(data.Partitions[number], data))
+            foreach (var line in call.IsJson ? [Json(text, number, data)] : Lines(data.Partitions[number], data))
                 console.WriteLine(line);
             return ExitCodes.Success;
         });
-        return command;
     }
 
     private static string Json(string key, int number, DataView data) => ReplyJson.Write(json =>

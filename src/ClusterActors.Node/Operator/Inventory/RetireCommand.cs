@@ -1,5 +1,4 @@
 using System.CommandLine;
-using ClusterActors.Client;
 using ClusterActors.Node.Run;
 
 namespace ClusterActors.Node.Operator.Inventory;
@@ -9,36 +8,23 @@ internal static class RetireCommand
 {
     public static Command Create(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var origin = CommandTarget.Create(
             ArgumentArity.ExactlyOne, "Name of the store: the node id of its original worker, as shown by 'backup status'.", "ORIGIN");
         var yes = new Option<bool>("--yes", "-y") { Description = "Skip the confirmation prompt." };
         var command = new Command("retire", "Give up a local store whose worker is gone. The fleet deletes its copies and stops reporting it.") { origin, yes };
-        options.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            var name = parsed.GetValue(origin)!;
-            if (!parsed.GetValue(yes))
+            var name = call.Get(origin)!;
+            if (!call.Get(yes))
             {
                 console.WriteError($"All copies of the local store {name} on other workers will be deleted permanently.");
-                if (await Confirmation.AskAsync(console, name, "use --yes to accept the loss", cancellation) is { } no)
-                {
-                    console.WriteError(no);
-                    return ExitCodes.Failed;
-                }
+                if (await Confirmation.AskAsync(console, name, "use --yes to accept the loss", call.Cancellation) is { } no)
+                    return console.Fail(no);
             }
 
-            await using var client = options.Client(parsed, console);
-            await client.RetireAsync(name, console.By, cancellation);
-            console.WriteLine(parsed.GetValue(options.Json) ? Json(name) : $"The local store {name} is retired.");
+            await call.Client.RetireAsync(name, console.By, call.Cancellation);
+            console.WriteLine(call.IsJson ? JsonLines.Serialize(new { Origin = name, Retired = true }) : $"The local store {name} is retired.");
             return ExitCodes.Success;
         });
-        return command;
     }
-
-    private static string Json(string origin) => ReplyJson.Write(json =>
-    {
-        json.WriteString("origin", origin);
-        json.WriteBoolean("retired", true);
-    });
 }

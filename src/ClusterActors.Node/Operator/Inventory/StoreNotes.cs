@@ -56,18 +56,7 @@ internal static class PartitionTable
 
     private static Table Table(DataView data, IReadOnlyList<StoreView> partitions)
     {
-        var table = new Table { Border = TableBorder.None, ShowHeaders = true };
-        string[] titles = ["worker", "state", "primaries", "replicas", "behind", "free"];
-        foreach (var (index, title) in titles.Index())
-        {
-            _ = table.AddColumn(new TableColumn(PlainText.Show(title, new Style(Color.Grey)))
-            {
-                NoWrap = true,
-                Padding = new Padding(0, 0, title == titles[^1] ? 0 : StatusColumn.Gap, 0),
-                Alignment = index < 2 ? Justify.Left : Justify.Right,
-            });
-        }
-
+        var table = PlainTable.Create(["worker", "state", "primaries", "replicas", "behind", "free"], numbers: ["primaries", "replicas", "behind", "free"]);
         foreach (var worker in data.Workers)
         {
             var primaries = partitions.Count(partition => partition.Primary == worker.Node);

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using ClusterActors.Node.Run;
 
 namespace ClusterActors.Node.Operator.Kubernetes;
 
@@ -69,14 +68,12 @@ internal static class KubernetesCommand
             }
             catch (OperationCanceledException) when (expiry.IsCancellationRequested)
             {
-                console.WriteError(
+                return console.Fail(
                     $"{parsed.CommandResult.Command.Name} did not finish within {HumanUnits.Duration(time)}. Keep the volume of {parsed.GetValue(pod)!.Name}.");
-                return ExitCodes.Failed;
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
-                console.WriteError($"Cannot change --marker {parsed.GetRequiredValue(marker)}: {failure.Message}");
-                return ExitCodes.Failed;
+                return console.Fail($"Cannot change --marker {parsed.GetRequiredValue(marker)}: {failure.Message}");
             }
         }
     }

@@ -277,13 +277,7 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
     }
 
     private void Show(string node, string step, string text) => console.WriteLine(options.IsJson
-        ? ReplyJson.Write(json =>
-        {
-            if (node.Length > 0)
-                json.WriteString("node", node);
-            json.WriteString("step", step);
-            json.WriteString("text", text);
-        })
+        ? JsonLines.Serialize(new { Node = node.Length > 0 ? node : null, step, text })
         : node.Length > 0 ? CommandLines.Line(node, text, _width) : text);
 
     private sealed record NodeProgram(string? Release, TimeSpan? Uptime, string? Handler = null);

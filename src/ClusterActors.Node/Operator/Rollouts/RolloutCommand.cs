@@ -12,7 +12,6 @@ internal static class RolloutCommand
 
     public static Command Create(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var pace = new MoveOptions("each worker's clients", hasDefault: true);
         var words = new Argument<string[]>("COMMAND")
         {
@@ -42,33 +41,31 @@ internal static class RolloutCommand
         var command = new Command(
             "rollout", "Restart every node, one at a time and the leader last, while the fleet keeps serving.") { words, timeout, skip, resume, force, dryRun };
         pace.AddTo(command);
-        options.AddTo(command, withTimeout: false);
         command.Validators.Add(result =>
         {
             if (result.GetValue(words) is [var program, ..] given && RestartCommand.WhyInvalid(program, given) is { } reason)
                 result.AddError(reason);
         });
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            var since = parsed.GetValue(resume) ?? console.Time.GetUtcNow();
+            var since = call.Get(resume) ?? console.Time.GetUtcNow();
             var settings = new RolloutOptions(
-                new RestartCommand(parsed.GetRequiredValue(words)), pace.Read(parsed), parsed.GetValue(timeout) ?? TimeSpan.FromMinutes(5))
+                new RestartCommand(call.Get(words)!), pace.Read(call.Parsed), call.Get(timeout) ?? TimeSpan.FromMinutes(5))
             {
-                Skipped = parsed.GetValue(skip) ?? [],
-                ResumesAfter = parsed.GetValue(resume) is null ? null : console.Time.GetUtcNow() - since,
-                IsForced = parsed.GetValue(force),
-                IsJson = parsed.GetValue(options.Json),
+                Skipped = call.Get(skip) ?? [],
+                ResumesAfter = call.Get(resume) is null ? null : console.Time.GetUtcNow() - since,
+                IsForced = call.Get(force),
+                IsJson = call.IsJson,
             };
-            await using var given = options.Client(parsed, console);
-            var view = await given.ViewAsync(cancellation);
+            var view = await call.Client.ViewAsync(call.Cancellation);
 
             // The given manager will restart too.
-            ManagerClient Connect(IReadOnlyList<ServerAddress> managers) => new(managers, options.Settings(parsed), console.Time);
-            await using var client = Connect([.. given.Managers.Union(RolloutRules.Nodes(view).Select(node => node.Manager).OfType<ServerAddress>())]);
+            ManagerClient Connect(IReadOnlyList<ServerAddress> managers) => new(managers, call.Settings, console.Time);
+            await using var client = Connect([.. call.Client.Managers.Union(RolloutRules.Nodes(view).Select(node => node.Manager).OfType<ServerAddress>())]);
             var rollout = new Rollout(client, manager => Connect([manager]), console, settings);
             try
             {
-                await rollout.RunAsync(view, parsed.GetValue(dryRun), cancellation);
+                await rollout.RunAsync(view, call.Get(dryRun), call.Cancellation);
                 return ExitCodes.Success;
             }
             catch (Exception failure) when (failure is RolloutException or FleetException or OperationCanceledException)
@@ -80,8 +77,7 @@ internal static class RolloutCommand
                     console.WriteError($"To continue, repeat the command with --resume {since.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}");
                 return ExitCodes.Failed;
             }
-        });
-        return command;
+        }, withTimeout: false);
     }
 }
 

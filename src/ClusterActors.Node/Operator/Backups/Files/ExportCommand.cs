@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using ClusterActors.Client;
 using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Messages;
@@ -11,7 +12,7 @@ internal static class ExportCommand
 {
     public static Command Create(OperatorConsole console)
     {
-        var (options, wait) = (new OperatorOptions(), TransferFleet.WaitOption());
+        var wait = TransferFleet.WaitOption();
         var file = new Argument<string>("FILE") { Description = "The file to write. It must not exist." };
         var origin = new Option<string?>("--origin")
         {
@@ -28,7 +29,6 @@ internal static class ExportCommand
         {
             file, origin, skip, wait,
         };
-        options.AddTo(command);
         command.Validators.Add(result =>
         {
             if (result.GetResult(file) is { Tokens: [{ Value: "" }] })
@@ -40,17 +40,15 @@ internal static class ExportCommand
             else if (result.GetResult(skip) is { Implicit: false } || result.GetResult(wait) is { Implicit: false })
                 result.AddError("--skip and --wait apply to a backup of the whole fleet. Omit them or --origin.");
         });
-        command.SetAction((parsed, cancellation) => TransferErrors.RunAsync(console, async () =>
+        return command.Runs(console, call => TransferErrors.RunAsync(console, async () =>
         {
-            var (path, json) = (parsed.GetRequiredValue(file), parsed.GetValue(options.Json));
+            var (path, json) = (call.Get(file)!, call.IsJson);
             EntryFileWriter.CheckFree(path);
-            await using var client = options.Client(parsed, console);
-            var fleet = new TransferFleet(client, options.Settings(parsed), console, TimeSpan.FromSeconds(parsed.GetValue(wait)));
-            return parsed.GetValue(origin) is { } name
-                ? await ExportStoreAsync(fleet, path, name, json, cancellation)
-                : await ExportFleetAsync(fleet, path, parsed.GetValue(skip) ?? [], json, cancellation);
+            var fleet = new TransferFleet(call.Client, call.Settings, console, TimeSpan.FromSeconds(call.Get(wait)));
+            return call.Get(origin) is { } name
+                ? await ExportStoreAsync(fleet, path, name, json, call.Cancellation)
+                : await ExportFleetAsync(fleet, path, call.Get(skip) ?? [], json, call.Cancellation);
         }));
-        return command;
     }
 
     private static async Task<int> ExportStoreAsync(TransferFleet fleet, string path, string name, bool json, CancellationToken cancellation)
@@ -131,21 +129,15 @@ internal static class ExportCommand
         yield return "All writes acknowledged before that are included. Writes to different partitions during that time may be included only in part.";
     }
 
-    private static string ToJson(FleetBackup backup, bool isRecorded) => ReplyJson.Write(json =>
+    private static string ToJson(FleetBackup backup, bool isRecorded) => JsonLines.Serialize(new
     {
-        json.WriteString("file", backup.File);
-        json.WriteNumber("count", backup.Count);
-        json.WriteNumber("partitions", backup.Header.Partitions);
-        json.WriteString("started", FileHeader.Format(backup.Header.Date));
-        json.WriteString("ended", FileHeader.Format(backup.Ended));
-        json.WriteBoolean("recorded", isRecorded);
-        json.WriteStartArray("stores");
-        foreach (var store in backup.Stores)
-            json.WriteRawValue(JsonLines.Of(store));
-        json.WriteEndArray();
-        json.WriteStartArray("skipped");
-        foreach (var name in backup.Skipped)
-            json.WriteStringValue(name);
-        json.WriteEndArray();
+        backup.File,
+        backup.Count,
+        backup.Header.Partitions,
+        Started = FileHeader.Format(backup.Header.Date),
+        Ended = FileHeader.Format(backup.Ended),
+        Recorded = isRecorded,
+        Stores = backup.Stores.Select(store => JsonElement.Parse(JsonLines.Of(store))),
+        backup.Skipped,
     });
 }

@@ -96,13 +96,7 @@ internal sealed class ImportOutput(OperatorConsole console, string path, bool js
         }
 
         foreach (var (store, why) in plan.Notes)
-        {
-            console.WriteLine(!json ? $"{store}: {why}" : ReplyJson.Write(line =>
-            {
-                line.WriteString("skipped", store);
-                line.WriteString("why", why);
-            }));
-        }
+            console.WriteLine(json ? JsonLines.Serialize(new { Skipped = store, why }) : $"{store}: {why}");
     }
 
     /// <summary>Prints a collision as JSON. Text waits for <see cref="Collisions"/>, because a progress bar is on the terminal.</summary>
@@ -110,14 +104,8 @@ internal sealed class ImportOutput(OperatorConsole console, string path, bool js
     {
         if (json)
         {
-            console.WriteLine(ReplyJson.Write(line =>
-            {
-                line.WriteString("collision", collision.Key);
-                line.WriteString("origin", collision.Store);
-                line.WriteString("into", step.Target ?? ImportPlan.Fleet);
-                if (collision.With is { } other)
-                    line.WriteString("with", other);
-            }));
+            console.WriteLine(
+                JsonLines.Serialize(new { Collision = collision.Key, Origin = collision.Store, Into = step.Target ?? ImportPlan.Fleet, collision.With }));
         }
         else if (_collisions.Count < MaxListed)
         {
@@ -152,18 +140,16 @@ internal sealed class ImportOutput(OperatorConsole console, string path, bool js
             ? $"import of {string.Join(", ", sources)} into {step.Title}: "
                 + $"{result}{Part(counts.Identical, "already present")}{Part(counts.Different, different)}"
                 + $"{Part(counts.Shadowed, "hidden by an earlier store of the file")}{Part(counts.Expired, "skipped as expired")}"
-            : ReplyJson.Write(line =>
+            : JsonLines.Serialize(new
             {
-                line.WriteString("file", path);
-                line.WriteString("into", step.Target ?? ImportPlan.Fleet);
-                line.WriteStartArray("from");
-                Array.ForEach(sources, line.WriteStringValue);
-                line.WriteEndArray();
-                line.WriteBoolean("written", isWritten);
-                line.WriteNumber("count", counts.New);
-                line.WriteNumber("present", counts.Identical);
-                line.WriteNumber("collisions", counts.Collisions);
-                line.WriteNumber("expired", counts.Expired);
+                File = path,
+                Into = step.Target ?? ImportPlan.Fleet,
+                From = sources,
+                Written = isWritten,
+                Count = counts.New,
+                Present = counts.Identical,
+                counts.Collisions,
+                counts.Expired,
             }));
     }
 }

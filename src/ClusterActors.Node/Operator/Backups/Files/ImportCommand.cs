@@ -9,7 +9,6 @@ namespace ClusterActors.Node.Operator.Backups.Files;
 /// <summary><c>backup import FILE</c>: restores a fleet's backup, or writes one exported store to a local store or the fleet store.</summary>
 internal sealed class ImportCommand
 {
-    private readonly OperatorOptions _options = new();
     private readonly Argument<string> _file = new("FILE") { Description = "A file written by 'backup export'." };
     private readonly Option<int> _wait = TransferFleet.WaitOption();
     private readonly Option<bool> _missing = new("--missing-only") { Description = "Skip keys that already exist." };
@@ -78,8 +77,7 @@ internal sealed class ImportCommand
         catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.NoCapacity && origin is null)
         {
             console.WriteError(refusal.Message);
-            console.WriteError($"The file was exported from {name}. Use --origin NODE to import it into another store, or --into fleet for the fleet store.");
-            return ExitCodes.Failed;
+            return console.Fail($"The file was exported from {name}. Use --origin NODE to import it into another store, or --into fleet for the fleet store.");
         }
 
         await using var target = connected;
@@ -98,10 +96,9 @@ internal sealed class ImportCommand
         catch (Exception failure) when (failure is FleetException or TransferException)
         {
             console.WriteError(failure.Message);
-            console.WriteError(
+            return console.Fail(
                 $"{HumanUnits.Count(import.Counts.Total)} of {CommandLines.Entries(source.Count)} are done. "
                     + "You can safely run the import again; it starts from the beginning.");
-            return ExitCodes.Failed;
         }
     }
 
@@ -119,10 +116,8 @@ internal sealed class ImportCommand
         {
             _file, _into, _origin, _map, _skip, _missing, _overwrite, _dryRun, _wait,
         };
-        _options.AddTo(command);
         command.Validators.Add(Validate);
-        command.SetAction((parsed, cancellation) => TransferErrors.RunAsync(console, () => RunAsync(parsed, console, cancellation)));
-        return command;
+        return command.Runs(console, call => TransferErrors.RunAsync(console, () => RunAsync(call, call.Cancellation)));
     }
 
     private void Validate(CommandResult result)
@@ -137,21 +132,20 @@ internal sealed class ImportCommand
             result.AddError("Specify --missing-only or --overwrite, not both.");
     }
 
-    private async Task<int> RunAsync(ParseResult parsed, OperatorConsole console, CancellationToken cancellation)
+    private async Task<int> RunAsync(OperatorCall call, CancellationToken cancellation)
     {
         // Verify the whole file before writing anything.
-        var file = await ExportFile.VerifyAsync(parsed.GetRequiredValue(_file), cancellation);
-        var (origin, json, isDryRun) = (parsed.GetValue(_origin), parsed.GetValue(_options.Json), parsed.GetValue(_dryRun));
-        var choices = new ImportOptions(parsed.GetValue(_into) is not null, parsed.GetValue(_map) ?? [], parsed.GetValue(_skip) ?? []);
-        bool? overwrite = parsed.GetValue(_overwrite) ? true : parsed.GetValue(_missing) ? false : null;
+        var file = await ExportFile.VerifyAsync(call.Get(_file)!, cancellation);
+        var (origin, json, isDryRun) = (call.Get(_origin), call.IsJson, call.Get(_dryRun));
+        var choices = new ImportOptions(call.Get(_into) is not null, call.Get(_map) ?? [], call.Get(_skip) ?? []);
+        bool? overwrite = call.Get(_overwrite) ? true : call.Get(_missing) ? false : null;
         if (file.Fleet is not null && origin is not null)
             throw new TransferException($"{file.Path} is the backup of a whole fleet. Use --map OLD={origin} instead of --origin.");
         if (file.Fleet is null && choices.Map.Count + choices.Skip.Count > 0)
             throw new TransferException(
                 $"{file.Path} has only the store {file.Stores[0].Name}. Use --origin NODE or --into fleet instead of --map and --skip.");
 
-        await using var managers = _options.Client(parsed, console);
-        var fleet = new TransferFleet(managers, _options.Settings(parsed), console, TimeSpan.FromSeconds(parsed.GetValue(_wait)));
+        var fleet = new TransferFleet(call.Client, call.Settings, call.Console, TimeSpan.FromSeconds(call.Get(_wait)));
         if (file.Fleet is not null || choices.IntoFleet)
         {
             string[] existing = [.. (await fleet.DataAsync(cancellation)).LocalStores.Select(store => store.Name)];

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using System.Net;
 using ClusterActors.Client;
-using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
@@ -124,48 +123,29 @@ internal static class TransferErrors
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or EntryFileException or TransferException)
         {
-            console.WriteError(failure.Message.TrimEnd('.') + '.');
-            return ExitCodes.Failed;
+            return console.Fail(failure.Message.TrimEnd('.') + '.');
         }
     }
 }
 
 /// <summary>Shows the progress of a transfer: in place on a terminal, otherwise a line per 10 % if the total is known.</summary>
-internal sealed class TransferProgress
+internal sealed class TransferProgress(string title, Capabilities terminal, Action<string> show)
 {
-    private readonly Action<string> _show;
-    private readonly string _title;
-    private readonly bool _isLive;
-    private readonly bool _unicode;
     private string? _shown;
 
-    private TransferProgress(string title, bool isLive, bool unicode, Action<string> show)
-    {
-        _title = title;
-        _isLive = isLive;
-        _unicode = unicode;
-        _show = show;
-    }
-
     /// <summary>Runs the work and shows its progress, unless the output is JSON.</summary>
-    public static Task<T> FollowAsync<T>(OperatorConsole console, bool json, string title, Func<TransferProgress, Task<T>> work)
-    {
-        var terminal = console.Out.Profile.Capabilities;
-        if (json || !terminal.Ansi)
-            return work(new TransferProgress(title, isLive: false, terminal.Unicode, json ? _ => { } : console.WriteLine));
-        return console.Out.Live(Text.Empty).StartAsync(
-            live => work(new TransferProgress(title, isLive: true, terminal.Unicode, line => live.UpdateTarget(PlainText.Show(line)))));
-    }
+    public static Task<T> FollowAsync<T>(OperatorConsole console, bool json, string title, Func<TransferProgress, Task<T>> work) =>
+        console.FollowAsync(json, show => work(new TransferProgress(title, console.Out.Profile.Capabilities, json ? _ => { } : show)));
 
     /// <summary>Shows how many entries are done.</summary>
-    public void Show(long done, long? all = null) => Show(done, all, () => BackupNotes.Progress(done, all, _unicode));
+    public void Show(long done, long? all = null) => Show(done, all, () => BackupNotes.Progress(done, all, terminal.Unicode));
 
     /// <summary>Shows how many partitions and local stores are done.</summary>
     public void ShowStores(long done, long all) => Show(done, all, () => $"{HumanUnits.Count(done)} of {HumanUnits.Count(all)} stores");
 
     private void Show(long done, long? all, Func<string> live)
     {
-        var words = (_isLive, all) switch
+        var words = (terminal.Ansi, all) switch
         {
             (true, _) => live(),
             (false, > 0) when BackupNotes.Percent(done, all.Value) / 10 * 10 is > 0 and < 100 and var tenth => $"{tenth} %",
@@ -174,6 +154,6 @@ internal sealed class TransferProgress
         if (words is null || words == _shown)
             return;
         _shown = words;
-        _show($"{_title}: {words}");
+        show($"{title}: {words}");
     }
 }

@@ -1,32 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
 using ClusterActors.Client;
-using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator;
-
-/// <summary>Completes a leadership command and prints its outcome.</summary>
-internal static class AuthorityOrder
-{
-    /// <summary>Prints the outcome, formatted by <paramref name="line"/>, or the refusal. Returns the exit code.</summary>
-    public static async Task<int> RunAsync(
-        OperatorConsole console, string node, Task<AuthorityOutcome> order, Func<AuthorityOutcome, string> line, bool json)
-    {
-        try
-        {
-            console.WriteLine(line(await order));
-            return ExitCodes.Success;
-        }
-        catch (RequestRefusedException refusal)
-        {
-            if (json)
-                console.WriteLine(ReplyJson.Of(node, refusal));
-            console.WriteError(CommandLines.Of(node, refusal));
-            return ExitCodes.Failed;
-        }
-    }
-}
 
 /// <summary>Formats the outcome of a leadership command as one line.</summary>
 internal static class AuthorityLines
@@ -65,42 +42,23 @@ internal static class HandoverCommand
 {
     public static Command CreateHandover(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the new leader, as shown by 'status'.");
         var command = new Command("handover", "Transfer leadership (management authority) to another server.") { node };
-        options.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            await using var client = options.Client(parsed, console);
-            var (name, json) = (parsed.GetValue(node)!, parsed.GetValue(options.Json));
-            return await AuthorityOrder.RunAsync(
-                console, name, client.HandOverAsync(name, console.By, cancellation), json ? ReplyJson.Of : AuthorityLines.Moved, json);
-        });
-        return command;
+        return command.Runs(console, call => HandOverAsync(call, call.Get(node)!));
     }
 
-    public static Command CreateTakeover(OperatorConsole console)
-    {
-        var options = new OperatorOptions();
-        var command = new Command(
-            "takeover", "Make the server given by --manager the leader. If there is no leader, it starts an election.");
-        options.AddTo(command);
-        options.AllowOneManager(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            await using var client = options.Client(parsed, console);
-            var (name, json) = (await NameAsync(), parsed.GetValue(options.Json));
-            return await AuthorityOrder.RunAsync(
-                console, name, client.HandOverAsync(name, console.By, cancellation), json ? ReplyJson.Of : AuthorityLines.Moved, json);
+    public static Command CreateTakeover(OperatorConsole console) =>
+        new Command("takeover", "Make the server given by --manager the leader. If there is no leader, it starts an election.")
+            .Runs(console, async call => await HandOverAsync(call, await NameAsync(call)), oneManager: true);
 
-            // Do not follow redirects: the view would carry the name of another server.
-            async Task<string> NameAsync()
-            {
-                await using var alone = options.Client(parsed, console, settings => settings with { MaxRedirects = 0 });
-                return (await alone.ViewAsync(cancellation)).Manager;
-            }
-        });
-        return command;
+    private static Task<int> HandOverAsync(OperatorCall call, string node) =>
+        call.PrintAsync(node, call.Client.HandOverAsync(node, call.Console.By, call.Cancellation), ReplyJson.Of, AuthorityLines.Moved);
+
+    // Do not follow redirects: the view would carry the name of another server.
+    private static async Task<string> NameAsync(OperatorCall call)
+    {
+        await using var alone = call.Options.Client(call.Parsed, call.Console, settings => settings with { MaxRedirects = 0 });
+        return (await alone.ViewAsync(call.Cancellation)).Manager;
     }
 }
 
@@ -109,7 +67,6 @@ internal static class ReadmitCommand
 {
     public static Command Create(OperatorConsole console)
     {
-        var options = new OperatorOptions();
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id or address of the voter, as shown by 'status'.");
         var command = new Command(
             "readmit",
@@ -117,28 +74,19 @@ internal static class ReadmitCommand
         {
             node,
         };
-        options.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(console, async call =>
         {
-            var (name, json) = (parsed.GetValue(node)!, parsed.GetValue(options.Json));
-            IReadOnlyList<VoterView> voters;
-            await using (var managers = options.Client(parsed, console))
-                voters = (await managers.ViewAsync(cancellation)).Voters;
+            var name = call.Get(node)!;
+            var voters = (await call.Client.ViewAsync(call.Cancellation)).Voters;
             if (Find(voters, name) is not { } address)
-            {
-                console.WriteError(DescribeUnknownVoter(voters, name));
-                return ExitCodes.Failed;
-            }
-
-            await using var client = new ManagerClient([address], options.Settings(parsed), console.Time);
-            return await AuthorityOrder.RunAsync(
-                console,
+                return console.Fail(DescribeUnknownVoter(voters, name));
+            await using var client = new ManagerClient([address], call.Settings, console.Time);
+            return await call.PrintAsync(
                 name,
-                client.ReadmitAsync(console.By, cancellation),
-                outcome => json ? ReplyJson.Of(outcome with { Node = outcome.Node ?? name }) : AuthorityLines.Readmitted(name, outcome),
-                json);
+                client.ReadmitAsync(console.By, call.Cancellation),
+                outcome => ReplyJson.Of(outcome with { Node = outcome.Node ?? name }),
+                outcome => AuthorityLines.Readmitted(name, outcome));
         });
-        return command;
     }
 
     private static ServerAddress? Find(IReadOnlyList<VoterView> voters, string name) =>
