@@ -17,20 +17,6 @@ internal sealed partial class WakeUpEvent
 {
     private const int CloseOnExec = 0x80000;
     private const int Interrupted = 4;
-    private const short Readable = 1;
-
-    private struct Polled
-    {
-        public int Descriptor;
-        public short Events;
-        public short Returned;
-    }
-
-    private struct Time
-    {
-        public nint Seconds;
-        public nint Nanoseconds;
-    }
 
     private readonly SafeFileHandle? _descriptor = Open();
     private readonly ManualResetEventSlim _event = new(false, spinCount: 0);
@@ -56,30 +42,6 @@ internal sealed partial class WakeUpEvent
             Sleep();
     }
 
-    /// <summary>Like <see cref="Wait(Func{bool})"/>, with a timeout of less than a second.</summary>
-    public void Wait(Func<bool> isIdle, TimeSpan atMost)
-    {
-        Interlocked.Exchange(ref _asleep, 1);
-        if (isIdle())
-            Sleep(atMost);
-
-        // The thread that cleared the flag has signalled or is about to. Consume that signal, or it would end the next wait.
-        if (Interlocked.Exchange(ref _asleep, 0) == 0)
-            Sleep();
-    }
-
-    private void Sleep(TimeSpan atMost)
-    {
-        if (_descriptor is null)
-        {
-            _event.Wait(atMost);
-            return;
-        }
-
-        var readable = new Polled { Descriptor = (int)_descriptor.DangerousGetHandle(), Events = Readable };
-        _ = Poll(ref readable, 1, new Time { Nanoseconds = (nint)atMost.TotalNanoseconds }, 0);
-    }
-
     private void Sleep()
     {
         if (_descriptor is null)
@@ -99,9 +61,6 @@ internal sealed partial class WakeUpEvent
 
     [LibraryImport("libc", EntryPoint = "eventfd", SetLastError = true)]
     private static partial int EventDescriptor(uint initial, int flags);
-
-    [LibraryImport("libc", EntryPoint = "ppoll")]
-    private static partial int Poll(ref Polled descriptors, nuint count, in Time atMost, nint signals);
 
     [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
     private static partial nint Read(SafeFileHandle descriptor, out ulong count, nint length);

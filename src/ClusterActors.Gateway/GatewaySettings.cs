@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Core.Certificates;
-using ClusterActors.Core.Configuration;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Handshake;
@@ -106,9 +105,6 @@ public sealed record GatewaySettings
 
     /// <summary>Returns <see cref="Origins"/>, which a reload can change.</summary>
     internal Func<OriginPolicy?> CurrentOrigins { get; init; } = () => null;
-
-    /// <summary>The node's current settings; null outside a node.</summary>
-    internal LiveSettings? Live { get; init; }
 
     /// <summary>The proxies that may report a client's address; null if there are none. <c>security.trustedProxies</c>.</summary>
     internal TrustedProxies? Proxies { get; init; }

@@ -26,7 +26,6 @@ internal sealed class GatewayFeature : INodeFeature
 
     public static GatewaySettings ToGateway(NodeSettings settings, LiveSettings live) => new()
     {
-        Live = live,
         Node = settings.Node,
         Host = settings.Host,
         ClusterHost = settings.ClustersHost,

@@ -22,8 +22,6 @@ public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
     /// <summary>The pending bytes; valid until the next change.</summary>
     public ReadOnlySpan<byte> Pending => _buffer.AsSpan(_start, Length);
 
-    internal ArraySegment<byte> Segment => new(_buffer ?? [], _start, Length);
-
     /// <inheritdoc/>
     public void Advance(int count) => _end += count;
 
