@@ -7,32 +7,12 @@ using ClusterActors.Store.Files;
 
 namespace ClusterActors.Manager.Leadership.Files;
 
-/// <summary>
-/// Stores a voter's ballot in <c>&lt;dataDirectory&gt;/&lt;node&gt;/ballot.json</c>. A crash leaves the old file or the new
-/// one, never a partial one. Every method blocks on disk I/O.
-/// </summary>
+/// <summary>Stores a voter's ballot in <c>&lt;dataDirectory&gt;/&lt;node&gt;/ballot.json</c>.</summary>
 internal sealed class BallotFile(string dataDirectory, string node)
+    : SealedFile<Ballot>(NodeFolder.PathOf(dataDirectory, node, "ballot.json"), MaxBytes, BallotJson.Read, BallotJson.Write)
 {
-    private const string Name = "ballot.json";
-
     // The largest possible table takes a few kilobytes.
     private const int MaxBytes = 64 * 1024;
-
-    private readonly DurableFile _file = new(NodeFolder.PathOf(dataDirectory, node, Name), MaxBytes);
-
-    public string FilePath => _file.FilePath;
-
-    public Stored<Ballot> Load() => SealedJson.Load(_file, BallotJson.Read, BallotJson.Write);
-
-    /// <summary>Writes the ballot and returns when it is durable.</summary>
-    /// <exception cref="IOException">The write failed. <see cref="Load"/> returns what the file contains now.</exception>
-    /// <exception cref="UnauthorizedAccessException">Write access is denied.</exception>
-    public void Save(Ballot ballot) => _file.Write(BallotJson.Write(ballot));
-
-    /// <summary>Renames a damaged file to <c>ballot.json.damaged-N</c> for inspection and returns the new path.</summary>
-    /// <exception cref="IOException">The file is missing or could not be moved.</exception>
-    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
-    public string SetAside() => _file.SetAside();
 }
 
 /// <summary>The format of <c>ballot.json</c>: every field of a <see cref="Ballot"/>, with times in milliseconds.</summary>
@@ -137,26 +117,11 @@ internal static class LeadershipMembers
     }
 }
 
-/// <summary>
-/// Stores a worker's fence in <c>&lt;dataDirectory&gt;/&lt;node&gt;/fence.json</c>. A crash leaves the old file or the new
-/// one, never a partial one. Every method blocks on disk I/O.
-/// </summary>
+/// <summary>Stores a worker's fence in <c>&lt;dataDirectory&gt;/&lt;node&gt;/fence.json</c>.</summary>
 internal sealed class FenceFile(string dataDirectory, string node)
+    : SealedFile<Fence>(NodeFolder.PathOf(dataDirectory, node, "fence.json"), MaxBytes, FenceJson.Read, FenceJson.Write)
 {
-    private const string Name = "fence.json";
-
     private const int MaxBytes = 16 * 1024;
-
-    private readonly DurableFile _file = new(NodeFolder.PathOf(dataDirectory, node, Name), MaxBytes);
-
-    public string FilePath => _file.FilePath;
-
-    public Stored<Fence> Load() => SealedJson.Load(_file, FenceJson.Read, FenceJson.Write);
-
-    /// <summary>Writes the fence and returns when it is durable.</summary>
-    /// <exception cref="IOException">The write failed. <see cref="Load"/> returns what the file contains now.</exception>
-    /// <exception cref="UnauthorizedAccessException">Write access is denied.</exception>
-    public void Save(Fence fence) => _file.Write(FenceJson.Write(fence));
 }
 
 /// <summary>The format of <c>fence.json</c>: the two fields of a <see cref="Fence"/>.</summary>

@@ -8,31 +8,13 @@ namespace ClusterActors.Manager.Leadership.Files;
 
 /// <summary>
 /// Stores a voter's registers in <c>&lt;dataDirectory&gt;/&lt;node&gt;/registers.json</c>. One file is enough because they
-/// are small and rarely change. A crash leaves the old file or the new one, never a partial one. Every method blocks on disk
-/// I/O.
+/// are small and rarely change.
 /// </summary>
 internal sealed class RegisterFile(string dataDirectory, string node)
+    : SealedFile<RegisterReplica>(NodeFolder.PathOf(dataDirectory, node, "registers.json"), MaxBytes, RegisterJson.Read, RegisterJson.Write)
 {
-    private const string Name = "registers.json";
-
     // Fits the maximum number of registers at their maximum length, with every character escaped.
     private const int MaxBytes = 256 * 1024 * 1024;
-
-    private readonly DurableFile _file = new(NodeFolder.PathOf(dataDirectory, node, Name), MaxBytes);
-
-    public string FilePath => _file.FilePath;
-
-    public Stored<RegisterReplica> Load() => SealedJson.Load(_file, RegisterJson.Read, RegisterJson.Write);
-
-    /// <summary>Writes the registers and returns when they are durable.</summary>
-    /// <exception cref="IOException">The write failed. <see cref="Load"/> returns what the file contains now.</exception>
-    /// <exception cref="UnauthorizedAccessException">Write access is denied.</exception>
-    public void Save(RegisterReplica replica) => _file.Write(RegisterJson.Write(replica));
-
-    /// <summary>Renames a damaged file to <c>registers.json.damaged-N</c> for inspection and returns the new path.</summary>
-    /// <exception cref="IOException">The file is missing or could not be moved.</exception>
-    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
-    public string SetAside() => _file.SetAside();
 }
 
 /// <summary>The format of <c>registers.json</c>: every field of a <see cref="RegisterReplica"/>.</summary>
