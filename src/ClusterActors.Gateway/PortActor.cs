@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
@@ -17,14 +17,13 @@ namespace ClusterActors.Gateway;
 /// parent. Accepted connections outlive the port unless it is drained. States: Opening, Listening (until
 /// <see cref="PortCommands.Close"/>) and Emptying (until the drain timeout).
 /// </summary>
-internal sealed class PortActor : UntypedActor, IWithTimers
+internal sealed class PortActor : PartActor
 {
     private sealed record DrainTimeout : INoSerializationVerificationNeeded;
 
     // Below this the close frame would hardly leave before the connection is cut.
     private static readonly TimeSpan MinDrainTime = TimeSpan.FromMilliseconds(250);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly IActorRef _io;
     private readonly IPEndPoint _endpoint;
     private readonly ListenSettings _settings;
@@ -43,8 +42,6 @@ internal sealed class PortActor : UntypedActor, IWithTimers
         _factory = factory;
         _opening = opening;
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     /// <remarks><paramref name="opening"/> is shared with the connections of a port that can be drained.</remarks>
     public static Props Props(
@@ -76,7 +73,7 @@ internal sealed class PortActor : UntypedActor, IWithTimers
         if (_loop is null)
             return;
         _loop.Dispose();
-        _log.Info("Closed port {Port}", _loop.Endpoint.Port);
+        Log.Info("Closed port {Port}", _loop.Endpoint.Port);
         _loop = null;
     }
 
@@ -91,7 +88,7 @@ internal sealed class PortActor : UntypedActor, IWithTimers
         try
         {
             _loop = AcceptLoop.Open(_endpoint, _settings, _loops, _factory, Self);
-            _log.Info("Listening on {Endpoint}", _loop.Endpoint);
+            Log.Info("Listening on {Endpoint}", _loop.Endpoint);
             Context.Parent.Tell(new PortEvents.Opened(_loop.Endpoint.Port));
         }
         catch (ListenFailureException failure)
@@ -117,10 +114,10 @@ internal sealed class PortActor : UntypedActor, IWithTimers
                 Close(_loop.Endpoint.Port, close.DrainAfter);
                 break;
             case AcceptEvents.Paused paused:
-                _log.Warning("Port {Port} has paused accepting connections: {Reason}", paused.Port, paused.Reason);
+                Log.Warning("Port {Port} has paused accepting connections: {Reason}", paused.Port, paused.Reason);
                 break;
             case AcceptEvents.Resumed resumed:
-                _log.Info("Port {Port} accepts connections again", resumed.Port);
+                Log.Info("Port {Port} accepts connections again", resumed.Port);
                 break;
             default:
                 Unhandled(message);

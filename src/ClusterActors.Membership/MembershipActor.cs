@@ -4,7 +4,7 @@ using Akka.Event;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Actors.Membership;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.Manager;
 using ClusterActors.Membership.Leases;
 using ClusterActors.Protocol.Messages;
@@ -20,13 +20,12 @@ namespace ClusterActors.Membership;
 /// It runs in the <see cref="MembershipSystem"/> and stops with it. The gateway and the manager run in the node's own actor
 /// system. It has no children and one behavior. A supervisor may resume it, because a failed decision changes nothing.
 /// </remarks>
-internal sealed class MembershipActor : UntypedActor, IWithTimers
+internal sealed class MembershipActor : PartActor
 {
     private sealed record Tick : INoSerializationVerificationNeeded, INotInfluenceReceiveTimeout;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly IActorRef _gateway;
     private readonly ManagerOnDemand _manager;
@@ -50,8 +49,6 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
         _startedAt = time.GetTimestamp();
         _state = new MembershipState(_cluster.SelfAddress, KeyOf(_cluster.SelfUniqueAddress));
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     private TimeSpan Now => _time.GetElapsedTime(_startedAt);
 
@@ -173,7 +170,7 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
         if (_hasWarned || members.FirstOrDefault(member => !member.StartsWith(own, StringComparison.Ordinal)) is not { } other)
             return;
         _hasWarned = true;
-        _log.Warning(
+        Log.Warning(
             "{Source} is in an Akka.Cluster with {Remote}, which {Self} cannot join: only one of them has security.secretFile with security.insecure off",
             source, other, _cluster.SelfAddress);
     }
@@ -192,20 +189,20 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
                 _gateway.Tell(new GatewayCommands.AskCluster(ask.Known));
                 break;
             case MembershipEffect.Join join:
-                _log.Info("joining the Akka.Cluster through {Members}", string.Join(", ", join.Through));
+                Log.Info("joining the Akka.Cluster through {Members}", string.Join(", ", join.Through));
                 _cluster.JoinSeedNodes(join.Through);
                 break;
             case MembershipEffect.Form:
-                _log.Info("no reachable server knows a running Akka.Cluster: forming one as {Remote}", _cluster.SelfAddress);
+                Log.Info("no reachable server knows a running Akka.Cluster: forming one as {Remote}", _cluster.SelfAddress);
                 _cluster.Join(_cluster.SelfAddress);
                 break;
             case MembershipEffect.GiveUp when _state.HasHosts:
                 // A graceful leave would wait for hand-offs that cannot complete.
-                _log.Warning("this node is not in the Akka.Cluster that runs the fleet's rooms and actors: leaving this one to join it");
+                Log.Warning("this node is not in the Akka.Cluster that runs the fleet's rooms and actors: leaving this one to join it");
                 _cluster.Down(_cluster.SelfAddress);
                 break;
             case MembershipEffect.GiveUp away:
-                _log.Warning(
+                Log.Warning(
                     "the fleet has two Akka.Clusters: leaving this one with {Members} members for the other one with {Others}",
                     away.Members, away.Others);
                 _ = CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterJoinUnsuccessfulReason.Instance);
@@ -222,11 +219,11 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
         // A node that has left stops seeing the other members, which does not mean that they are gone.
         if (was == now || (_state.HasEnded && now == MemberState.None))
         {
-            _log.Debug("member {Remote} of the Akka.Cluster is {State}", member.Address, member.Status);
+            Log.Debug("member {Remote} of the Akka.Cluster is {State}", member.Address, member.Status);
             return;
         }
 
-        Log(node!, member, was, now);
+        LogChange(node!, member, was, now);
         if (!NotifyNewManager())
             _manager.Current?.Tell(EventOf(node!, now));
     }
@@ -242,14 +239,14 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
         return true;
     }
 
-    private void Log(string node, Member member, MemberState was, MemberState now)
+    private void LogChange(string node, Member member, MemberState was, MemberState now)
     {
         if (now == MemberState.Unreachable)
-            _log.Warning("member {Node} at {Remote} cannot be reached (was {From})", node, member.Address, was);
+            Log.Warning("member {Node} at {Remote} cannot be reached (was {From})", node, member.Address, was);
         else if (now == MemberState.None)
-            _log.Info("member {Node} at {Remote} is gone from the Akka.Cluster (was {From})", node, member.Address, was);
+            Log.Info("member {Node} at {Remote} is gone from the Akka.Cluster (was {From})", node, member.Address, was);
         else
-            _log.Info("member {Node} at {Remote} is {State} (was {From})", node, member.Address, now, was);
+            Log.Info("member {Node} at {Remote} is {State} (was {From})", node, member.Address, now, was);
     }
 
     private static ManagerEvents.IMemberEvent EventOf(string node, MemberState state) => state switch

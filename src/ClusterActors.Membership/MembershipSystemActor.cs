@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.Gateway.Links;
 
 namespace ClusterActors.Membership;
@@ -15,7 +15,7 @@ namespace ClusterActors.Membership;
 /// States: Waiting (until the ports are open or wait for data), Starting (until the system starts or fails), Living (until
 /// it stops), Pausing (until the backoff ends), Leaving (until it stops or times out) and Gone.
 /// </remarks>
-internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
+internal sealed class MembershipSystemActor : PartActor
 {
     /// <summary>Leaves the Akka.Cluster permanently.</summary>
     /// <param name="Done">Called when this node has left, or after <see cref="LeaveTimeout"/>.</param>
@@ -38,7 +38,6 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Startup _startup;
     private readonly Func<Task<ActorSystem>> _create;
     private readonly TimeProvider _time;
@@ -54,8 +53,6 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
         _time = time;
         Become(Waiting);
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     /// <param name="startup">Signals when the node is ready.</param>
     /// <param name="create">Creates the system. May block, and throws on failure.</param>
@@ -192,7 +189,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
         }
 
         (var pause, _backoff) = _backoff.Fail(Random.Shared.NextDouble());
-        _log.Warning("{Reason}; rejoining in {Pause:0.0} s. Its clients and links are not affected", reason, pause.TotalSeconds);
+        Log.Warning("{Reason}; rejoining in {Pause:0.0} s. Its clients and links are not affected", reason, pause.TotalSeconds);
         Timers.StartSingleTimer(nameof(Begin), new Begin(), pause);
         Become(Pausing);
     }

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Replication.Disk;
@@ -19,7 +19,7 @@ namespace ClusterActors.Replication;
 /// stops after sending its result.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes of them.")]
-internal sealed class FailoverActor : UntypedActor, IWithTimers
+internal sealed class FailoverActor : PartActor
 {
     private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -39,7 +39,6 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly PrimaryOptions _options;
     private readonly RegisterClient _register;
     private readonly Dictionary<string, ReplicaConnection> _connections = [];
@@ -62,8 +61,6 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         _peers = peers;
         _register = new RegisterClient(options.Gateway, options.Origin, Self, options.Fleet);
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     private TimeSpan Now => _options.Clock.GetElapsedTime(0);
 
@@ -281,7 +278,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         var connection = _connections[node];
         connection.Clear();
         connection.DialAt = Now + _options.Rules.HeartbeatInterval;
-        _log.Debug("Cannot reach {Node} for the data of {Origin}: {Reason}", node, _options.Origin, reason);
+        Log.Debug("Cannot reach {Node} for the data of {Origin}: {Reason}", node, _options.Origin, reason);
         if (node == _from.Node)
             Reject($"the link to {node} ended: {reason}");
     }
@@ -362,7 +359,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private void FetchEntries()
     {
         _incoming = _options.Disk.Receive();
-        _log.Info("Fetching the data of {Origin} from {Node}", _options.Origin, _from.Node);
+        Log.Info("Fetching the data of {Origin} from {Node}", _options.Origin, _from.Node);
         SendRequest(new BackupMessage.FetchEntries(default, FetchBytes));
     }
 
@@ -381,7 +378,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         if (_state.Phase is not (FailoverPhase.Preparing or FailoverPhase.Fetching or FailoverPhase.Extending or FailoverPhase.Promoting)
             || Now < _requestedAt + timeout)
             return;
-        _log.Warning(
+        Log.Warning(
             "{Node} has not sent data of {Origin} for {Seconds} s. The takeover continues without that reply",
             _from.Node, _options.Origin, timeout.TotalSeconds);
         Reject($"{_from.Node} does not reply");
@@ -468,7 +465,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private void Reject(string reason)
     {
         if (_state.Phase == FailoverPhase.Promoting)
-            _log.Info("The replica of {Origin} on this worker cannot become the primary in place: {Reason}", _options.Origin, reason);
+            Log.Info("The replica of {Origin} on this worker cannot become the primary in place: {Reason}", _options.Origin, reason);
         Drop();
         Step(new FailoverInput.NotFetched(reason));
     }

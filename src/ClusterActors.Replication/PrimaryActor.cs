@@ -4,7 +4,7 @@ using Akka.Event;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Replication.Disk;
@@ -20,7 +20,7 @@ namespace ClusterActors.Replication;
 /// States: Opening (reads the disk), FailingOver (checks the store, or finds the primary and fetches the data), Serving (until
 /// it is replaced or the store breaks), Idle (until an operator orders a takeover) and Broken (the server stops).
 /// </summary>
-internal sealed class PrimaryActor : UntypedActor, IWithTimers
+internal sealed class PrimaryActor : PartActor
 {
     private sealed record Open : INoSerializationVerificationNeeded;
 
@@ -36,7 +36,6 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan SlowStartThreshold = TimeSpan.FromSeconds(5);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private PrimaryOptions _options;
     private PrimaryViews _views;
     private readonly List<IActorRef> _subscribers = [];
@@ -54,10 +53,8 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     {
         _options = options;
         _views = new PrimaryViews(options);
-        _directory = new StoreDirectory(options, _log);
+        _directory = new StoreDirectory(options, Log);
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(PrimaryOptions options) => Akka.Actor.Props.Create(() => new PrimaryActor(options)).WithDispatcher(Dispatcher);
 
@@ -104,10 +101,10 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
                     });
                 break;
             case LogSlowStart when _options.Rules.IsPlaced:
-                _log.Info("The takeover is still running: {Reason}", _status.Refusal);
+                Log.Info("The takeover is still running: {Reason}", _status.Refusal);
                 break;
             case LogSlowStart:
-                _log.Warning("{Reason}; it accepts no clients until then", _status.Refusal);
+                Log.Warning("{Reason}; it accepts no clients until then", _status.Refusal);
                 break;
             case PeerLinkEvents.ServeAlone:
                 Try(ServeAlone);
@@ -262,13 +259,13 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         if (_directory.Disk?.File is { } file
             && (file.Promised > file.Term.Ownership || file.Set is { Replicas.IsEmpty: false } || file.Next is { Replicas.IsEmpty: false }))
         {
-            _log.Warning(
+            Log.Warning(
                 "The managers of this server are CshBBrain (Java) servers, which cannot confirm a primary. "
                     + "The local store has replicas on other workers, so it is not served until a ClusterActors manager is available (clustersServer)");
             return;
         }
 
-        _log.Info(
+        Log.Info(
             "The managers of this server are CshBBrain (Java) servers, so it serves its local store without replicas. "
                 + "Restart it once ClusterActors managers are available");
         Context.Stop(_failover);
@@ -277,14 +274,14 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         _primary = null;
         _directory.Close();
         _options = _options with { Rules = _options.Rules with { IsStandalone = true } };
-        (_views, _directory) = (new PrimaryViews(_options), new StoreDirectory(_options, _log));
+        (_views, _directory) = (new PrimaryViews(_options), new StoreDirectory(_options, Log));
         Become(OnReceive);
         OpenStore();
     }
 
     private void StayClosed(string reason)
     {
-        _log.Error("The store in {Directory} cannot be opened: {Reason}", _options.Disk.Directory, reason);
+        Log.Error("The store in {Directory} cannot be opened: {Reason}", _options.Disk.Directory, reason);
         Refuse(
             DataRefusal.NotReady($"the store of this server cannot be opened: {reason}"), new OriginView(_options.Origin, OriginState.Broken) { Why = reason });
         Become(HandleCommon);
@@ -300,7 +297,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
 
     private void BecomePrimary(StoreDisk disk, FailoverEvents.Succeeded? succeeded)
     {
-        _primary = new Primary(_options, disk, succeeded, _peers, Self, _log);
+        _primary = new Primary(_options, disk, succeeded, _peers, Self, Log);
         (_hasReportedFence, _reportedSet) = (false, null);
         if (_placement is not null)
             _primary.TryHandle(_placement);
@@ -360,7 +357,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             (_primary, _failover) = (null, ActorRefs.Nobody);
             Become(HandleCommon);
             _directory.TryDemote();
-            _log.Info("This worker is no longer the primary of {Origin}, and continues as a replica", _options.Origin);
+            Log.Info("This worker is no longer the primary of {Origin}, and continues as a replica", _options.Origin);
             Context.Parent.Tell(new PrimaryEvents.Lost(_options.Origin));
         }
 
@@ -389,9 +386,9 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     private void StepDown(Ownership ownership)
     {
         if (_options.Origin != _options.Node)
-            _log.Info("The primary of {Origin} is now {Node}", _options.Origin, ownership.Primary.Node);
+            Log.Info("The primary of {Origin} is now {Node}", _options.Origin, ownership.Primary.Node);
         else
-            _log.Warning(
+            Log.Warning(
                 "The primary of {Origin} is now {Node}. Run 'backup restore {Origin}' to move the data back",
                 _options.Origin, ownership.Primary.Node, _options.Origin);
         Refuse(
@@ -416,7 +413,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     {
         if (failed.Primary is { } ownership && ownership.Primary.Node != _options.Node)
         {
-            _log.Info("The data of {Origin} is not served here: {Reason}", _options.Origin, failed.Reason);
+            Log.Info("The data of {Origin} is not served here: {Reason}", _options.Origin, failed.Reason);
             StepDown(ownership);
             return;
         }
@@ -428,7 +425,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             return;
         }
 
-        _log.Error("The data of {Origin} is not served: {Reason}", _options.Origin, reason);
+        Log.Error("The data of {Origin} is not served: {Reason}", _options.Origin, reason);
         Refuse(
             DataRefusal.NotReady($"the data of {_options.Origin} is not served: {reason}"),
             new OriginView(_options.Origin, OriginState.Broken) { Why = reason, Wanted = _options.Rules.Replicas },
@@ -461,7 +458,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             return;
         }
 
-        _log.Error("The store in {Directory} is damaged and will be restored from a replica if there is one: {Reason}", _options.Disk.Directory, reason);
+        Log.Error("The store in {Directory} is damaged and will be restored from a replica if there is one: {Reason}", _options.Disk.Directory, reason);
         EndWatches();
         _primary!.End(PrimaryWriter.NotWritten);
         _primary = null;
@@ -474,7 +471,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     {
         var reopens = _options.Disk.TryReopen(reason);
         if (!reopens)
-            _log.Error("The store in {Directory} is broken, so this server is stopping: {Reason}", _options.Disk.Directory, reason);
+            Log.Error("The store in {Directory} is broken, so this server is stopping: {Reason}", _options.Disk.Directory, reason);
         var refusal = DataRefusal.Unavailable($"the store of this server is broken: {reason}");
         _primary?.End(refusal);
         _primary = null;

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Replication.Disk;
@@ -20,7 +20,7 @@ namespace ClusterActors.Replication;
 /// from the primary.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes of them.")]
-internal sealed class ReplicaActor : UntypedActor, IWithTimers
+internal sealed class ReplicaActor : PartActor
 {
     /// <summary>Syncs the log. It queues after the appends already in the mailbox, so that one sync covers them all.</summary>
     private sealed record SyncNow : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -40,7 +40,6 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     // Records that stay in memory for longer survive a garbage collection, and lengthen its pause.
     private static readonly TimeSpan ApplyInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly NodeMetrics _metrics = NodeMetrics.Of(Context.System);
     private readonly ReplicaOptions _options;
     private readonly SnapshotReceiver _snapshot;
@@ -72,14 +71,12 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     {
         _options = options;
         _snapshot = new SnapshotReceiver(options.Disk);
-        _space = new ReplicaSpace(options, _log);
+        _space = new ReplicaSpace(options, Log);
         _silence = new SilentReplica(options, Self);
         var self = Self;
         _offloaded = new Offloaded<Action>(options.Disk, () => self.Tell(new Resume(), ActorRefs.NoSender));
         _synced = () => self.Tell(Synced.Instance, ActorRefs.NoSender);
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     private TimeSpan Now => _options.Clock.GetElapsedTime(0);
 
@@ -164,7 +161,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         StoreDisk? disk;
         try
         {
-            disk = _options.Disk.Open(_log);
+            disk = _options.Disk.Open(Log);
         }
         catch (StoreBrokenException broken)
         {
@@ -189,7 +186,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private void SetAside(string reason)
     {
         _metrics.CountRepair(StoreRepair.Damaged);
-        _log.Error(
+        Log.Error(
             "The replica of {Origin} is unusable. It was moved to {Aside} and is being rebuilt from the primary: {Reason}",
             _options.Origin, _options.Disk.SetAside(), reason);
     }
@@ -199,7 +196,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (aside is null)
             return;
         _metrics.CountRepair(StoreRepair.Diverged);
-        _log.Error(
+        Log.Error(
             "The replica of {Origin} had records that its primary lacks. They were moved to {Aside}. "
                 + "They were never acknowledged, unless a disk is older than it was or a takeover was forced",
             _options.Origin, aside);
@@ -298,7 +295,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 HandleSnapshot(received.Link, part);
                 break;
             case BackupMessage.Release release when IsNewest(received.Link) && ReplicaRules.IsReleased(_state, release.Term.ToLog(), release.Store):
-                _log.Info("Deleting the replica of {Origin}, which is no longer needed", _options.Origin);
+                Log.Info("Deleting the replica of {Origin}, which is no longer needed", _options.Origin);
                 Context.Parent.Tell(new ReplicaEvents.Released(_options.Origin));
                 break;
             case BackupMessage.Fence fence:
@@ -476,7 +473,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         Use(incoming.Complete(_disk.File));
         _state = ReplicaRules.Share(
             _state with { Promised = term, LeaseUntil = before.LeaseUntil, IsConfirmed = before.IsConfirmed }, point.Sequence, point.Sequence);
-        _log.Info("The replica of {Origin} has loaded a snapshot through {Point}", _options.Origin, point);
+        Log.Info("The replica of {Origin} has loaded a snapshot through {Point}", _options.Origin, point);
     }
 
     private void HandleFence(IActorRef link, BackupMessage.Fence fence)
@@ -528,7 +525,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _disk.BeginToApply(_state.Committed);
         _space.Measure();
         if (_space.IsFull)
-            _disk.ReclaimSpace(_options.FreeBytes, _options.ReserveBytes, _log);
+            _disk.ReclaimSpace(_options.FreeBytes, _options.ReserveBytes, Log);
         _disk.DropBefore(_storeReader.NeededFrom, _options.FreeBytes(_options.Disk.Directory));
     }
 }

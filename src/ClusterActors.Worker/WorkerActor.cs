@@ -5,6 +5,7 @@ using Akka.Event;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
@@ -16,7 +17,7 @@ using ClusterActors.Worker.Threads;
 namespace ClusterActors.Worker;
 
 /// <summary>Owns a worker's client ports and worker threads, changes them at run time, and reports their status.</summary>
-internal sealed class WorkerActor : UntypedActor, IWithTimers
+internal sealed class WorkerActor : PartActor
 {
     private sealed record PortTerminated(IActorRef Acceptor) : INoSerializationVerificationNeeded;
 
@@ -32,7 +33,6 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     // How long the reply to a removal waits for the threads to exit. They get no new work in the meantime.
     private static readonly TimeSpan FinishTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly WorkerOptions _options;
     private readonly Startup _startup;
     private readonly WorkerThreadPool _threads;
@@ -59,8 +59,6 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
         _startup = startup;
         _threads = new WorkerThreadPool(threads, options.ThreadsWithdrawn);
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(WorkerOptions options, WorkerThreads threads, Startup startup) =>
         Akka.Actor.Props.Create(() => new WorkerActor(options, threads, startup));
@@ -322,7 +320,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
             return;
         }
 
-        _log.Error("A client port could not be opened: {Reason}", failed.Reason);
+        Log.Error("A client port could not be opened: {Reason}", failed.Reason);
         _startup.Failed(failed.Reason);
         Started(acceptor);
     }

@@ -2,8 +2,8 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
-using ClusterActors.Core.Logs;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
@@ -21,7 +21,7 @@ namespace ClusterActors.Actors.Hosting;
 /// Flushing for what they sent and stored. EndingStreams then closes the links to other workers, and EndingThreads ends the worker
 /// threads. Each state is left when its step is done or has taken too long.
 /// </summary>
-internal sealed class LeaveActor : UntypedActor, IWithTimers
+internal sealed class LeaveActor : PartActor
 {
     private sealed record Emptied : INoSerializationVerificationNeeded;
 
@@ -50,7 +50,6 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
     private static readonly FramedActor.CloseRequest ShutdownCloseRequest = new(
         CloseCode.GoingAway, "this server is leaving", CloseTimeout, KeepsStreamsOpen: true);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly HashSet<string> _unflushed = [];
     private readonly TimeSpan _deadline;
     private readonly IActorRef _io;
@@ -70,8 +69,6 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
         _loops = loops;
         _done = done;
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
@@ -158,7 +155,7 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
                 Flush(_worker!);
                 break;
             case StepTookTooLong:
-                _log.Warning(
+                Log.Warning(
                     "The handler's last calls for {Count} clients did not complete in time and are cut off by the shutdown", _worker!.Calls.Unfinished);
                 Flush(_worker);
                 break;
@@ -177,7 +174,7 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
                     EndStreams();
                 break;
             case StepTookTooLong:
-                _log.Warning("The handler's last {What} were not confirmed in time and may be lost in the shutdown", string.Join(" and ", _unflushed));
+                Log.Warning("The handler's last {What} were not confirmed in time and may be lost in the shutdown", string.Join(" and ", _unflushed));
                 EndStreams();
                 break;
             default:

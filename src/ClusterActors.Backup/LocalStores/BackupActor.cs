@@ -5,7 +5,6 @@ using ClusterActors.Actors;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core;
-using ClusterActors.Core.Logs;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Backup;
@@ -22,7 +21,7 @@ namespace ClusterActors.Backup.LocalStores;
 /// acknowledged writes are no longer guaranteed. It stashes messages until its event loop is ready, then becomes
 /// <see cref="Running"/>.
 /// </summary>
-internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedStash
+internal sealed class BackupActor : PartActor, IWithUnboundedStash
 {
     private sealed record PrimaryEnded(string Origin) : INoSerializationVerificationNeeded;
 
@@ -51,7 +50,6 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     private static readonly TimeSpan PeerRefreshInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CustodyInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly StoreOptions _options;
     private readonly BackupPeersFile _file;
     private readonly Dictionary<string, HeldStore> _stores = [];
@@ -66,8 +64,6 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         _file = new BackupPeersFile(options.Directory);
         _custody = new CustodyStores(options.Directory);
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     public IStash Stash { get; set; } = null!;
 
@@ -161,7 +157,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                     Timers.Cancel(nameof(PublishCustody));
                 break;
             case AdoptionDue due when _custody.Contains(due.Origin):
-                _log.Warning("The worker of {Origin} has been gone for {Time}. Serving its data (backup.adoptAfter)", due.Origin, _options.AdoptAfter);
+                Log.Warning("The worker of {Origin} has been gone for {Time}. Serving its data (backup.adoptAfter)", due.Origin, _options.AdoptAfter);
                 _ = Execute(new ServerCommand.Backup(BackupOrder.Adopt, due.Origin, Force: false));
                 break;
             case FeedEnded ended when Held(ended.Origin).Feed is { } feed && feed.Link.Equals(ended.Link):
@@ -177,7 +173,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 Forget(ended.Origin);
                 break;
             case PrimaryEnded ended when ended.Origin == _options.Node:
-                _log.Error("The local store has failed. The server is stopping");
+                Log.Error("The local store has failed. The server is stopping");
                 _options.Startup.StoreBroken(Failed);
                 CoordinatedShutdown.Get(Context.System).Run(new StoreBrokenReason(Failed));
                 break;
@@ -328,7 +324,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         EndSeeding(origin);
         if (ending is null)
         {
-            _log.Error("The store of {Origin} has failed and is not served. Run 'backup adopt {Origin} --by NODE' to open it again", origin, origin);
+            Log.Error("The store of {Origin} has failed and is not served. Run 'backup adopt {Origin} --by NODE' to open it again", origin, origin);
             _options.Origins.Publish(new OriginView(origin, OriginState.Broken)
             {
                 Why = $"the store has failed; see the log of {_options.Node}",
@@ -346,7 +342,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
 
     private void DeleteRetired(string origin)
     {
-        _log.Warning("Deleting the data of {Origin}, which was retired", origin);
+        Log.Warning("Deleting the data of {Origin}, which was retired", origin);
         DirectoryMove.Remove(Path.Combine(_options.Directory, AdoptedPath(origin)));
         _options.Origins.Remove(origin);
         _custody.Remove(origin);
@@ -477,7 +473,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 break;
             case BackupOrder.Keep:
                 _custody.Add(origin);
-                _log.Warning("Taking the data of {Origin} into custody: this worker replicates it, but serves no clients", origin);
+                Log.Warning("Taking the data of {Origin} into custody: this worker replicates it, but serves no clients", origin);
                 Adopt(origin, new PrimaryCommands.TakeOver(IsForced: false));
                 break;
             case BackupOrder.Discard when primary is null:
@@ -509,7 +505,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     {
         if (!_known.IsSettled || Held(lost.Origin).Primary is not null || _known.Live.Any(peer => peer.Node == lost.PrimaryNode))
             return;
-        _log.Warning(
+        Log.Warning(
             "{Owner} has been unreachable for {Time}. Adopting the data of {Origin} (backup.adoptAfter)", lost.PrimaryNode, _options.AdoptAfter, lost.Origin);
         _custody.Remove(lost.Origin);
         Adopt(lost.Origin, new PrimaryCommands.TakeOver(IsForced: false));
@@ -531,7 +527,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _log.Warning("Cannot save the addresses of the other workers for the next start: {Reason}", failure.Message);
+            Log.Warning("Cannot save the addresses of the other workers for the next start: {Reason}", failure.Message);
         }
     }
 

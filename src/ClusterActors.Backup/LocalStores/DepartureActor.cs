@@ -2,8 +2,8 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
-using ClusterActors.Core.Logs;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
@@ -15,7 +15,7 @@ namespace ClusterActors.Backup.LocalStores;
 /// worker stops, it becomes HandingOver, and delays the shutdown until no local store depends on this worker alone, until
 /// waiting is pointless, or until the time is up.
 /// </summary>
-internal sealed class DepartureActor : UntypedActor, IWithTimers
+internal sealed class DepartureActor : PartActor
 {
     private sealed record Ask : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -26,7 +26,6 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
     // Enough to bridge a change of leader, without delaying every worker of a fleet whose managers have stopped.
     private const int MaxFailuresAtFirst = 4;
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Departure _departure = Departure.Of(Context.System);
     private readonly DepartureOptions _options;
     private readonly MarkerFile _marker;
@@ -40,8 +39,6 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
         _marker = new MarkerFile(Path.Combine(options.Directory, "decommissioned"));
     }
 
-    public ITimerScheduler Timers { get; set; } = null!;
-
     public static Props Props(DepartureOptions options) => Akka.Actor.Props.Create(() => new DepartureActor(options));
 
     protected override void PreStart()
@@ -49,7 +46,7 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
         _departure.IsDecommissioned = _marker.IsSet;
         if (!_marker.IsSet)
             return;
-        _log.Warning("This worker is decommissioned, so it accepts no clients and no data. Run 'decommission {Node} --undo' to use it again", _options.Node);
+        Log.Warning("This worker is decommissioned, so it accepts no clients and no data. Run 'decommission {Node} --undo' to use it again", _options.Node);
         Evacuate(true);
     }
 
@@ -115,7 +112,7 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
         if (last.Stores.Count == 0)
         {
             if (hasWaited)
-                _log.Info("All local stores on this worker are now safe on other workers");
+                Log.Info("All local stores on this worker are now safe on other workers");
             Finish();
         }
         else if (!last.CanHandOver)
@@ -126,7 +123,7 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
         else
         {
             if (!hasWaited)
-                _log.Info("This worker has the last complete copy of {Origins}, so it stops when another worker has one", string.Join(", ", last.Stores));
+                Log.Info("This worker has the last complete copy of {Origins}, so it stops when another worker has one", string.Join(", ", last.Stores));
             _options.Backup!.Tell(new BackupCommands.PrepareToStop(last.Leaving));
             Timers.StartSingleTimer(nameof(Ask), new Ask(), AskInterval);
         }
@@ -136,15 +133,15 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
     {
         const string line = "This worker stops with the last complete copy of {Origins}. Keep {Directory}: {Reason}";
         if (level == LogLevel.ErrorLevel)
-            _log.Error(line, string.Join(", ", _last!.Stores), _options.Directory, reason);
+            Log.Error(line, string.Join(", ", _last!.Stores), _options.Directory, reason);
         else
-            _log.Warning(line, string.Join(", ", _last!.Stores), _options.Directory, reason);
+            Log.Warning(line, string.Join(", ", _last!.Stores), _options.Directory, reason);
         Finish();
     }
 
     private void FinishWithoutLeader(string? reason)
     {
-        _log.Warning(
+        Log.Warning(
             "This worker may have the last copy of a local store, so keep {Directory}. The leader cannot confirm other copies: {Reason}",
             _options.Directory,
             reason);

@@ -3,7 +3,7 @@ using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Manager;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.FleetStore.Placement;
 using ClusterActors.FleetStore.Routing;
 using ClusterActors.Manager;
@@ -22,7 +22,7 @@ namespace ClusterActors.FleetStore.Inventory;
 /// metrics, and orders the moves that <see cref="CustodyRules"/> decide. It has one behavior. Its durable state is in the
 /// registers, so a new leader continues where the last one stopped.
 /// </summary>
-internal sealed class InventoryActor : UntypedActor, IWithTimers
+internal sealed class InventoryActor : PartActor
 {
     private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -37,7 +37,6 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly ManagerStatistics _manager = ManagerStatistics.Of(Context.System);
     private readonly InventoryOptions _options;
     private readonly Dictionary<string, PendingChange> _changes = [];
@@ -47,8 +46,6 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
     private long _lastSeq;
 
     public InventoryActor(InventoryOptions options) => _options = options;
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     private LeadershipGate Gate => _options.Gate;
 
@@ -164,9 +161,9 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
     private void Complete(PendingChange change, Reply reply)
     {
         if (reply.IsDone && change.Audit is { } audit)
-            _log.Info("audit: {Command}", audit);
+            Log.Info("audit: {Command}", audit);
         else if (!reply.IsDone && change.ReplyTo.IsNobody())
-            _log.Debug("Cannot record which worker serves a store: {Reason}", reply.Msg);
+            Log.Debug("Cannot record which worker serves a store: {Reason}", reply.Msg);
         change.ReplyTo.Tell(new LeadershipQueries.Answer(reply switch
         {
             { IsDone: true } => Reply.Done(),

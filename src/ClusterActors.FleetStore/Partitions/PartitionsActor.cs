@@ -6,6 +6,7 @@ using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Core.Worker;
@@ -25,7 +26,7 @@ namespace ClusterActors.FleetStore.Partitions;
 /// says. A standalone server is the primary of all partitions from their first use. It blocks on the disk, so it has its own
 /// thread.
 /// </summary>
-internal sealed class PartitionsActor : UntypedActor, IWithTimers
+internal sealed class PartitionsActor : PartActor
 {
     private sealed record Report : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -33,7 +34,6 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
 
     private static readonly TimeSpan ExpeditedInterval = TimeSpan.FromMilliseconds(50);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LogThrottle _throttle = LogThrottle.Of(Context.System);
     private readonly PartitionsOptions _options;
     private readonly PartitionFiles _files;
@@ -72,10 +72,8 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
     {
         _options = options;
         _files = new PartitionFiles(Path.Combine(options.Stores.Directory, "fleet"));
-        _engine = new PartitionEngine(options, _files, Context, _log);
+        _engine = new PartitionEngine(options, _files, Context, Log);
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     private TimeSpan Now => _options.Stores.Clock.GetElapsedTime(0);
 
@@ -213,7 +211,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
                 $"{_files.Directory} is a part of a fleet's store, so a standalone server cannot serve it. "
                     + "Set clustersSwitch = on, or move the directory away");
         if (_files.IsInEngineFormat && !_engine.Exists && !_placed.IsRefused)
-            _log.Error("{Directory} has no directory 'engine', so the fleet store starts empty. To undo that, stop and put it back", _files.Directory);
+            Log.Error("{Directory} has no directory 'engine', so the fleet store starts empty. To undo that, stop and put it back", _files.Directory);
         var store = _saved?.Store ?? StoreIdentity.New(_options.Count);
         var row = new PartitionRow { Primary = _options.Stores.Node, Holders = [_options.Stores.Node] };
         Apply(new PlacementTable { Store = store, Rows = [.. Enumerable.Repeat(row, store.Partitions)] }, null);
@@ -255,7 +253,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         if (_placed.IsRefused || problem == _placed.Problem)
             return problem is null;
         if (problem is not null)
-            _log.Info("The fleet store waits, because {Reason}", problem);
+            Log.Info("The fleet store waits, because {Reason}", problem);
         _options.SetReadiness(problem);
         Publish(_placed with { Problem = problem });
         return problem is null;
@@ -325,7 +323,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         var wasFull = _isFull;
         _isFull = free < _options.Stores.ReserveBytes;
         if (_isFull && !wasFull)
-            _log.Error(
+            Log.Error(
                 "The disk of {Directory} is full: {Free} bytes are free and {Needed} are needed (store.reserve); its partitions move to workers with space",
                 _files.Directory, free, _options.Stores.ReserveBytes);
     }
@@ -417,7 +415,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         _engine.Close();
         _files.Settle();
         NodeMetrics.Of(Context.System).CountRepair(_saved is null ? StoreRepair.Damaged : StoreRepair.Diverged);
-        _log.Error("{Directory} was moved to {Aside}, because {Reason}", _files.Directory, DirectoryMove.SetAside(_files.Directory), reason);
+        Log.Error("{Directory} was moved to {Aside}, because {Reason}", _files.Directory, DirectoryMove.SetAside(_files.Directory), reason);
         (_slots, _saved, _refused) = ([], _files.Load(), null);
         _registers.Clear();
         return true;
@@ -442,7 +440,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         _options.Partitions.Table = table;
         if (_placed.IsRefused)
         {
-            _log.Info("This server can use the fleet store again");
+            Log.Info("This server can use the fleet store again");
             _options.SetReadiness(null);
         }
 
@@ -450,7 +448,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         if (isFirst)
         {
             engine ??= _engine.Start(table);
-            _slots = [.. Enumerable.Range(0, table.Rows.Length).Select(number => new PartitionSlot(number, _options, engine, Context, _log))];
+            _slots = [.. Enumerable.Range(0, table.Rows.Length).Select(number => new PartitionSlot(number, _options, engine, Context, Log))];
             foreach (var slot in _slots)
                 slot.Open();
         }
@@ -500,7 +498,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
     }
 
     private void LogUnsaved(string reason) =>
-        _throttle.Log(_log, LogLevel.WarningLevel, "placement", "Cannot save the placement table for the next start: {Reason}", reason);
+        _throttle.Log(Log, LogLevel.WarningLevel, "placement", "Cannot save the placement table for the next start: {Reason}", reason);
 
     private void TryFiles(Action action)
     {
@@ -516,9 +514,9 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
 
             // Each attempt on a full disk fails at another file.
             if (failure is IOException && _placed.IsRefused)
-                _throttle.Log(_log, LogLevel.ErrorLevel, "fleet store files", Template, failure.Message);
+                _throttle.Log(Log, LogLevel.ErrorLevel, "fleet store files", Template, failure.Message);
             else if (problem != _placed.Problem)
-                _log.Error(Template, failure.Message);
+                Log.Error(Template, failure.Message);
             Publish(new PartitionEvents.Placed(Table, problem, IsRefused: true));
             _options.SetReadiness(_options.Partitions.IsUsed ? _placed.Problem : null);
             if (Timers.IsTimerActive(nameof(Reopen)))
@@ -555,7 +553,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
             return;
         }
 
-        _handOver = new PartitionHandOver(_options, done, Now, _log);
+        _handOver = new PartitionHandOver(_options, done, Now, Log);
         ExpediteReport();
     }
 

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Leadership.Registers;
@@ -18,7 +18,7 @@ namespace ClusterActors.FleetStore.Placement;
 /// table, creates the fleet store on first use, and publishes the status. It has one behavior, and forgets everything when the
 /// epoch ends.
 /// </summary>
-internal sealed class PlannerActor : UntypedActor, IWithTimers
+internal sealed class PlannerActor : PartActor
 {
     private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -46,7 +46,6 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
         public string? Fault { get; init; }
     }
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly PlannerRules _rules;
     private readonly LeadershipGate _gate;
     private readonly IActorRef _authority;
@@ -64,8 +63,6 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
 
     public PlannerActor(PlannerRules rules, LeadershipGate gate, IActorRef authority, PlacementBoard board) =>
         (_rules, _gate, _authority, _board) = (rules, gate, authority, board);
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(PlannerRules rules, LeadershipGate gate, IActorRef authority, PlacementBoard board) =>
         Akka.Actor.Props.Create(() => new PlannerActor(rules, gate, authority, board));
@@ -148,7 +145,7 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
         {
             _term = term with { Fault = $"this version cannot read a register of the fleet store: {error.Message}" };
             if (term.Fault is null)
-                _log.Error("Partitions are not placed: {Reason}", _term.Fault);
+                Log.Error("Partitions are not placed: {Reason}", _term.Fault);
             return;
         }
 
@@ -216,7 +213,7 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
         before ??= stored is null ? FleetRoster.Small : PlacementJson.ReadRoster(stored);
         var roster = before.Next(facts);
         if (roster.IsLarge() != before.IsLarge())
-            _log.Info("The fleet store is now planned for {Workers} workers", roster.IsLarge() ? "three or more" : "one or two");
+            Log.Info("The fleet store is now planned for {Workers} workers", roster.IsLarge() ? "three or more" : "one or two");
         if ((stored is not null || roster.IsLarge()) && PlacementJson.Write(roster) is var value && value != stored)
             Write(FleetRoster.Name, value);
         return roster;
@@ -231,12 +228,12 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
         var reports = facts.Workers.Values.Select(worker => worker.Report).Where(report => facts.IsLive(report.Node)).ToArray();
         if (Array.Find(reports, report => report.Store is not null) is { } owner)
         {
-            _log.Warning("The voters know no fleet store, but {Node} has one. The fleet continues with that store", owner.Node);
+            Log.Warning("The voters know no fleet store, but {Node} has one. The fleet continues with that store", owner.Node);
             Write(StoreRegister.Name, PlacementJson.Write(new StoreRegister(owner.Store!, IsRecovered: true)));
         }
         else if (Array.Find(reports, report => report.Wants > 0) is { } caller)
         {
-            _log.Info("Creating the fleet store with {Count} partitions, for its first use at {Node}", caller.Wants, caller.Node);
+            Log.Info("Creating the fleet store with {Count} partitions, for its first use at {Node}", caller.Wants, caller.Node);
             _created = (StoreIdentity.New(caller.Wants), facts.Now);
             Write(StoreRegister.Name, PlacementJson.Write(new StoreRegister(_created.Value.Store, IsRecovered: false)));
         }
@@ -255,7 +252,7 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
             && group.Count(report => report.Named is { Length: > 0 }) >= Math.Max(1, reports[store].Count()));
         if (older is null || !Write(StoreRegister.Name, PlacementJson.Write(new StoreRegister(older.Key!, IsRecovered: true) { Replaces = store.Id })))
             return;
-        _log.Error(
+        Log.Error(
             "The voters had lost the fleet store that {Nodes} have, and a new one was created {Seconds} s ago. "
                 + "The fleet returns to the older store. The writes to the new one are set aside",
             string.Join(", ", older.Select(report => report.Node)), (long)(facts.Now - created.At).TotalSeconds);
@@ -271,7 +268,7 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
                 || value.Active == facts.Registers[partition].Active)
                 continue;
             NodeMetrics.Of(Context.System).CountRepair(StoreRepair.Register);
-            _log.Warning("The voters have lost the newest register of {Origin}. It is restored from the workers", FleetPartitions.NameOf(partition));
+            Log.Warning("The voters have lost the newest register of {Origin}. It is restored from the workers", FleetPartitions.NameOf(partition));
         }
     }
 
@@ -291,13 +288,13 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
         {
             var (name, earlier) = (FleetPartitions.NameOf(status.Number), before.Statuses.ElementAtOrDefault(status.Number));
             if (status.Move is { } move && move != earlier?.Move && status.Primary is not null)
-                _log.Info("Partition {Origin}: {Move}", name, move);
+                Log.Info("Partition {Origin}: {Move}", name, move);
         }
 
         foreach (var status in problems.Due)
         {
             var line = status.State == OriginState.Degraded ? "Partition {Origin} lacks a replica: {Reason}" : "Partition {Origin} is not served: {Reason}";
-            _log.Warning(line, FleetPartitions.NameOf(status.Number), status.Why);
+            Log.Warning(line, FleetPartitions.NameOf(status.Number), status.Why);
         }
     }
 

@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Core;
 using ClusterActors.Core.Logs;
 using ClusterActors.FleetStore.Partitions;
 using ClusterActors.FleetStore.Placement;
@@ -19,7 +20,7 @@ namespace ClusterActors.FleetStore.Routing;
 /// one behavior. Calls that arrive before the node has started wait for the first table like any others.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes of it.")]
-internal sealed class StoreRouterActor : UntypedActor, IWithTimers
+internal sealed class StoreRouterActor : PartActor
 {
     private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -42,7 +43,6 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
     // After a planned move, the old primary still answers its last writes. After a failover, it has long been silent.
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(3);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly StoreRouter _router;
     private readonly WatchRegistry _watches;
     private readonly Dictionary<string, StorePeer> _peers = [];
@@ -67,8 +67,6 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         _watches = new WatchRegistry(router, Route, Notify);
         _peers[router.Partitions.Node] = new StorePeer(router.Partitions.Node, _local);
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(StoreRouter router) => Akka.Actor.Props.Create(() => new StoreRouterActor(router)).WithDispatcher(StoreLoopDispatcher.Name);
 
@@ -262,7 +260,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
             return;
         call.Deadline = extended;
         LogThrottle.Of(Context.System).Log(
-            _log,
+            Log,
             LogLevel.InfoLevel,
             "store start",
             "The start of the application waits for the fleet store: {Reason}",
@@ -280,7 +278,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
 
     private void GiveUp(StoreCall call, StoreStatus status, string reason)
     {
-        LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, $"store {status}", "A call to the fleet store has failed: {Reason}", reason);
+        LogThrottle.Of(Context.System).Log(Log, LogLevel.WarningLevel, $"store {status}", "A call to the fleet store has failed: {Reason}", reason);
         _router.Fail(call, status, reason);
     }
 

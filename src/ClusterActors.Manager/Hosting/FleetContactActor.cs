@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
 
@@ -11,7 +11,7 @@ namespace ClusterActors.Manager.Hosting;
 /// Keeps <see cref="Readiness.FleetProblem"/> and the impairments of a fleet on a database current, as <see cref="FleetContact"/>
 /// decides. It has one behavior, no children, and at most one question in flight.
 /// </summary>
-internal sealed class FleetContactActor : UntypedActor, IWithTimers
+internal sealed class FleetContactActor : PartActor
 {
     private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -20,7 +20,6 @@ internal sealed class FleetContactActor : UntypedActor, IWithTimers
     private static readonly TimeSpan StartInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Readiness _readiness = Readiness.Of(Context.System);
     private readonly LeadershipGate _gate;
     private readonly IActorRef _gateway;
@@ -29,8 +28,6 @@ internal sealed class FleetContactActor : UntypedActor, IWithTimers
 
     public FleetContactActor(bool isWorker, LeadershipGate gate, IActorRef gateway) =>
         (_contact, _gate, _gateway) = (new FleetContact(isWorker), gate, gateway);
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(bool isWorker, LeadershipGate gate, IActorRef gateway) =>
         Akka.Actor.Props.Create(() => new FleetContactActor(isWorker, gate, gateway));
@@ -87,15 +84,15 @@ internal sealed class FleetContactActor : UntypedActor, IWithTimers
         if (!before.HasJoined || before.Problem == _contact.Problem || CoordinatedShutdown.Get(Context.System).ShutdownReason is not null)
             return;
         if (_contact.Problem is { } problem)
-            _log.Warning("/readyz fails: {Problem}", problem);
+            Log.Warning("/readyz fails: {Problem}", problem);
         else
-            _log.Info("This server is in contact with its fleet again");
+            Log.Info("This server is in contact with its fleet again");
     }
 
     private void Report(string part, Impairment? impairment)
     {
         if (impairment is { IsLocal: true } && _readiness.Impairments.GetValueOrDefault(part) is not { IsLocal: true })
-            _log.Warning("/readyz fails: {Problem}", impairment.Reason);
+            Log.Warning("/readyz fails: {Problem}", impairment.Reason);
         _readiness.Report(part, impairment);
     }
 }

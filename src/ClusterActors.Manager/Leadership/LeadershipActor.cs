@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using Akka.Event;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Core;
 using ClusterActors.Core.Logs;
 using ClusterActors.Manager.Leadership.Database;
 using ClusterActors.Manager.Leadership.Files;
@@ -15,7 +15,7 @@ namespace ClusterActors.Manager.Leadership;
 /// Runs this node's voter, candidate, leader and worker fence. It feeds messages, file results and time to
 /// <see cref="LeadershipDecisions"/> and executes the effects. It stashes messages until the cluster port is open.
 /// </summary>
-internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnboundedStash
+internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
 {
     private sealed record StatusDue : INoSerializationVerificationNeeded;
 
@@ -24,7 +24,6 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
     private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(1);
     private static readonly Reply NoVoters = Reply.Failed(FailureCode.BadRequest, "this fleet has no voters, because its leader holds a lease in PostgreSQL");
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LeadershipOptions _options;
     private readonly LeadershipRoutes _routes = new();
     private readonly LeadershipAnnouncements _announcements;
@@ -45,14 +44,12 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
     public LeadershipActor(LeadershipOptions options)
     {
         _options = options;
-        _announcements = new LeadershipAnnouncements(options, _routes, _log);
-        _notices = new LeadershipLog(_log, options.Node);
+        _announcements = new LeadershipAnnouncements(options, _routes, Log);
+        _notices = new LeadershipLog(Log, options.Node);
         _orders = new WorkerCommandTracker();
-        _commands = new AdmittedCommands(options.Commands, _log, LogThrottle.Of(Context.System), options.Node);
-        _requests = new OperatorRequests(_log, LogThrottle.Of(Context.System), Submit, _announcements.Prepare);
+        _commands = new AdmittedCommands(options.Commands, Log, LogThrottle.Of(Context.System), options.Node);
+        _requests = new OperatorRequests(Log, LogThrottle.Of(Context.System), Submit, _announcements.Prepare);
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     public IStash Stash { get; set; } = null!;
 
@@ -167,7 +164,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
 
     private void HandleOpen(LeadershipCommands.Open open)
     {
-        var step = LeadershipLoader.Start(_options, open, _log, Now);
+        var step = LeadershipLoader.Start(_options, open, Log, Now);
         _state = step.State;
         Publish();
         foreach (var effect in step.Effects)

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
@@ -12,7 +12,7 @@ namespace ClusterActors.Manager.Leadership;
 /// Adds or removes one voter for an operator (A14). It stores the next voter set in a register, passes it to its parent, and
 /// replies when the new voters have elected this leader again. It has no children and one behavior.
 /// </summary>
-internal sealed class VoterChangeActor(LeadershipGate gate) : UntypedActor, IWithTimers
+internal sealed class VoterChangeActor(LeadershipGate gate) : PartActor
 {
     private sealed record Tick : INoSerializationVerificationNeeded;
 
@@ -30,11 +30,8 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : UntypedActor, IWit
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private Change? _change;
     private VoterSet? _writing;
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(LeadershipGate gate) => Akka.Actor.Props.Create(() => new VoterChangeActor(gate));
 
@@ -80,7 +77,7 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : UntypedActor, IWit
             return;
         }
 
-        _log.Info(
+        Log.Info(
             "audit: {Change} the voter {Node} by {By} from {From}",
             request.Adds ? "add" : "remove", Wording.Name(request.Node), Wording.Name(request.By ?? "anonymous"), query.From);
         if (_change is not null)
@@ -138,7 +135,7 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : UntypedActor, IWit
 
     private void Answer(IActorRef asker, Reply reply)
     {
-        _log.Info("audit: a change of the voters is {Outcome}", reply.IsDone ? "done" : $"not done, {reply.Code}: {reply.Msg}");
+        Log.Info("audit: a change of the voters is {Outcome}", reply.IsDone ? "done" : $"not done, {reply.Code}: {reply.Msg}");
         asker.Tell(new LeadershipQueries.Answer(reply));
     }
 }

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Frames;
@@ -13,7 +13,7 @@ namespace ClusterActors.Manager.Links;
 /// Maintains the link to one manager and never gives up. States: Dialing (until the link opens or fails), Linked (until it
 /// closes), Waiting (until the pause is over) and Leaving (stops the actor once the link is closed).
 /// </summary>
-internal sealed class ManagerDialActor : UntypedActor, IWithTimers
+internal sealed class ManagerDialActor : PartActor
 {
     private sealed record Redial : INoSerializationVerificationNeeded;
 
@@ -22,7 +22,6 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
     // The servers of a fleet start and restart at different times.
     private static readonly TimeSpan ExpectedAbsence = TimeSpan.FromMinutes(1);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly HostAndPort _address;
     private readonly GatewayOptions _options;
     private readonly GatewaySettings _settings;
@@ -54,8 +53,6 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
         _backoff = new RedialBackoff(_settings.RedialMin, _settings.RedialMax);
         _awaySince = options.Time.GetTimestamp();
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     /// <remarks><paramref name="reports"/> is true if the peer is a manager that this server reports to.</remarks>
     public static Props Props(HostAndPort address, bool reports, GatewayOptions options, IActorRef? leadership) =>
@@ -191,7 +188,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
         _link = opened.Link;
         _linkedAt = _options.Time.GetTimestamp();
         _lastFailure = null;
-        _log.Log(
+        Log.Log(
             _isRepeating ? LogLevel.DebugLevel : LogLevel.InfoLevel,
             null,
             _reports && _settings.IsWorker ? "Reporting to the manager at {Manager}{Kind}" : "Linked to {Manager}{Kind}",
@@ -216,7 +213,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
         if (!_isRepeating)
         {
             var level = _hasLeft ? LogLevel.InfoLevel : LogLevel.WarningLevel;
-            _log.Log(level, null, "Lost the manager at {Manager}: {Reason}; dialing again until it answers", [_address, reason]);
+            Log.Log(level, null, "Lost the manager at {Manager}: {Reason}; dialing again until it answers", [_address, reason]);
             (_lossLogged, _lossLoggedAt) = (reason, _options.Time.GetTimestamp());
         }
 
@@ -233,9 +230,9 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
         // Log a repeating failure only once.
         var (reason, level) = (ended.Reason, _awaySince is null ? LogLevel.WarningLevel : LogLevel.InfoLevel);
         if (reason == _lastFailure)
-            _log.Debug("The manager at {Manager} still cannot be reached: {Reason}", _address, reason);
+            Log.Debug("The manager at {Manager} still cannot be reached: {Reason}", _address, reason);
         else
-            _log.Log(level, null, "Cannot reach the manager at {Manager}: {Reason}; dialing again until it answers", [_address, reason]);
+            Log.Log(level, null, "Cannot reach the manager at {Manager}: {Reason}; dialing again until it answers", [_address, reason]);
         _lastFailure = reason;
 
         (var pause, _backoff) = _backoff.Fail(_options.Random.NextDouble());

@@ -4,6 +4,7 @@ using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
+using ClusterActors.Core;
 using ClusterActors.Core.Logs;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
@@ -18,12 +19,11 @@ namespace ClusterActors.Manager.Links;
 /// worker, and this server's requests for the leader to this server itself.
 /// </summary>
 /// <remarks>After <see cref="LinkEvents.Leave"/> it stops as soon as the worker has replied to every command.</remarks>
-internal sealed class SelfLinkActor : UntypedActor, IWithTimers
+internal sealed class SelfLinkActor : PartActor
 {
     /// <summary>The next report may be forwarded now.</summary>
     private sealed record ReportDue : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly HostAndPort _address;
     private readonly string _name;
     private readonly RequestRoutes _routes;
@@ -51,8 +51,6 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
         _registers = new RegisterRequestHandler(_authority, _gate);
     }
 
-    public ITimerScheduler Timers { get; set; } = null!;
-
     /// <param name="address">The address at which this server would dial itself. Used in the log.</param>
     /// <param name="name">This server's name among the voters.</param>
     /// <param name="options">The gateway's options.</param>
@@ -65,7 +63,7 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        _log.Info("Reporting to the manager at {Manager}", _address);
+        Log.Info("Reporting to the manager at {Manager}", _address);
         _authority.Tell(new LeadershipEvents.SelfLinked(Self));
         Context.Parent.Tell(new GatewayEvents.ManagerLinked(_address));
     }
@@ -137,12 +135,12 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
         {
             _registers.IsSecond = taken.IsSecond;
             if (taken.Warning is { } warning)
-                _log.Warning("The manager at {Remote} reports: {Reason}", _address, Wording.Quote(warning, Wording.SentenceCharacters));
+                Log.Warning("The manager at {Remote} reports: {Reason}", _address, Wording.Quote(warning, Wording.SentenceCharacters));
         }
         else if (receipt is ManagerEvents.ReportRefused refused)
         {
             const string Line = "A report on link {Link} was refused: {Reason}";
-            LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, $"report {refused.Link} {refused.Code}", Line, refused.Link, refused.Reason);
+            LogThrottle.Of(Context.System).Log(Log, LogLevel.WarningLevel, $"report {refused.Link} {refused.Code}", Line, refused.Link, refused.Reason);
         }
 
         ForwardReport();

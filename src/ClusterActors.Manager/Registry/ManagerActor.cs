@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using Akka.Event;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Core;
@@ -22,7 +21,7 @@ namespace ClusterActors.Manager.Registry;
 /// actor and lose only that message. A restart empties the registry and forgets all leases. Allocation is then refused until the
 /// servers report again, within one report interval.
 /// </remarks>
-internal sealed class ManagerActor : UntypedActor, IWithTimers
+internal sealed class ManagerActor : PartActor
 {
     private sealed class Tick : INotInfluenceReceiveTimeout, INoSerializationVerificationNeeded
     {
@@ -46,7 +45,6 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
     private const string CommandKey = "command";
     private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(1);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LogThrottle _throttle = LogThrottle.Of(Context.System);
     private readonly ManagerStatistics _figures = ManagerStatistics.Of(Context.System);
     private readonly TimeProvider _time;
@@ -69,8 +67,6 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
     }
 
     /// <inheritdoc/>
-    public ITimerScheduler Timers { get; set; } = null!;
-
     private TimeSpan Now => _time.GetElapsedTime(_startedAt);
 
     /// <summary>Creates the props of a manager.</summary>
@@ -122,7 +118,7 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
                 break;
             case LeadershipEvents.LeaderChanged changed:
                 foreach (var notice in LeaderChangeRules.Of(_state, changed))
-                    ManagerLog.Write(_log, notice, _throttle);
+                    ManagerLog.Write(Log, notice, _throttle);
                 if (_gate.Newest?.State.HasLiveLeader(_gate.Now) == true)
                     Apply(SeenLeader.Observe(_state, _gate));
                 break;
@@ -182,7 +178,7 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
         if (_gate.Run != _state.Settings.Run)
             _state = _state with { Settings = _state.Settings with { Run = _gate.Run } };
         if (LeaderChangeRules.Of(_state, reported, _gate) is { } stranded)
-            ManagerLog.Write(_log, stranded, _throttle);
+            ManagerLog.Write(Log, stranded, _throttle);
         var (next, receipt) = ReportIntake.Take(_state, reported, Now);
         _router.Remember(reported.Server, link);
         Apply(next);
@@ -238,8 +234,8 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
         Apply(decision.State);
         _figures.Count(decision.Answer);
         Sender.Tell(decision.Answer is AllocationGranted granted ? granted with { Epoch = epoch } : decision.Answer);
-        if (_log.IsDebugEnabled)
-            ManagerLog.Write(_log, request, decision);
+        if (Log.IsDebugEnabled)
+            ManagerLog.Write(Log, request, decision);
     }
 
     private void Apply(ManagerState next)
@@ -247,7 +243,7 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
         _state = next.Notices.IsEmpty ? next : next.Remember(_time.GetUtcNow()).WithoutNotices();
         _figures.Publish(_state);
         foreach (var notice in next.Notices)
-            ManagerLog.Write(_log, notice, _throttle);
+            ManagerLog.Write(Log, notice, _throttle);
     }
 }
 

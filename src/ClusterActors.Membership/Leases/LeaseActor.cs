@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
 using Akka.Remote;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using Cluster = Akka.Cluster.Cluster;
 
 namespace ClusterActors.Membership.Leases;
@@ -16,7 +16,7 @@ namespace ClusterActors.Membership.Leases;
 /// It is silent while the cluster has no host of rooms or actors. Akka's split-brain resolver then downs members alone, as it
 /// also does when there is no leader. It has no children and one behavior.
 /// </remarks>
-internal sealed class LeaseActor : UntypedActor, IWithTimers
+internal sealed class LeaseActor : PartActor
 {
     private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -32,7 +32,6 @@ internal sealed class LeaseActor : UntypedActor, IWithTimers
     // A new fleet has no leader until most of its voters have started.
     private static readonly TimeSpan WarnAfter = TimeSpan.FromMinutes(1);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly Dictionary<string, Member> _members = [];
     private readonly MemberLease _lease;
@@ -54,8 +53,6 @@ internal sealed class LeaseActor : UntypedActor, IWithTimers
         _self = MemberRoles.KeyOf(_cluster.SelfUniqueAddress);
         _downing = new Downing(_self);
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     private bool IsHost => _cluster.SelfRoles.Contains(MemberRoles.Host);
 
@@ -176,7 +173,7 @@ internal sealed class LeaseActor : UntypedActor, IWithTimers
         foreach (var key in lost)
         {
             var member = _members[key];
-            _log.Warning(
+            Log.Warning(
                 "Removing member {Node} at {Remote} from the Akka.Cluster: its lease of {Seconds:0.#} s has run out",
                 AkkaClusterConfig.NodeOf(member.Roles), member.Address, leader.Lease.TotalSeconds);
             Forget(key);
@@ -240,7 +237,7 @@ internal sealed class LeaseActor : UntypedActor, IWithTimers
         if (_isHeld || !_lease.IsHeld)
             return;
         if (IsHost && (_hasLapsed || _warnAt is null))
-            _log.Info("This node has a lease and runs its rooms and actors");
+            Log.Info("This node has a lease and runs its rooms and actors");
         (_isHeld, _hasLapsed, _warnAt) = (true, false, null);
     }
 
@@ -252,12 +249,12 @@ internal sealed class LeaseActor : UntypedActor, IWithTimers
         if (_isHeld)
         {
             (_isHeld, _hasLapsed) = (false, true);
-            _log.Warning("This node could not renew its lease, so it may have been removed from the Akka.Cluster. Its rooms and actors are stopped");
+            Log.Warning("This node could not renew its lease, so it may have been removed from the Akka.Cluster. Its rooms and actors are stopped");
         }
         else if (_lease.Now >= _warnAt)
         {
             _warnAt = null;
-            _log.Warning(
+            Log.Warning(
                 "This node has no lease yet, so it runs no rooms or actors. "
                     + "The fleet needs a leader that runs version 0.7 or later with akkaMember = on, and whose akkaPort is reachable");
         }
@@ -265,7 +262,7 @@ internal sealed class LeaseActor : UntypedActor, IWithTimers
 
     private void DownSelf(string reason)
     {
-        _log.Warning("This node leaves the Akka.Cluster, because {Reason}", reason);
+        Log.Warning("This node leaves the Akka.Cluster, because {Reason}", reason);
         End();
         _cluster.Down(_cluster.SelfAddress);
     }

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Backup;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.Core.Worker;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Files;
@@ -13,7 +13,7 @@ namespace ClusterActors.Replication.Disk;
 /// Detects a stalled data disk and its recovery. It never touches the disk itself. It watches a probe, which finds a
 /// stall on an idle worker too, and the status that each primary publishes every second unless it is blocked.
 /// </summary>
-internal sealed class DiskWatchdogActor : UntypedActor, IWithTimers
+internal sealed class DiskWatchdogActor : PartActor
 {
     private sealed record Check : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -22,7 +22,6 @@ internal sealed class DiskWatchdogActor : UntypedActor, IWithTimers
     // No origin can have this name.
     private const string ProbeActivity = "";
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly DiskWatchdogOptions _options;
     private readonly List<IActorRef> _subscribers = [];
     private StallDetector _detector = new(ChecksPerTimeout);
@@ -32,8 +31,6 @@ internal sealed class DiskWatchdogActor : UntypedActor, IWithTimers
     private string? _probeError;
 
     public DiskWatchdogActor(DiskWatchdogOptions options) => _options = options;
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(DiskWatchdogOptions options) => Akka.Actor.Props.Create(() => new DiskWatchdogActor(options));
 
@@ -91,11 +88,11 @@ internal sealed class DiskWatchdogActor : UntypedActor, IWithTimers
         // Log last, because the log may be on the same disk.
         if (stall is null)
         {
-            _log.Info("The disk of {Directory} responds again", _options.Directory);
+            Log.Info("The disk of {Directory} responds again", _options.Directory);
         }
         else
         {
-            _log.Error(
+            Log.Error(
                 "The disk of {Directory} is stalled: an operation has not completed within {Seconds} s (store.stallTimeout). "
                 + "This worker cannot store data until the disk responds",
                 _options.Directory, seconds);
@@ -110,7 +107,7 @@ internal sealed class DiskWatchdogActor : UntypedActor, IWithTimers
 
         // An error is a response, not a stall. The stores handle a full or failing disk themselves.
         if (completed.Error is not null && _probeError is null)
-            _log.Warning("The test write to {Directory} failed: {Reason}", _options.Directory, completed.Error);
+            Log.Warning("The test write to {Directory} failed: {Reason}", _options.Directory, completed.Error);
         _probeError = completed.Error;
     }
 }

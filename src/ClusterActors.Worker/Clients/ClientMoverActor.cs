@@ -6,7 +6,7 @@ using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
@@ -18,7 +18,7 @@ namespace ClusterActors.Worker.Clients;
 /// Closes a worker's clients at a steady rate, so that they reconnect to other workers (PROTOCOL.md section 4.4, action 91). An
 /// order first collects the clients of each lane, and then becomes the current move. A new order replaces the current one.
 /// </summary>
-internal sealed class ClientMoverActor : UntypedActor, IWithTimers
+internal sealed class ClientMoverActor : PartActor
 {
     /// <summary>The worker is stopping: move all clients, and accept no further orders.</summary>
     /// <param name="Duration">The time over which to spread the closes.</param>
@@ -52,7 +52,6 @@ internal sealed class ClientMoverActor : UntypedActor, IWithTimers
     private static readonly FramedActor.CloseRequest Leaving =
         new(CloseCode.GoingAway, ReconnectHint.Append("this server is leaving", ReconnectWithin), TimeSpan.FromSeconds(3));
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly MoveProgress _progress = MoveProgress.Of(Context.System);
     private readonly LoopGroup _loops;
     private readonly Broadcaster _clients;
@@ -69,8 +68,6 @@ internal sealed class ClientMoverActor : UntypedActor, IWithTimers
         // Closed first, so that a client that comes and goes in between cannot make the count negative.
         _progress.CountMovableWith(() => (int)Math.Max(0, -clients.Total(ClientCount.MovableClosed) + clients.Total(ClientCount.MovableOpened)));
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
@@ -92,7 +89,7 @@ internal sealed class ClientMoverActor : UntypedActor, IWithTimers
                 _leave = leave;
                 Collect(new Order(
                     new ServerCommand.MoveClients(int.MaxValue, (int)leave.Duration.TotalMilliseconds, All: true),
-                    count => _log.Info("Closing {Count} clients over {Seconds:0.#} s before the shutdown", count, leave.Duration.TotalSeconds)));
+                    count => Log.Info("Closing {Count} clients over {Seconds:0.#} s before the shutdown", count, leave.Duration.TotalSeconds)));
                 break;
             case Collected collected when collected.Order == _order:
                 _order.Clients.AddRange(collected.Clients);

@@ -4,6 +4,7 @@ using Akka.Event;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Worker;
 using ClusterActors.Manager.Leadership;
@@ -17,13 +18,12 @@ namespace ClusterActors.Worker.Commands;
 /// Executes managers' commands one at a time, as the <see cref="WorkerCommandQueue"/> decides. It forwards each to the
 /// responsible actor, persists the change, replies, and notifies the reporter.
 /// </summary>
-internal sealed class CommandActor : UntypedActor, IWithTimers
+internal sealed class CommandActor : PartActor
 {
     private sealed record ExecutionTimedOut(long Run) : INoSerializationVerificationNeeded;
 
     private const string NoData = "this server has no store; set worker.handler to data or to a handler that uses data";
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LogThrottle _throttle = LogThrottle.Of(Context.System);
     private readonly IActorRef _worker;
     private readonly IActorRef _readerWriters;
@@ -71,8 +71,6 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
         _time = time;
         _start = time.GetTimestamp();
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     private TimeSpan Now => _time.GetElapsedTime(_start);
 
@@ -143,13 +141,13 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
                     Start(begin);
                     break;
                 case CommandEffect.Answer answer:
-                    CommandAudit.Answered(_log, _throttle, _queue.Settings.Node, answer);
+                    CommandAudit.Answered(Log, _throttle, _queue.Settings.Node, answer);
                     if (!answer.Repeated)
                         Report(answer.Call.Request, answer.Reply);
                     answer.Call.Link.Tell(new CommandEvents.Answered(answer.Reply, answer.Call.Request));
                     break;
                 case CommandEffect.Late late:
-                    CommandAudit.EndedLate(_log, _throttle, _queue.Settings.Node, late);
+                    CommandAudit.EndedLate(Log, _throttle, _queue.Settings.Node, late);
                     Report(late.Call.Request, late.Reply);
                     break;
             }
@@ -212,7 +210,7 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _log.Warning("A change was applied but not saved: {File} cannot be written: {Reason}", _file.FilePath, failure.Message);
+            Log.Warning("A change was applied but not saved: {File} cannot be written: {Reason}", _file.FilePath, failure.Message);
             return done with { Values = [.. done.Values, new Parameter("kept", "0")] };
         }
     }

@@ -3,6 +3,7 @@ using Akka.Event;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core;
 using ClusterActors.Core.Logs;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
@@ -15,11 +16,10 @@ namespace ClusterActors.Worker.Exchange;
 /// including those for groups, passes the duplicate check here. The handler runs on threads of its own, so that workers
 /// whose handlers wait for each other both get their answers.
 /// </summary>
-internal sealed class ExchangeActor : UntypedActor, IWithTimers
+internal sealed class ExchangeActor : PartActor
 {
     private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LogThrottle _throttle = LogThrottle.Of(Context.System);
     private readonly IncomingStreams _streams = new();
 
@@ -50,14 +50,12 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
             Queue = new QueueOptions(ExchangeQueue.Window, settings.ResendTimeout, settings.ResendMemory, () => new BroadcastGapNotice()),
             Now = () => Now,
             Counters = settings.Counters,
-            Log = _log,
+            Log = Log,
             Throttle = _throttle,
         };
         _roster = new WorkerRoster(options, new WorkerDiscovery(settings.Node, settings.Gateway, self));
         _links = new WorkerLinks(options, _roster, self);
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     private TimeSpan Now => _settings.Time.GetElapsedTime(_start);
 
@@ -207,7 +205,7 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
         }
 
         _settings.Counters.Add(DeliveryCount.Gaps);
-        _throttle.Log(_log, LogLevel.WarningLevel, $"broadcast gap {from}", "This worker has missed TellWorkers or SendToFleet messages from {Node}", from);
+        _throttle.Log(Log, LogLevel.WarningLevel, $"broadcast gap {from}", "This worker has missed TellWorkers or SendToFleet messages from {Node}", from);
         _inbox.Add(new MessageGap { From = from, Broadcasts = true });
     }
 }

@@ -6,6 +6,7 @@ using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core;
 using ClusterActors.Core.Logs;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
@@ -19,11 +20,10 @@ namespace ClusterActors.Worker.Groups;
 /// group messages to other workers. Every group operation passes through it, so local members get messages in the order
 /// of its mailbox, however slow other workers are.
 /// </summary>
-internal sealed class GroupsActor : UntypedActor, IWithTimers
+internal sealed class GroupsActor : PartActor
 {
     private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LogThrottle _throttle = LogThrottle.Of(Context.System);
     private readonly GroupsSettings _settings;
     private readonly long _start;
@@ -45,8 +45,6 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         _messageHistory = new MessageHistory(settings.HistoryLength, settings.KeptBytes, _interest);
     }
 
-    public ITimerScheduler Timers { get; set; } = null!;
-
     private TimeSpan Now => _settings.Time.GetElapsedTime(_start);
 
     public static Props Props(GroupsSettings settings) => Akka.Actor.Props.Create(() => new GroupsActor(settings));
@@ -62,7 +60,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
                 GroupFleet.BatchWindow, _settings.ResendTimeout, _settings.ResendMemory, () => new GroupGapNotice(new GroupSet(_settings.MaxBytes))),
             Now = () => Now,
             Counters = _settings.Counters,
-            Log = _log,
+            Log = Log,
             Throttle = _throttle,
         };
         var roster = new WorkerRoster(options, new WorkerDiscovery(_settings.Node, _settings.Gateway, Self));
@@ -467,7 +465,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
     {
         _settings.Counters.Add(DeliveryCount.Gaps);
         _throttle.Log(
-            _log,
+            Log,
             LogLevel.WarningLevel,
             $"group gap {from}",
             "This worker has missed messages from {Node} for {Count} groups, users or connections; their members {Consequence}",

@@ -3,7 +3,7 @@ using Akka.Event;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.Gateway;
 using ClusterActors.Manager;
 using ClusterActors.Manager.Leadership;
@@ -16,13 +16,12 @@ namespace ClusterActors.Actors.Metrics;
 /// Sends this worker's report to every manager: once per interval, and immediately after a manager connects or the worker
 /// changes. A report combines the status of the worker and the gateway with a machine sample.
 /// </summary>
-internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
+internal sealed class MetricsReporterActor : PartActor
 {
     private sealed record Tick : INoSerializationVerificationNeeded;
 
     private const string ProtocolVersion = "1";
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly MoveProgress _moves = MoveProgress.Of(Context.System);
     private readonly ProgramStatistics _program = ProgramStatistics.Of(Context.System);
     private readonly Readiness _readiness = Readiness.Of(Context.System);
@@ -58,8 +57,6 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
         _commands = commands;
     }
 
-    public ITimerScheduler Timers { get; set; } = null!;
-
     public static Props Props(
         ReporterSettings settings,
         IMachineSampler sampler,
@@ -73,9 +70,9 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        _log.Info("How the machine is measured: {Limits}", _sampler.Limits);
+        Log.Info("How the machine is measured: {Limits}", _sampler.Limits);
         if (_sampler.Missing is { } missing)
-            _log.Warning("Some figures cannot be measured here: {Missing}", missing);
+            Log.Warning("Some figures cannot be measured here: {Missing}", missing);
         _gateway.Tell(GatewayCommands.Subscribe.Instance);
         _commands.Tell(WorkerCommands.Subscribe.Instance);
         _readiness.LastResortChanged += ReportNow;

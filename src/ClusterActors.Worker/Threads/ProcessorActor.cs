@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 
 namespace ClusterActors.Worker.Threads;
 
@@ -8,19 +8,16 @@ namespace ClusterActors.Worker.Threads;
 /// Keeps the CPUs out of idle states while messages are frequent (<c>worker.processors = awake</c>). On a virtual machine,
 /// waking a CPU can take longer than handling a message, and with few clients each message causes several wake-ups.
 /// </summary>
-internal sealed class ProcessorActor : UntypedActor, IWithTimers
+internal sealed class ProcessorActor : PartActor
 {
     private sealed record Sample : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Func<long> _rounds;
     private readonly ProcessorLatency _latency;
     private LoopActivity _loopActivity;
     private IDisposable? _demand;
 
     public ProcessorActor(Func<long> rounds, ProcessorLatency latency) => (_rounds, _latency) = (rounds, latency);
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     /// <param name="rounds">Returns the total number of event loop rounds.</param>
     /// <param name="latency">Sets the CPU latency requirement.</param>
@@ -61,7 +58,7 @@ internal sealed class ProcessorActor : UntypedActor, IWithTimers
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _log.Warning("The processors cannot be kept awake (worker.processors): {Reason} This needs Linux and write access to that device", failure.Message);
+            Log.Warning("The processors cannot be kept awake (worker.processors): {Reason} This needs Linux and write access to that device", failure.Message);
             return false;
         }
     }

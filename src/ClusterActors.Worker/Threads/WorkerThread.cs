@@ -5,7 +5,6 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core;
-using ClusterActors.Core.Logs;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
 
@@ -126,7 +125,7 @@ internal abstract class ThreadWork : INoSerializationVerificationNeeded, IDeadLe
 /// Owns a worker thread, and stops when the thread exits. After <see cref="Finish"/> it waits for a limited time, and then
 /// abandons a thread whose handler does not return.
 /// </summary>
-internal sealed class WorkerThreadActor : UntypedActor, IWithTimers
+internal sealed class WorkerThreadActor : PartActor
 {
     /// <summary>Lets the thread finish its queue within a timeout, then stops.</summary>
     public sealed record Finish(TimeSpan Timeout) : INoSerializationVerificationNeeded;
@@ -135,12 +134,9 @@ internal sealed class WorkerThreadActor : UntypedActor, IWithTimers
 
     private sealed record FinishTimedOut : INoSerializationVerificationNeeded;
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly WorkerThread _thread;
 
     public WorkerThreadActor(WorkerThread thread) => _thread = thread;
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(WorkerThread thread) => Akka.Actor.Props.Create(() => new WorkerThreadActor(thread));
 
@@ -164,7 +160,7 @@ internal sealed class WorkerThreadActor : UntypedActor, IWithTimers
                 Context.Stop(Self);
                 break;
             case FinishTimedOut:
-                _log.Warning("Worker thread {Thread} is abandoned: its handler does not return", _thread.Number);
+                Log.Warning("Worker thread {Thread} is abandoned: its handler does not return", _thread.Number);
                 Context.Stop(Self);
                 break;
             default:

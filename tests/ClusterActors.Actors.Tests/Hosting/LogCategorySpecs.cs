@@ -11,7 +11,7 @@ public class LogCategorySpecs
     private static readonly string[] Categories =
     [
         .. Duties.SelectMany(duty => Assembly.Load($"ClusterActors.{duty}").GetTypes())
-            .Where(type => type.IsAssignableTo(typeof(ActorBase)))
+            .Where(type => !type.IsAbstract && type.IsAssignableTo(typeof(ActorBase)))
             .Select(type => LogCategories.Of(type) ?? type.FullName!),
     ];
 

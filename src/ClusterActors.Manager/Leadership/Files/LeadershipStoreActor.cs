@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Store.Files;
 
@@ -10,7 +10,7 @@ namespace ClusterActors.Manager.Leadership.Files;
 /// Writes a node's ballot and fence, one write at a time, and replies when the write is durable. It has its own thread so
 /// that disk I/O blocks no other actor.
 /// </summary>
-internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
+internal sealed class LeadershipStoreActor : PartActor
 {
     /// <summary>Rereads the file after a failed write.</summary>
     private sealed record RetryRead(StoreCommands.IStoreCommand Command, IActorRef Requester, int Attempts) : INoSerializationVerificationNeeded;
@@ -24,7 +24,6 @@ internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly BallotFile _ballot;
     private readonly FenceFile _fence;
 
@@ -33,8 +32,6 @@ internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
         _ballot = ballot;
         _fence = fence;
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(BallotFile ballot, FenceFile fence) =>
         Akka.Actor.Props.Create(() => new LeadershipStoreActor(ballot, fence)).WithDispatcher(Dispatcher);
@@ -74,7 +71,7 @@ internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
         catch (Exception failure)
         {
             // After any failure the sender still needs a reply, and that reply is the file's current content.
-            _log.Warning("{File} cannot be written: {Reason}", PathOf(command), failure.Message);
+            Log.Warning("{File} cannot be written: {Reason}", PathOf(command), failure.Message);
             Reread(new RetryRead(command, Sender, 0));
         }
     }
@@ -111,7 +108,7 @@ internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
         else
         {
             if (damaged is not null)
-                _log.Error("{File} cannot be used any more: {Reason}", PathOf(failed.Command), damaged.Reason);
+                Log.Error("{File} cannot be used any more: {Reason}", PathOf(failed.Command), damaged.Reason);
             failed.Requester.Tell(answer(null));
         }
     }

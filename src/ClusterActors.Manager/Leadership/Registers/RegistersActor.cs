@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Core.Logs;
+using ClusterActors.Core;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
 
@@ -10,13 +10,12 @@ namespace ClusterActors.Manager.Leadership.Registers;
 /// Serves registers by <see cref="RegisterRules"/> while this node is the leader, and forwards a leader's requests to the
 /// local replica. It has one behavior. The state of an epoch is discarded when the epoch ends.
 /// </summary>
-internal sealed class RegistersActor : UntypedActor, IWithTimers
+internal sealed class RegistersActor : PartActor
 {
     private sealed record Tick : INoSerializationVerificationNeeded;
 
     private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(250);
 
-    private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LeadershipOptions _options;
     private readonly Dictionary<long, (IActorRef Asker, string? Seq)> _requesters = [];
     private IActorRef _replica = ActorRefs.Nobody;
@@ -25,8 +24,6 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     private long _tickets;
 
     public RegistersActor(LeadershipOptions options) => _options = options;
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     private LeadershipGate Gate => _options.Gate;
 
@@ -148,15 +145,15 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
         var voters = _leader!.Voters;
         if (found.Whole > voters.Voters.Length - voters.Majority || (found.Count == 0 && found.WereWhole == 0))
         {
-            _log.Debug("{Count} registers at epoch {Epoch}", found.Count, _leader.Epoch);
+            Log.Debug("{Count} registers at epoch {Epoch}", found.Count, _leader.Epoch);
         }
         else if (found.Whole == 0 && found.WereWhole > 0)
         {
-            _log.Info("The voter set has changed. Merged {Count} registers at epoch {Epoch} from the voters' newest values", found.Count, _leader.Epoch);
+            Log.Info("The voter set has changed. Merged {Count} registers at epoch {Epoch} from the voters' newest values", found.Count, _leader.Epoch);
         }
         else
         {
-            _log.Error(
+            Log.Error(
                 "Only {Whole} of {Voters} voters still had all registers, but {Majority} are needed to rule out data loss. More disks were lost than "
                     + "the fleet tolerates. Recovered {Count} registers at epoch {Epoch} from the newest remaining values; the last changes may be lost.",
                 found.Whole, voters.Voters.Length, voters.Majority, found.Count, _leader.Epoch);
