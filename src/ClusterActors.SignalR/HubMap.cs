@@ -32,7 +32,7 @@ public sealed class HubMap
     public HubEndpoint MapHub<THub>(string path)
         where THub : Hub => MapHub<THub>(path, _ => { });
 
-    /// <inheritdoc cref="MapHub{THub}(string)"/>
+    /// <summary>Maps a hub to a path as <see cref="MapHub{THub}(string)"/> does, with options for its connections.</summary>
     /// <param name="path">A literal path such as <c>/chat</c>. Case does not matter.</param>
     /// <param name="configure">
     /// Sets <see cref="HttpConnectionDispatcherOptions.CloseOnAuthenticationExpiration"/> or
