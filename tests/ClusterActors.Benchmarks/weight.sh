@@ -1,0 +1,141 @@
+# Part of run.sh: the start, memory and idle CPU of tests/ClusterActors.Benchmarks.Weight, beside the same application with plain SignalR.
+# shellcheck shell=bash disable=SC2034,SC2154
+
+WEIGHT_PARTS=${WEIGHT_PARTS:-start three many} # parts of weight
+WEIGHT_WITH=${WEIGHT_WITH:-rooms}              # what the application uses: hubs, or rooms too
+WEIGHT_PRECOMPILED=${WEIGHT_PRECOMPILED:-}     # any value: publish the application with PublishReadyToRun
+WEIGHT_INSTANCES=${WEIGHT_INSTANCES:-20}       # instances in the part many
+WEIGHT_SETTLE=${WEIGHT_SETTLE:-20}             # seconds between the load and the idle time that counts
+WEIGHT_IDLE=${WEIGHT_IDLE:-15}                 # seconds of idle time that count
+
+launch() { # ARGUMENT... : starts an instance, and sets server_pid, http_port and begun
+  next_port
+  http_port=$last_port begun=$EPOCHREALTIME
+  mkfifo "$work/output-$http_port"
+  (cd "$work" && exec dotnet "$application" "--urls=http://127.0.0.1:$http_port" "$@") >"$work/output-$http_port" 2>&1 &
+  server_pid=$!
+  running+=("$server_pid")
+  tee "$work/instance-$http_port.log" <"$work/output-$http_port" | while IFS= read -r line; do
+    [[ $line != healthy ]] || printf '%s\n' "$EPOCHREALTIME" >"$work/healthy-$http_port"
+  done &
+}
+
+await_healthy() { # PORT : sets seconds to the time since the last launch
+  local tries
+  for ((tries = 0; tries < 600; tries++)); do
+    [[ -s $work/healthy-$1 ]] && seconds=$(difference "$(<"$work/healthy-$1")" "$begun") && return 0
+    sleep 0.1
+  done
+  say "the instance on port $1 was not healthy within a minute; its last lines:"
+  tail -n 20 "$work/instance-$1.log" >&2
+  return 1
+}
+
+instance() { launch "$@" && await_healthy "$http_port"; }
+
+postgres_instance() { instance "--with=$WEIGHT_WITH" "--fleet=$ROOMS_POSTGRES" "--ClusterActors:postgreSql:schema=$1"; } # SCHEMA
+
+difference() { awk -v a="$1" -v b="$2" 'BEGIN { printf "%.2f", a - b }'; }
+
+cpu_seconds() { # PID... : their CPU time so far, together
+  local pid
+  for pid in "$@"; do cat "/proc/$pid/stat"; done | awk -v ticks="$(getconf CLK_TCK)" '{ sum += $14 + $15 } END { print sum / ticks }'
+}
+
+megabytes() { # FIELD PID... : the mean of a field of their status
+  local pid
+  for pid in "${@:2}"; do cat "/proc/$pid/status"; done | awk -v field="$1:" '$1 == field { sum += $2; count++ } END { printf "%.0f", sum / count / 1024 }'
+}
+
+core_percent() { # CPU_SECONDS_BEFORE PID... : the mean share of a core that each has used in the idle time
+  awk -v used="$(difference "$(cpu_seconds "${@:2}")" "$1")" -v seconds="$WEIGHT_IDLE" -v count=$(($# - 1)) 'BEGIN { printf "%.2f", 100 * used / seconds / count }'
+}
+
+use_instance() { # PORT WITH : 200 hub messages, and as many calls to rooms
+  curl -fsS "http://127.0.0.1:$1/say/[1-200]" >/dev/null && { [[ $2 != rooms ]] || curl -fsS "http://127.0.0.1:$1/add/[1-200]" >/dev/null; }
+}
+
+record_start() { # WHAT GOAL PLAIN_SECONDS SECONDS...
+  local later
+  later=$(difference "$(median "${@:4}")" "$3")
+  record weight "until $1 is healthy, s: ${*:4}; plain $3" "$later s later" "<= $2 s" "$(verdict "$later" "$2" 0)"
+}
+
+weight_start() {
+  local round
+  local -a plain=() single=() first=() joining=()
+  for ((round = 0; round < PAIRS; round++)); do
+    instance --with=plain && plain+=("$seconds") && kill_all || return 1
+    instance "--with=$WEIGHT_WITH" "--ClusterActors:dataDirectory=$work/single-$round" && single+=("$seconds") && kill_all || return 1
+    postgres_instance "start$round" && first+=("$seconds") && sleep 1 || return 1
+    postgres_instance "start$round" && joining+=("$seconds") && kill_all || return 1
+  done
+  record_start 'a single instance' 0.5 "$(median "${plain[@]}")" "${single[@]}"
+  record_start 'the first instance on PostgreSQL' 0.5 "$(median "${plain[@]}")" "${first[@]}"
+  record_start 'an instance that joins it' 1.5 "$(median "${plain[@]}")" "${joining[@]}"
+}
+
+record_idle() { # WHAT PLAIN_PID PLAIN_PERCENT PERCENT PID...
+  local all plain more
+  all=$(megabytes VmRSS "${@:5}") plain=$(megabytes VmRSS "$2")
+  more=$((all - plain))
+  record weight "$1, resident MB: $all ($(megabytes RssAnon "${@:5}") private); plain $plain ($(megabytes RssAnon "$2"))" \
+    "$more MB more" '<= 60 MB' "$(verdict "$more" 60 0)"
+  record weight "$1, idle CPU from $WEIGHT_SETTLE s after load; plain $3 %" "$4 % of a core" '<= 1 %' "$(verdict "$4" 1 0)"
+}
+
+weight_three() {
+  local index port plain managers
+  local -a ports=() cluster_ports=() embedded=() on_postgres=() before shares
+  for index in 0 1 2; do next_port && cluster_ports+=("$last_port"); done
+  managers=$(printf '127.0.0.1:%s,' "${cluster_ports[@]}")
+  for index in 0 1 2; do
+    launch "--with=$WEIGHT_WITH" --ClusterActors:{"node=n$index","clustersServer=${managers%,}","clustersPort=${cluster_ports[index]}",akkaPort=0,"dataDirectory=$work/three"}
+    embedded+=("$server_pid") ports+=("$http_port")
+  done
+  for port in "${ports[@]}"; do await_healthy "$port" || return 1; done
+  for index in 0 1 2; do postgres_instance three && on_postgres+=("$server_pid") ports+=("$http_port") || return 1; done
+  instance --with=plain && plain=$server_pid && use_instance "$http_port" plain || return 1
+  for port in "${ports[@]}"; do use_instance "$port" "$WEIGHT_WITH" || return 1; done
+  sleep "$WEIGHT_SETTLE"
+  before=("$(cpu_seconds "$plain")" "$(cpu_seconds "${embedded[@]}")" "$(cpu_seconds "${on_postgres[@]}")")
+  sleep "$WEIGHT_IDLE"
+  shares=("$(core_percent "${before[0]}" "$plain")" "$(core_percent "${before[1]}" "${embedded[@]}")" "$(core_percent "${before[2]}" "${on_postgres[@]}")")
+  record_idle 'one of three on the embedded store' "$plain" "${shares[0]}" "${shares[1]}" "${embedded[@]}"
+  record_idle 'one of three on PostgreSQL' "$plain" "${shares[0]}" "${shares[2]}" "${on_postgres[@]}"
+}
+
+weight_many() {
+  local index before cores statements
+  local -a sql=(psql -h 127.0.0.1 -p "$postgres_port" -U postgres -qAt -c)
+  for ((index = 0; index < WEIGHT_INSTANCES; index++)); do postgres_instance many || return 1; done
+  use_instance "$http_port" "$WEIGHT_WITH" || return 1
+  sleep "$WEIGHT_SETTLE"
+  "${sql[@]}" 'CREATE EXTENSION IF NOT EXISTS pg_stat_statements; SELECT pg_stat_statements_reset()' >/dev/null || return 1
+  before=$(cpu_seconds "${running[@]}")
+  sleep "$WEIGHT_IDLE"
+  cores=$(quotient "$(difference "$(cpu_seconds "${running[@]}")" "$before")" "$WEIGHT_IDLE")
+  statements=$("${sql[@]}" "SELECT round(sum(calls) / $WEIGHT_IDLE) FROM pg_stat_statements")
+  record weight "$WEIGHT_INSTANCES idle instances on PostgreSQL, $(megabytes VmRSS "${running[@]}") MB each" "$cores cores" '<= 0.5 cores' "$(verdict "$cores" 0.5 0)"
+  record weight "their statements" "$statements a second" '<= 50' "$(verdict "$statements" 50 0)"
+}
+
+weight() {
+  local project=$root/tests/ClusterActors.Benchmarks.Weight application postgres postgres_port part http_port begun seconds status=0
+  application=$project/bin/Release/net10.0/${WEIGHT_PRECOMPILED:+precompiled/}ClusterActors.Benchmarks.Weight.dll
+  if [[ -z $WEIGHT_PRECOMPILED ]]; then
+    build_project "$project" || return 1
+  elif [[ -z $NO_BUILD ]]; then
+    dotnet publish -v quiet -nologo -p:PublishReadyToRun=true -o "${application%/*}" "$project" >&2 || return 1
+  fi
+  start_postgres -c shared_preload_libraries=pg_stat_statements || return 1
+
+  # The database outlives the instances of each part.
+  postgres=$server_pid postgres_port=$last_port running=()
+  for part in $WEIGHT_PARTS; do
+    "weight_$part" || status=1
+    kill_all
+  done
+  running=("$postgres")
+  return "$status"
+}
