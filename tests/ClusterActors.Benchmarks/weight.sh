@@ -3,7 +3,7 @@
 
 WEIGHT_PARTS=${WEIGHT_PARTS:-start three many} # parts of weight
 WEIGHT_WITH=${WEIGHT_WITH:-rooms}              # what the application uses: hubs, or rooms too
-WEIGHT_PRECOMPILED=${WEIGHT_PRECOMPILED:-}     # any value: publish the application with PublishReadyToRun
+WEIGHT_TUNED=${WEIGHT_TUNED:-}                 # any value: publish the application precompiled, with the runtime options in its project
 WEIGHT_INSTANCES=${WEIGHT_INSTANCES:-20}       # instances in the part many
 WEIGHT_SETTLE=${WEIGHT_SETTLE:-20}             # seconds between the load and the idle time that counts
 WEIGHT_IDLE=${WEIGHT_IDLE:-15}                 # seconds of idle time that count
@@ -33,7 +33,7 @@ await_healthy() { # PORT : sets seconds to the time since the last launch
 
 instance() { launch "$@" && await_healthy "$http_port"; }
 
-postgres_instance() { instance "--with=$WEIGHT_WITH" "--fleet=$ROOMS_POSTGRES" "--ClusterActors:postgreSql:schema=$1"; } # SCHEMA
+postgres_instance() { instance "${in_fleet[@]}" "--fleet=$ROOMS_POSTGRES" "--ClusterActors:postgreSql:schema=$1"; } # SCHEMA
 
 difference() { awk -v a="$1" -v b="$2" 'BEGIN { printf "%.2f", a - b }'; }
 
@@ -90,7 +90,7 @@ weight_three() {
   for index in 0 1 2; do next_port && cluster_ports+=("$last_port"); done
   managers=$(printf '127.0.0.1:%s,' "${cluster_ports[@]}")
   for index in 0 1 2; do
-    launch "--with=$WEIGHT_WITH" --ClusterActors:{"node=n$index","clustersServer=${managers%,}","clustersPort=${cluster_ports[index]}",akkaPort=0,"dataDirectory=$work/three"}
+    launch "${in_fleet[@]}" --ClusterActors:{"node=n$index","clustersServer=${managers%,}","clustersPort=${cluster_ports[index]}",akkaPort=0,"dataDirectory=$work/three"}
     embedded+=("$server_pid") ports+=("$http_port")
   done
   for port in "${ports[@]}"; do await_healthy "$port" || return 1; done
@@ -122,12 +122,14 @@ weight_many() {
 
 weight() {
   local project=$root/tests/ClusterActors.Benchmarks.Weight application postgres postgres_port part http_port begun seconds status=0
-  application=$project/bin/Release/net10.0/${WEIGHT_PRECOMPILED:+precompiled/}ClusterActors.Benchmarks.Weight.dll
-  if [[ -z $WEIGHT_PRECOMPILED ]]; then
+  local -a in_fleet=("--with=$WEIGHT_WITH" --ClusterActors:{host=127.0.0.1,"security:secretFile=$work/fleet.secret"})
+  application=$project/bin/Release/net10.0/${WEIGHT_TUNED:+precompiled/}ClusterActors.Benchmarks.Weight.dll
+  if [[ -z $WEIGHT_TUNED ]]; then
     build_project "$project" || return 1
   elif [[ -z $NO_BUILD ]]; then
     dotnet publish -v quiet -nologo -p:PublishReadyToRun=true -o "${application%/*}" "$project" >&2 || return 1
   fi
+  (umask 077; head -c 32 /dev/urandom | base64 >"$work/fleet.secret")
   start_postgres -c shared_preload_libraries=pg_stat_statements || return 1
 
   # The database outlives the instances of each part.
