@@ -45,6 +45,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     private readonly RoomRequestKind _kind;
     private volatile RoomRequest? _request;
     private volatile string? _lastProblem;
+    private volatile bool _isHeld;
     private CancellationTokenRegistration _cancellation;
     private long _nextAttempt = long.MaxValue;
     private long _forgottenAt;
@@ -69,6 +70,9 @@ internal abstract class PendingCall : IRoomReplyTarget
 
     /// <summary>The first attempt; <see langword="null"/> until the call has begun.</summary>
     public RoomRequest? Request => _request;
+
+    /// <summary>Whether this is a poll that its room is holding, so that <see cref="OnTick"/> may be a second late.</summary>
+    public bool IsHeld => _isHeld;
 
     protected RoomRuntime Runtime { get; }
 
@@ -171,6 +175,7 @@ internal abstract class PendingCall : IRoomReplyTarget
             return;
         Volatile.Write(ref _nextAttempt, now + (FirstResendMilliseconds << Math.Min(earlier, 2)));
         _attempts++;
+        _isHeld = false;
         Runtime.Send(earlier == 0 ? _request! : _request! with { IsResend = true });
     }
 
@@ -178,12 +183,14 @@ internal abstract class PendingCall : IRoomReplyTarget
     {
         if (reply.Status != RoomStatus.Interrupted)
             Count(-1);
-        if (reply.Status == RoomStatus.InProgress && _kind == RoomRequestKind.Watch)
+        _isHeld = reply.Status == RoomStatus.InProgress && _kind == RoomRequestKind.Watch;
+        if (_isHeld)
             Volatile.Write(ref _nextAttempt, Environment.TickCount64 + HeldPollMilliseconds);
         if (reply.Status == RoomStatus.InProgress)
             return;
         _lastProblem = reply.Error;
         Volatile.Write(ref _nextAttempt, Environment.TickCount64 + (FirstRetryMilliseconds << Math.Min(_attempts, 5)));
+        Runtime.Caller.ScheduleSweep();
     }
 
     /// <summary>Changes the number of attempts that are unaccounted for, unless the call has ended. Returns the number before.</summary>

@@ -17,10 +17,14 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
 
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(50);
 
+    // A watched room always has a call in flight, which must not keep an idle worker busy.
+    private static readonly TimeSpan HeldSweepInterval = TimeSpan.FromSeconds(1);
+
     private readonly PendingCall?[] _slots = new PendingCall?[Slots];
     private readonly long _id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue;
     private readonly RoomRuntime _runtime;
     private readonly ITimer _timer;
+    private readonly ITimer _heldTimer;
     private long _sequence;
     private int _isSweepDue;
     private volatile bool _isStopped;
@@ -28,7 +32,8 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     public RoomCaller(RoomRuntime runtime)
     {
         _runtime = runtime;
-        _timer = TimeProvider.System.CreateTimer(static caller => ((RoomCaller)caller!).Sweep(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = TimeProvider.System.CreateTimer(_ => Sweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _heldTimer = TimeProvider.System.CreateTimer(_ => ScheduleSweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Sends a call until it has a final reply or its deadline has passed.</summary>
@@ -59,6 +64,14 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     {
         foreach (var call in _slots)
             call?.MakeAttemptDue();
+        ScheduleSweep();
+    }
+
+    /// <summary>Checks the retries and deadlines of all calls within 50 ms.</summary>
+    public void ScheduleSweep()
+    {
+        if (Volatile.Read(ref _isSweepDue) == 0 && Interlocked.Exchange(ref _isSweepDue, 1) == 0)
+            _timer.Change(SweepInterval, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Frees the slot of a call that has ended.</summary>
@@ -76,6 +89,7 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     {
         _isStopped = true;
         _timer.Dispose();
+        _heldTimer.Dispose();
         foreach (var call in _slots)
         {
             if (call is not null)
@@ -103,25 +117,22 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
         return "This worker has more than 100,000 calls to rooms in flight.";
     }
 
-    private void ScheduleSweep()
-    {
-        if (Volatile.Read(ref _isSweepDue) == 0 && Interlocked.Exchange(ref _isSweepDue, 1) == 0)
-            _timer.Change(SweepInterval, Timeout.InfiniteTimeSpan);
-    }
-
     private void Sweep()
     {
         Interlocked.Exchange(ref _isSweepDue, 0);
-        var (now, found) = (Environment.TickCount64, false);
+        var (now, found, isUrgent) = (Environment.TickCount64, false, false);
         foreach (var call in _slots)
         {
             if (call is null)
                 continue;
             found = true;
             call.OnTick(now);
+            isUrgent |= !call.IsHeld;
         }
 
-        if (found)
+        if (isUrgent)
             ScheduleSweep();
+        else if (found)
+            _heldTimer.Change(HeldSweepInterval, Timeout.InfiniteTimeSpan);
     }
 }
