@@ -40,6 +40,15 @@ internal sealed class FleetDatabase : IDisposable
     /// <summary>One connection for the lease and the heartbeats, so that no load can delay them.</summary>
     public ConnectionPool Control { get; }
 
+    /// <summary>Whether the last poll has found that transactions are <c>read committed</c> by default.</summary>
+    public bool IsReadCommitted { get; set; }
+
+    /// <summary>
+    /// Creates a statement that an idle node repeats. It sets the isolation level only if the default differs, which halves the statements
+    /// of an idle fleet. After a change of the default, it can fail to serialize until the next poll.
+    /// </summary>
+    public PooledCommand CreateRepeated(ConnectionPool pool, string sql) => new(pool, sql, setsIsolation: !IsReadCommitted);
+
     /// <summary>Waits until the schema and its tables exist, and creates what is missing. After a failure, the next call tries again.</summary>
     /// <exception cref="NpgsqlException">The database cannot be reached.</exception>
     /// <exception cref="InvalidOperationException">The role may not create what is missing.</exception>

@@ -66,7 +66,7 @@ internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database, string sch
 
     private async Task<DatabaseView> ReadAsync(DatabaseRequest request, CancellationToken cancellation)
     {
-        await using var command = database.Control.CreateCommand(_exchange);
+        await using var command = database.CreateRepeated(database.Control, _exchange);
         command.Parameters.AddRange(ParametersOf(request));
         await using var row = await command.ExecuteReaderAsync(cancellation).ConfigureAwait(false);
         await row.ReadAsync(cancellation).ConfigureAwait(false);

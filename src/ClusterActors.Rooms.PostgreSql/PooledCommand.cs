@@ -20,10 +20,11 @@ internal sealed class PooledCommand : IAsyncDisposable
     private bool _hasFailed;
     private bool _isUnconfirmed;
 
-    public PooledCommand(ConnectionPool pool, string sql)
+    public PooledCommand(ConnectionPool pool, string sql, bool setsIsolation = true)
     {
         _pool = pool;
-        Add(ReadCommitted);
+        if (setsIsolation)
+            Add(ReadCommitted);
         Parameters = Add(sql);
     }
 

@@ -1,8 +1,10 @@
 using System.Text.Json;
+using Akka.Event;
 using ClusterActors.Core.Configuration;
 using ClusterActors.FleetStore.Routing;
 using ClusterActors.Gateway;
 using ClusterActors.PostgreSql;
+using ClusterActors.PostgreSql.Store;
 using ClusterActors.Protocol.Data;
 using ClusterActors.TestSupport;
 using Npgsql;
@@ -94,6 +96,25 @@ public sealed class CrowdedDatabaseSpecs(IncidentDatabase database) : IClassFixt
         await node.Store.PutAsync("level", "");
 
         Assert.Equal("read committed", await node.Store.GetTextAsync("level"));
+    }
+
+    [Theory]
+    [InlineData("serializable", false)]
+    [InlineData("read\\ committed", true)]
+    public async Task An_idle_node_sets_the_isolation_level_only_if_the_default_differs(string level, bool isReadCommitted)
+    {
+        using var fleet = new FleetDatabase(new PostgreSqlSettings($"{_schema};Options=-c default_transaction_isolation={level}", Name, 10));
+        using var poller = new StorePoller(fleet, _ => { }, NoLogger.Instance);
+        var polled = RoomHarness.Gate();
+        _ = poller.RunAsync(problem =>
+        {
+            if (problem is null && polled.TrySetResult())
+                poller.Dispose();
+        });
+        await polled.Task.WaitAsync(Eventually.Limit);
+
+        Assert.Equal(isReadCommitted, fleet.IsReadCommitted);
+        Assert.Equal("read committed", await fleet.CreateRepeated(fleet.Control, "SHOW transaction_isolation").ExecuteScalarAsync());
     }
 
     [Fact]

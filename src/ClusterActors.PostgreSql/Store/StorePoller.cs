@@ -64,7 +64,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
             ARRAY(SELECT coalesce((SELECT min(due) FROM {database.Schema}.clusteractors_room_alarms WHERE shard = number), {long.MaxValue})
                 FROM generate_series(0, {AlarmIndex.Shards - 1}) AS number),
             current_setting('transaction_read_only')::boolean, changes.*, (SELECT count(*) FROM {database.Schema}.clusteractors_nodes), backed_up_at,
-            least(expiry, aging, micros)
+            least(expiry, aging, micros), current_setting('default_transaction_isolation') = 'read committed'
         FROM {database.Schema}.clusteractors_store_clock AS clock,
             LATERAL (SELECT {LastVersion(database.Schema)} AS latest, (extract(epoch FROM now()) * 1000000)::bigint AS micros,
                 (SELECT (extract(epoch FROM min(expires_at)) * 1000000)::bigint FROM {database.Schema}.clusteractors_store
@@ -141,7 +141,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
             }
             catch (Exception failure)
             {
-                (_problem, pause) = (Describe(failure), RetryPause);
+                (_problem, pause, database.IsReadCommitted) = (Describe(failure), RetryPause, false);
                 NoteQuestion();
                 if (failure is TimeoutException)
                     database.Data.Clear();
@@ -250,7 +250,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
 
     private async Task<Polled> ReadAsync(long after)
     {
-        await using var command = database.Data.CreateCommand(_poll);
+        await using var command = database.CreateRepeated(database.Data, _poll);
         command.Parameters.Add(Value(after));
         command.Parameters.Add(Value(_garbageFrom));
         await using var row = await command.ExecuteReaderAsync().ConfigureAwait(false);
@@ -258,6 +258,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
             throw new InvalidOperationException($"the table {database.Schema}.clusteractors_store_clock is empty; run schema.sql again");
         if (row.GetBoolean(4))
             throw command.ReadOnly();
+        database.IsReadCommitted = row.GetBoolean(12);
 
         var (versions, previous, keys, bytes) = (Column<long>(5), Column<long>(6), Column<byte[]>(7), Column<int>(8));
         var changes = versions.Select((version, index) => new Change(version, previous[index], keys[index], bytes[index]));
