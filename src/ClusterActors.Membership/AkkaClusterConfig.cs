@@ -41,6 +41,9 @@ internal static class AkkaClusterConfig
             retry-gate-closed-for = 1s
             dot-netty.tcp.tcp-reuse-addr = off
 
+            # The pool takes 16 MB for each thread that uses it.
+            dot-netty.tcp.enable-pooling = off
+
             # Each connection checks twice per timeout for a system message to acknowledge. The sender repeats one after 2 s.
             system-message-ack-piggyback-timeout = 1s
 

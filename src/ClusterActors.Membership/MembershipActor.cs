@@ -24,6 +24,10 @@ internal sealed class MembershipActor : PartActor
 {
     private sealed record Tick : INoSerializationVerificationNeeded, INotInfluenceReceiveTimeout;
 
+    // A node that has just started has no link yet, and is not yet the leader. It does not wait a whole interval for either.
+    private const int MaxEarlyTicks = 50;
+
+    private static readonly TimeSpan EarlyInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly Cluster _cluster = Cluster.Get(Context.System);
@@ -90,6 +94,8 @@ internal sealed class MembershipActor : PartActor
                 break;
             case GatewayEvents.ClusterAsked asked:
                 _state = Joining.Asked(_state, asked.Managers, Now);
+                if (_state is { Asked.IsEmpty: true, TriedAt: null, IsMember: false, Ticks: < MaxEarlyTicks })
+                    Timers.StartSingleTimer(nameof(EarlyInterval), new Tick(), EarlyInterval);
                 break;
             case GatewayEvents.ClusterAnswered answered:
                 HandleReport(answered.Manager.ToString(), answered.Members, answered.Forming);
