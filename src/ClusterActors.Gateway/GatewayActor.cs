@@ -32,6 +32,9 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
     // Other servers can announce new managers, as in a handover, so the number of links needs a bound.
     private const int MaxDials = 32;
 
+    // A member of an Akka.Cluster queries only this many managers, the leader among them. The leader queries all, so two clusters still meet.
+    private const int MaxQueried = 3;
+
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly GatewayOptions _options;
     private readonly GatewaySettings _settings;
@@ -228,7 +231,8 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
     private void AskCluster(GatewayCommands.AskCluster ask)
     {
         _membership = Sender;
-        HostAndPort[] managers = [.. _linked.Where(manager => manager != _self)];
+        var (leader, count) = (LeaderDial, ask.Known.Count == 0 || _managers.IsLeader ? _linked.Count : MaxQueried);
+        HostAndPort[] managers = [.. _linked.Where(manager => manager != _self).OrderByDescending(manager => _dials[manager].Equals(leader)).Take(count)];
         Sender.Tell(new GatewayEvents.ClusterAsked(managers));
         _questions.Forward(new QuestionsActor.AskCluster(ask.Known, managers.ToDictionary(manager => manager, manager => _dials[manager])));
     }

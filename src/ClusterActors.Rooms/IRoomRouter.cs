@@ -6,6 +6,9 @@ namespace ClusterActors.Rooms;
 /// <summary>Delivers requests to their rooms, wherever they live.</summary>
 internal interface IRoomRouter
 {
+    /// <summary>Whether it is this worker's turn to restart the alarm scanners that have moved. One worker is enough for a fleet.</summary>
+    bool KeepsScanners => true;
+
     /// <summary>
     /// Delivers a request at most once, and its reply at most once. Either may be lost, because the caller sends the request
     /// again. Called on any thread, also on event loops. Must not block or throw.

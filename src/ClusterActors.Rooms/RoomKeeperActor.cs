@@ -19,6 +19,9 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
 
     private sealed record RefreshSchedules : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    // A worker also keeps the scanners alive out of turn, in case the one whose turn it is cannot.
+    private const int KeepAlivesOutOfTurn = 20;
+
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DisconnectedInterval = TimeSpan.FromMilliseconds(200);
 
@@ -26,6 +29,7 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
     private Task _stopping = Task.CompletedTask;
     private Task _starting = Task.CompletedTask;
     private Task _refreshing = Task.CompletedTask;
+    private int _keepAlives;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -48,6 +52,8 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
         switch (message)
         {
             case KeepScannersAlive:
+                if (++_keepAlives % KeepAlivesOutOfTurn != 0 && !runtime.KeepsScanners)
+                    break;
                 for (var shard = 0; shard < AlarmIndex.Shards; shard++)
                     runtime.Send(new RoomRequest(AlarmIndex.ScannerOf(shard), RoomRequestKind.KeepAlive, "", default, [], SentAt: 0, Deadline: 0));
                 break;

@@ -114,6 +114,9 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     /// <summary>Why this node will never be able to use rooms; <see langword="null"/> if it can, or has not started yet.</summary>
     public string? WhyUnavailable => _isStopped ? "This node has stopped." : (_router as RefusingRouter)?.Reason;
 
+    /// <inheritdoc cref="IRoomRouter.KeepsScanners"/>
+    public bool KeepsScanners => _router is { KeepsScanners: true };
+
     public IEnumerable<RoomType> Types => _byName.Values;
 
     /// <summary>The rooms in this worker's memory.</summary>

@@ -47,5 +47,8 @@ internal sealed class ShardPlacement(IShardAllocationStrategy balancer, Func<Roo
 /// <param name="AreReachable">Whether all are reachable. A move needs a reply from each.</param>
 internal sealed record RoomHosts(Address Self, ImmutableHashSet<Address> Staying, ImmutableHashSet<Address> Stopping, bool AreReachable)
 {
+    /// <summary>Whether this worker has the lowest address of those that stay. While that one may be lost, it is every worker's turn.</summary>
+    public bool KeepsScanners => !AreReachable || Staying.IsEmpty || Staying.Min(Address.Comparer)!.Equals(Self);
+
     public Address AddressOf(IActorRef region) => region.Path.Address.HasLocalScope ? Self : region.Path.Address;
 }

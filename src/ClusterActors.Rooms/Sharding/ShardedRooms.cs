@@ -13,7 +13,7 @@ namespace ClusterActors.Rooms.Sharding;
 /// </summary>
 internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRouter
 {
-    private sealed record Running(IActorRef Link, MemberLease Lease, IActorRef Region, IActorRef Departure);
+    private sealed record Running(IActorRef Link, MemberLease Lease, IActorRef Region, IActorRef Departure, Func<RoomHosts> Hosts);
 
     private sealed class Parent(MemberLease lease, RoomHosting hosting) : IRoomParent
     {
@@ -48,6 +48,9 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
 
     /// <summary>What to run in each membership system.</summary>
     public MemberWorkload Workload => new([Role, StoreAgreementActor.Role], Serializers(), StartAsync);
+
+    /// <inheritdoc/>
+    public bool KeepsScanners => Volatile.Read(ref _running)?.Hosts().KeepsScanners == true;
 
     /// <inheritdoc/>
     public void Send(RoomRequest request)
@@ -97,8 +100,8 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
         var (stopping, cluster) = (new StoppingHosts(), Akka.Cluster.Cluster.Get(system));
         var departure = system.ActorOf(RoomDepartureActor.Props(stopping), RoomDepartureActor.Name);
         system.ActorOf(StoreAgreementActor.Props(runtime.Hosting, stopping), StoreAgreementActor.Name);
-        var placement = new ShardPlacement(
-            ShardAllocationStrategy.LeastShardAllocationStrategy(ShardPlacement.MaxMoves, relativeLimit: 1), () => stopping.HostsOf(cluster));
+        var hosts = () => stopping.HostsOf(cluster);
+        var placement = new ShardPlacement(ShardAllocationStrategy.LeastShardAllocationStrategy(ShardPlacement.MaxMoves, relativeLimit: 1), hosts);
         var sharding = ClusterSharding.Get(system);
         var (own, all) = (ConfigurationFactory.ParseString(Region), system.Settings.Config);
         var settings = ClusterShardingSettings.Create(
@@ -112,6 +115,6 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
             link.Tell(new RoomLinkActor.Leaving());
             return Task.FromResult(Done.Instance);
         });
-        Volatile.Write(ref _running, new Running(link, lease, region, departure));
+        Volatile.Write(ref _running, new Running(link, lease, region, departure, hosts));
     }
 }

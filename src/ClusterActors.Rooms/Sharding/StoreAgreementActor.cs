@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
 using ClusterActors.Membership;
+using ClusterActors.Rooms.Storage;
 using Cluster = Akka.Cluster.Cluster;
 
 namespace ClusterActors.Rooms.Sharding;
@@ -25,6 +26,9 @@ internal sealed class StoreAgreementActor(RoomHosting hosting, StoppingHosts sto
     private const string Query = "store?";
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    // Cluster.State follows the events of the cluster through an actor of its own.
+    private static readonly TimeSpan StateLag = TimeSpan.FromMilliseconds(20);
 
     // A worker that has just joined gets this long for the comparison, before its shards move on.
     private static readonly TimeSpan JoinTolerance = TimeSpan.FromSeconds(2);
@@ -62,7 +66,10 @@ internal sealed class StoreAgreementActor(RoomHosting hosting, StoppingHosts sto
             case ClusterEvent.MemberRemoved removed:
                 _claims.Remove(removed.Member.UniqueAddress);
                 break;
-            case Tick or ClusterEvent.MemberUp:
+            case ClusterEvent.MemberUp:
+                Timers.StartSingleTimer(nameof(StateLag), new Tick(), StateLag);
+                break;
+            case Tick:
                 Decide(asks: true);
                 break;
             default:
@@ -86,9 +93,10 @@ internal sealed class StoreAgreementActor(RoomHosting hosting, StoppingHosts sto
         if (!asks)
             return;
 
-        // Only an older worker can displace an accepted one, so it is enough to ask those in turn.
+        // Only an older worker can displace an accepted one, so it is enough to ask those in turn. The fleet store keeps its identity.
         var state = hosting.State;
-        foreach (var worker in state.IsAccepted ? older.Skip(_ticks++ % Math.Max(self, 1)).Take(1) : older.Concat(younger))
+        var unsettled = older.FindAll(worker => state.StoreId != StoreProbeActor.FleetStore || ClaimOf(worker).Claim != state.Claim);
+        foreach (var worker in state.IsAccepted ? unsettled.Skip(_ticks++ % Math.Max(unsettled.Count, 1)).Take(1) : older.Concat(younger))
             Context.ActorSelection(new RootActorPath(worker.Address) / "user" / Name).Tell(Query, Self);
         if (state.Problem is not null || (!state.IsAccepted && Stopwatch.GetElapsedTime(_upSince.Value) > JoinTolerance))
             RoomDepartureActor.Announce(Context, stopping);

@@ -50,6 +50,21 @@ public sealed class ShardPlacementSpecs : IShardAllocationStrategy
         Assert.Same(A, await placement.AllocateShard(B, "8", Shards));
     }
 
+    [Theory]
+    [InlineData("a b", true, "a")]
+    [InlineData("b", true, "b")]
+    [InlineData("", true, "a b")]
+    [InlineData("a b", false, "a b")]
+    public void One_worker_that_stays_keeps_the_alarm_scanners_alive(string staying, bool areReachable, string keepers)
+    {
+        Address[] all = [A.Path.Address, B.Path.Address];
+        var stay = all.Where(worker => staying.Split(' ').Contains(worker.Host)).ToImmutableHashSet();
+
+        var keeping = all.Where(self => new RoomHosts(self, stay, [.. all.Except(stay)], areReachable).KeepsScanners);
+
+        Assert.Equal(keepers, string.Join(' ', keeping.Select(worker => worker.Host)));
+    }
+
     private ShardPlacement Placement(IActorRef[] stopping, bool areReachable = true) => new(this, () => new RoomHosts(
         A.Path.Address, [.. Shards.Keys.Except(stopping).Select(region => region.Path.Address)], [.. stopping.Select(region => region.Path.Address)], areReachable));
 }
