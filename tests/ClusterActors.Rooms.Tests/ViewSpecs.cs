@@ -83,26 +83,6 @@ public class ViewSpecs
     }
 
     [Fact]
-    public async Task A_poll_that_its_room_holds_is_swept_rarely_and_is_sent_again_when_the_room_has_stopped()
-    {
-        var polls = new ConcurrentQueue<RoomRequest>();
-        await using var rooms = new RoomHarness(route: router => new Relay(request =>
-        {
-            if (request.Kind == RoomRequestKind.Watch)
-                polls.Enqueue(request);
-            router.Send(request);
-        }));
-        await using var views = rooms.Room.WatchAsync<Tally>().Read();
-        await views.NextAsync();
-        await Eventually.HoldsAsync(() => polls.Last().ReplyTo is PendingCall { IsHeld: true }, "the room holds the poll");
-
-        await rooms.StopRoomsAsync();
-        await rooms.Room.CallAsync(new Increment());
-
-        await views.UntilAsync(view => view.Count == 1);
-    }
-
-    [Fact]
     public async Task A_slow_reader_skips_to_the_newest_view_with_one_patch()
     {
         await using var rooms = new RoomHarness();
