@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Http.Connections.Client;
 using Microsoft.AspNetCore.SignalR.Client;
+using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.Tests.Harness;
@@ -49,6 +50,16 @@ public sealed class HubClient : IAsyncDisposable
         client.Id = client.Connection.ConnectionId ?? "";
         return client;
     }
+
+    /// <summary>Connects to a server in memory with a WebSocket.</summary>
+    public static Task<HubClient> ConnectAsync(TestServer server, string path, string cookie = "none=") => ConnectAsync($"http://localhost{path}", configure: options =>
+    {
+        var sockets = server.CreateWebSocketClient();
+        sockets.ConfigureRequest = request => request.Headers.Cookie = cookie;
+        options.Headers["Cookie"] = cookie;
+        options.HttpMessageHandlerFactory = _ => server.CreateHandler();
+        options.WebSocketFactory = (context, cancel) => new(sockets.ConnectAsync(context.Uri, cancel));
+    });
 
     public Task<T> CallAsync<T>(string method, params object?[] arguments) => Connection.InvokeCoreAsync<T>(method, arguments).WaitAsync(Eventually.Limit);
 

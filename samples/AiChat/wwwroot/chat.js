@@ -1,0 +1,50 @@
+const { watch, follow, retryForever, startWithRetry } = ClusterActors;
+const [model, status, lines, draft, notice] = ["model", "status", "lines", "draft", "notice"].map(id => document.getElementById(id));
+const form = document.querySelector("form");
+
+// The address names the conversation, so a reload or a second window shows the same one.
+if (!location.hash) history.replaceState(null, "", `#${crypto.getRandomValues(new BigUint64Array(2)).join("")}`);
+const id = location.hash.slice(1);
+addEventListener("hashchange", () => location.reload());
+
+const connection = new signalR.HubConnectionBuilder().withUrl("chat").withAutomaticReconnect(retryForever).build();
+let newestDraft = "";
+
+watch(connection, "Watch", [id], view => {
+  model.textContent = view.model || "Scripted answers, not a real model";
+
+  // The view and the history arrive separately. The last draft stays until its line replaces it.
+  newestDraft = view.draft;
+  if (newestDraft) draft.textContent = newestDraft;
+});
+
+follow(connection, "Lines", [id], ({ role, text }) => {
+  lines.append(Object.assign(document.createElement("p"), { className: role, textContent: text }));
+  if (role !== "user") notice.textContent = "";
+  draft.textContent = newestDraft;
+  draft.hidden = role !== "user";
+});
+
+form.onsubmit = async event => {
+  event.preventDefault();
+  const text = form.question.value;
+  form.question.value = notice.textContent = "";
+  document.querySelector("main").scrollTop = 0;
+  try {
+    await connection.invoke("Ask", id, text.trim());
+  } catch (error) {
+    notice.textContent = error.message;
+    form.question.value ||= text;
+  }
+};
+
+function showStatus(text) {
+  status.textContent = text;
+  form.querySelector("button").disabled = text !== "";
+}
+
+connection.onreconnecting(() => showStatus("Reconnecting"));
+connection.onreconnected(() => showStatus(""));
+connection.onclose(() => showStatus("Disconnected"));
+await startWithRetry(connection);
+showStatus("");

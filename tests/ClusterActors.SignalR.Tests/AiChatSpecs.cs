@@ -1,0 +1,72 @@
+using ClusterActors.Rooms;
+using ClusterActors.SignalR.Client;
+using ClusterActors.SignalR.Tests.Harness;
+using ClusterActors.Testing;
+using ClusterActors.TestSupport;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Mvc.Testing;
+using Microsoft.Extensions.AI;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterActors.SignalR.Tests;
+
+/// <summary>The sample AiChat without a browser.</summary>
+public sealed class AiChatSpecs
+{
+    private sealed class ChatApp : WebApplicationFactory<AnswerJob>
+    {
+        protected override void ConfigureWebHost(IWebHostBuilder builder) =>
+            builder.UseSetting("Model:Script", "Hello").ConfigureLogging(logging => logging.ClearProviders());
+    }
+
+    private sealed class UnreliableModel() : DelegatingChatClient(new ScriptedModel("Hi"))
+    {
+        public bool IsDown { get; set; } = true;
+
+        public string[] LastChat { get; private set; } = [];
+
+        public override IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
+            IEnumerable<ChatMessage> messages, ChatOptions? options = null, CancellationToken cancellationToken = default)
+        {
+            LastChat = [.. messages.Select(message => $"{message.Role}: {message.Text}")];
+            return IsDown ? throw new HttpRequestException("The model is down.") : base.GetStreamingResponseAsync(messages, options, cancellationToken);
+        }
+    }
+
+    [Fact]
+    public async Task Without_settings_the_script_answers_and_the_sample_has_at_most_80_lines()
+    {
+        await using var app = new ChatApp();
+        await using var client = await HubClient.ConnectAsync(app.Server, "/chat");
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+
+        await client.CallAsync("Ask", "first", "Hi");
+
+        var lines = await client.Connection.FollowAsync<Line>("Lines", ["first"]).Take(2).ToListAsync(limit.Token);
+        Assert.Equal([new(1, new("user", "Hi")), new(2, new("assistant", "Hello"))], lines);
+        Assert.Equal("", (await client.Connection.WatchAsync<ChatView>("Watch", ["first"]).FirstAsync(limit.Token)).Model);
+        var sources = Directory.GetFiles(app.Services.GetRequiredService<IWebHostEnvironment>().ContentRootPath, "*.cs");
+        Assert.InRange(sources.Sum(file => File.ReadLines(file).Count()), 1, 80);
+    }
+
+    [Fact]
+    public async Task A_model_that_keeps_failing_ends_with_an_error_and_the_next_question_is_answered()
+    {
+        using var model = new UnreliableModel();
+        await using var room = TestRoom.Start<ChatRoom>(services: services =>
+            services.AddRoomJob<AnswerJob>().AddSingleton<IChatClient>(model).AddSingleton<IConfiguration>(new ConfigurationManager()));
+
+        await room.CallAsync(new Ask("One"));
+        var refusal = await Assert.ThrowsAsync<RoomException>(() => room.CallAsync(new Ask("Too early")));
+        await room.WaitForJobsAsync();
+        model.IsDown = false;
+        await room.CallAsync(new Ask("Two"));
+        await room.WaitForJobsAsync();
+
+        Assert.Equal(RoomError.Refused, refusal.Error);
+        Assert.Equal(["user", "error", "user", "assistant"], (await room.GetHistoryAsync<Line>()).Select(line => line.Role));
+        Assert.Equal(["user: One", "user: Two"], model.LastChat);
+    }
+}

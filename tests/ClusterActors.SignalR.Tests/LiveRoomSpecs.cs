@@ -1,0 +1,99 @@
+using System.Collections.Immutable;
+using ClusterActors.Node.Tests.Processes;
+using ClusterActors.Rooms;
+using ClusterActors.SignalR.Client;
+using ClusterActors.SignalR.Tests.Harness;
+using ClusterActors.TestSupport;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.SignalR.Tests;
+
+/// <summary>Both clients for views and histories against a real room, with both protocols.</summary>
+[Trait("Category", "Slow")]
+public sealed class LiveRoomSpecs(JavaScriptClient javaScript) : IClassFixture<JavaScriptClient>
+{
+    public sealed record Diary(string Text, ImmutableDictionary<string, int> Lengths);
+
+    public sealed record Write(string Word) : IRoomCall;
+
+    [Room("diary")]
+    public sealed class DiaryRoom : Room<Diary>, IRoomView<Diary>
+    {
+        public Diary View(string? viewer) => State;
+
+        public void Handle(Write write)
+        {
+            History.Keep(count: 2);
+            History.Append(write.Word);
+            Save(new(State.Text + write.Word, State.Lengths.SetItem(write.Word, write.Word.Length)));
+        }
+
+        protected override Diary Initial() => new("", []);
+    }
+
+    public sealed class DiaryHub(IRooms rooms) : Hub
+    {
+        public IAsyncEnumerable<RoomChange> Watch(string id, CancellationToken cancel) => rooms.Get<DiaryRoom>(id).WatchChangesAsync(null, cancel);
+
+        public IAsyncEnumerable<HistoryEntry<string>> Words(string id, long after, CancellationToken cancel) =>
+            rooms.Get<DiaryRoom>(id).WatchHistoryAsync<string>(after, cancel);
+
+        public Task Write(string id, string word) => rooms.Get<DiaryRoom>(id).CallAsync(new Write(word));
+
+        public Task Delete(string id) => rooms.Get<DiaryRoom>(id).DeleteAsync();
+    }
+
+    [SkippableFact]
+    public async Task The_JavaScript_client_passes_its_specs_in_Node()
+    {
+        Skip.If(javaScript.Problem is not null, javaScript.Problem);
+        using var data = new TemporaryFiles();
+        await using var app = await StartAsync(data);
+        var script = javaScript.Files.Write("live-rooms.specs.js", await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "live-rooms.specs.js")));
+
+        var (exitCode, output) = await Tools.RunAsync("node", javaScript.Files.Root, script, app.Urls.Single());
+
+        Assert.True(exitCode == 0 && output.Contains("all specs passed", StringComparison.Ordinal), output);
+        await app.StopAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_dotnet_client_gets_patches_and_continues_after_trimmed_entries(bool messagePack)
+    {
+        using var data = new TemporaryFiles();
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        await using var app = await StartAsync(data);
+        await using var client = await HubClient.ConnectAsync($"{app.Urls.Single()}/diary", messagePack: messagePack);
+        await using var views = client.Connection.WatchAsync<Diary>("Watch", ["mine"]).GetAsyncEnumerator(limit.Token);
+        List<long> firsts = [];
+
+        Assert.True(await views.MoveNextAsync());
+        foreach (var word in new[] { "a/b", "~c", "d" })
+        {
+            var expected = views.Current.Text + word;
+            await client.CallAsync("Write", "mine", word);
+            Assert.True(await views.MoveNextAsync());
+            Assert.Equal((expected, word.Length), (views.Current.Text, views.Current.Lengths[word]));
+        }
+
+        var words = await client.Connection.FollowAsync<string>("Words", ["mine"], new() { OnTrimmed = firsts.Add }).Take(2).ToListAsync(limit.Token);
+        Assert.Equal([new(2, "~c"), new(3, "d")], words);
+        Assert.Equal([2], firsts);
+        await app.StopAsync();
+    }
+
+    private static async Task<WebApplication> StartAsync(TemporaryFiles data)
+    {
+        var builder = WebFleet.CreateBuilder($"dataDirectory={data.Root}");
+        builder.Services.AddRoom<DiaryRoom>().AddSignalR().AddMessagePackProtocol().AddClusterActors();
+        var app = builder.Build();
+        app.MapClusterActorsScripts();
+        app.MapHub<DiaryHub>("/diary");
+        await app.StartAsync().WaitAsync(Eventually.Limit);
+        return app;
+    }
+}

@@ -1,0 +1,42 @@
+// live.js with Microsoft's client against a real room. LiveRoomSpecs runs this file.
+// usage: node live-rooms.specs.js APPLICATION_URL
+const assert = require("node:assert/strict");
+const { HubConnectionBuilder, JsonHubProtocol, LogLevel } = require("@microsoft/signalr");
+const { MessagePackHubProtocol } = require("@microsoft/signalr-protocol-msgpack");
+
+async function until(condition) {
+  while (!condition()) await new Promise(resolve => setTimeout(resolve, 5));
+}
+
+async function main(url) {
+  (0, eval)(await (await fetch(`${url}/clusteractors/live.js`)).text());
+  const { watch, follow, retryForever, startWithRetry } = ClusterActors;
+  for (const protocol of [new JsonHubProtocol(), new MessagePackHubProtocol()]) {
+    const id = protocol.name;
+    const hub = new HubConnectionBuilder().withUrl(`${url}/diary`).withHubProtocol(protocol).withAutomaticReconnect(retryForever)
+      .withServerTimeout(600_000).configureLogging(LogLevel.None).build();
+    const seen = [];
+    let view;
+    watch(hub, "Watch", [id], next => { view = next; });
+    follow(hub, "Words", [id], (word, number) => seen.push(`${number} ${word}`), { onTrimmed: first => seen.push(`from ${first}`) });
+    await startWithRetry(hub);
+
+    await hub.invoke("Write", id, "a/b");
+    await until(() => view?.text === "a/b" && seen.length === 1);
+    await hub.stop();
+    await hub.start();
+    await hub.invoke("Write", id, "__proto__");
+    await until(() => view.text === "a/b__proto__" && seen.length === 2);
+    assert.deepEqual(Object.entries(view.lengths).sort(), [["__proto__", 9], ["a/b", 3]]);
+
+    await hub.invoke("Delete", id);
+    await until(() => view.text === "" && seen.length === 3);
+    await hub.invoke("Write", id, "c");
+    await until(() => view.text === "c" && seen.length === 4);
+    assert.deepEqual(seen, ["1 a/b", "2 __proto__", "from 1", "1 c"]);
+    await hub.stop();
+  }
+  console.log("all specs passed");
+}
+
+main(process.argv[2]);
