@@ -11,10 +11,6 @@ updates:
         patterns: ["Microsoft.*", "System.*"]
       opentelemetry:
         patterns: ["OpenTelemetry*"]
-  - package-ecosystem: npm
-    directories: [/samples/Auction/Backend, /samples/Quiz, /samples/WebShop]
-    schedule:
-      interval: monthly
   - package-ecosystem: docker
     directory: /docker
     schedule:

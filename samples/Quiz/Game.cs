@@ -3,29 +3,30 @@ using ClusterActors.Rooms;
 using ClusterActors.SignalR;
 using Microsoft.AspNetCore.SignalR;
 
-namespace Quiz;
-
 public sealed record Question(string Text, string[] Choices, string? Answer);
 public sealed record Game(int Round, Question? Question, string[] Players, string[] Answered, ImmutableDictionary<string, int> Points);
 public sealed record Start : IRoomCall;
 public sealed record Guess(string Player, int Round, string Choice) : IRoomCall<int>;
 public sealed record Finished(ImmutableDictionary<string, int> Points) : IRoomCall;
-public sealed record GetBest : IRoomCall<KeyValuePair<string, int>[]>;
 
 public sealed class QuizHub(IRooms rooms) : Hub
 {
     public async Task<IEnumerable<ListedRoom<Game>>> Lobby() =>
         (await rooms.ListAsync<GameRoom, Game>()).Rooms.Where(game => game.State.Players.Length > 0);
-    public Task<KeyValuePair<string, int>[]> Leaderboard() => rooms.Get<LeaderboardRoom>("all").CallAsync(new GetBest());
-    public Task Join(string game) => rooms.Get<GameRoom>(game).SubscribeAsync(Context);
+    public IAsyncEnumerable<RoomChange> Leaderboard(CancellationToken cancel) => rooms.Get<LeaderboardRoom>("all").WatchChangesAsync(null, cancel);
     public Task Start(string game) => rooms.Get<GameRoom>(game).CallAsync(new Start());
-    public Task<int> Guess(string game, int round, string choice) =>
-        rooms.Get<GameRoom>(game).CallAsync(new Guess(Context.UserIdentifier!, round, choice));
+    public Task<int> Guess(string game, int round, string choice) => rooms.Get<GameRoom>(game).CallAsync(new Guess(Context.UserIdentifier!, round, choice));
+    public async Task<IAsyncEnumerable<RoomChange>> Play(string game, CancellationToken cancel)
+    {
+        await rooms.Get<GameRoom>(game).SubscribeAsync(Context);
+        return rooms.Get<GameRoom>(game).WatchChangesAsync(null, cancel);
+    }
 }
 
 [Room("game")]
-public sealed class GameRoom(Question[] questions) : Room<Game>
+public sealed class GameRoom(Question[] questions) : Room<Game>, IRoomView<Game>
 {
+    public Game View(string? viewer) => State;
     public void Handle(Start start) => Alarms.Set("next", State.Round == 0 ? Now : throw Refuse("The game has already started."));
 
     public async Task<int> HandleAsync(Guess guess)
@@ -35,16 +36,16 @@ public sealed class GameRoom(Question[] questions) : Room<Game>
         var secondsLeft = (Alarms.Get("next")!.Value - Now).Seconds;
         var won = guess.Choice == questions[State.Round - 1].Answer ? 100 + (10 * secondsLeft) : 0;
         var points = State.Points.SetItem(guess.Player, State.Points.GetValueOrDefault(guess.Player) + won);
-        await ShowAsync(State with { Answered = [.. State.Answered, guess.Player], Points = points });
+        await UpdateAsync(State with { Answered = [.. State.Answered, guess.Player], Points = points });
         if (State.Players.All(State.Answered.Contains))
             Alarms.Set("next", TimeSpan.FromSeconds(1));
         return won;
     }
 
     protected override Game Initial() => new(Round: 0, Question: null, Players: [], Answered: [], Points: []);
-    protected override ValueTask OnUnsubscribedAsync(Subscriber player, CancellationToken cancel) => ShowAsync(State);
+    protected override ValueTask OnUnsubscribedAsync(Subscriber player, CancellationToken cancel) => UpdateAsync(State);
     protected override ValueTask OnSubscribedAsync(Subscriber player, CancellationToken cancel) =>
-        Subscribers.Count <= 8 ? ShowAsync(State) : throw Refuse("The game is full.", "full");
+        Subscribers.Count <= 8 ? UpdateAsync(State) : throw Refuse("The game is full.", "full");
 
     protected override ValueTask OnAlarmAsync(string name, CancellationToken cancel)
     {
@@ -53,14 +54,13 @@ public sealed class GameRoom(Question[] questions) : Room<Game>
             Send<LeaderboardRoom>("all", new Finished(State.Points));
         else
             Alarms.Set("next", TimeSpan.FromSeconds(15));
-        return ShowAsync(State with { Round = State.Round + 1, Question = question, Answered = [] });
+        return UpdateAsync(State with { Round = State.Round + 1, Question = question, Answered = [] });
     }
 
     // A running game waits for players who reconnect. Any other game ends with its last player.
-    private ValueTask ShowAsync(Game game)
+    private ValueTask UpdateAsync(Game game)
     {
         Save(game with { Players = [.. Subscribers.Select(player => player.User!).Distinct()] });
-        Publish(State);
         if (State is { Players: [], Question: null })
             Delete();
         return default;
@@ -68,11 +68,10 @@ public sealed class GameRoom(Question[] questions) : Room<Game>
 }
 
 [Room("leaderboard")]
-public sealed class LeaderboardRoom : Room<KeyValuePair<string, int>[]>
+public sealed class LeaderboardRoom : Room<KeyValuePair<string, int>[]>, IRoomView<KeyValuePair<string, int>[]>
 {
-    public KeyValuePair<string, int>[] Handle(GetBest call) => State;
-    public void Handle(Finished game) =>
-        Save([.. State.Concat(game.Points).OrderByDescending(score => score.Value).DistinctBy(score => score.Key).Take(10)]);
+    public KeyValuePair<string, int>[] View(string? viewer) => State;
+    public void Handle(Finished game) => Save([.. State.Concat(game.Points).OrderByDescending(score => score.Value).DistinctBy(score => score.Key).Take(10)]);
 
     protected override KeyValuePair<string, int>[] Initial() => [];
 }

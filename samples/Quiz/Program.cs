@@ -3,17 +3,17 @@ using System.Security.Claims;
 using ClusterActors;
 using ClusterActors.Rooms;
 using Microsoft.AspNetCore.DataProtection;
-using Quiz;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddValidation().AddAuthorization().AddAuthentication().AddCookie();
 builder.Services.AddDataProtection().SetApplicationName("Quiz").PersistKeysToClusterActors();
-builder.Services.AddSignalR().AddClusterActors();
+builder.Services.AddSignalR().AddClusterActors().WithoutStickySessions();
 builder.Services.AddRoom<GameRoom>().AddRoom<LeaderboardRoom>();
 builder.Services.AddSingleton(builder.Configuration.GetRequiredSection("Questions").Get<Question[]>()!);
 
 var app = builder.Build();
 app.UseFileServer();
+app.MapClusterActorsScripts();
 app.MapPost("/login", ([Required, StringLength(20)] string name) =>
     Results.SignIn(new(new ClaimsIdentity([new(ClaimTypes.NameIdentifier, name)], "demo"))));
 app.MapHub<QuizHub>("/quiz").RequireAuthorization();

@@ -23,6 +23,7 @@ app.UseAntiforgery();
 app.MapRazorPages();
 app.MapControllers();
 app.MapRazorComponents<App>().AddInteractiveServerRenderMode();
+app.MapClusterActorsScripts();
 app.MapHub<ShopHub>("/hubs/shop");
 app.MapHealthChecks("/health");
 app.MapClusterActorsDashboard("/fleet").RequireAuthorization("admins");

@@ -1,16 +1,13 @@
 using System.Net;
-using System.Threading.Channels;
 using ClusterActors.Rooms;
+using ClusterActors.SignalR.Client;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.AspNetCore.SignalR;
-using Microsoft.AspNetCore.SignalR.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Quiz;
 
 namespace ClusterActors.SignalR.Tests;
 
@@ -33,12 +30,11 @@ public sealed class QuizSpecs
         Assert.Equal(HttpStatusCode.BadRequest, (await http.PostAsync($"/login?name={new string('x', 21)}", null)).StatusCode);
         await using var ann = await SignInAsync("ann");
         await using var bo = await SignInAsync("bo");
-        var shown = Channel.CreateUnbounded<Game>();
-        ann.Connection.On("game", (Game game, string _) => { shown.Writer.TryWrite(game); });
+        using var limit = new CancellationTokenSource(Eventually.Limit);
 
-        await ann.CallAsync("Join", "friday");
+        await WaitForRoundAsync(0);
         var listed = Assert.Single(await bo.CallAsync<ListedRoom<Game>[]>("Lobby"));
-        await bo.CallAsync("Join", listed.Id);
+        Assert.Equal(["ann", "bo"], (await bo.Connection.WatchAsync<Game>("Play", [listed.Id]).FirstAsync(game => game.Players.Length > 1, limit.Token)).Players);
         await bo.CallAsync("Start", listed.Id);
         foreach (var (index, question) in app.Services.GetRequiredService<Question[]>().Index())
         {
@@ -54,24 +50,18 @@ public sealed class QuizSpecs
         await Task.WhenAll(ann.Connection.StopAsync(), bo.Connection.StopAsync());
 
         await using var visitor = await SignInAsync("cy");
-        using var limit = new CancellationTokenSource(Eventually.Limit);
         var rooms = app.Services.GetRequiredService<IRooms>();
-        while ((await rooms.ListAsync<GameRoom, Game>()).Rooms.Count > 0 || await LeaderboardAsync() is [])
+        while ((await rooms.ListAsync<GameRoom, Game>()).Rooms.Count > 0)
             await Task.Delay(10, limit.Token);
-        Assert.Equal([new("ann", result.Points["ann"]), new("bo", 0)], await LeaderboardAsync());
+        var best = await visitor.Connection.WatchAsync<KeyValuePair<string, int>[]>("Leaderboard", []).FirstAsync(scores => scores.Length > 0, limit.Token);
+        Assert.Equal([new("ann", result.Points["ann"]), new("bo", 0)], best);
 
-        Task<KeyValuePair<string, int>[]> LeaderboardAsync() => visitor.CallAsync<KeyValuePair<string, int>[]>("Leaderboard");
-
-        Task<Game> WaitForRoundAsync(int round) => shown.Reader.ReadAllAsync().FirstAsync(game => game.Round == round).AsTask().WaitAsync(Eventually.Limit);
+        ValueTask<Game> WaitForRoundAsync(int round) => ann.Connection.WatchAsync<Game>("Play", ["friday"]).FirstAsync(game => game.Round == round, limit.Token);
 
         async Task<HubClient> SignInAsync(string name)
         {
             using var login = await http.PostAsync($"/login?name={name}", null);
-            return await HubClient.ConnectAsync("http://localhost/quiz", configure: options =>
-            {
-                (options.Transports, options.HttpMessageHandlerFactory) = (HttpTransportType.LongPolling, _ => app.Server.CreateHandler());
-                options.Headers["Cookie"] = login.Headers.GetValues("Set-Cookie").Single().Split(';')[0];
-            });
+            return await HubClient.ConnectAsync(app.Server, "/quiz", cookie: login.Headers.GetValues("Set-Cookie").Single().Split(';')[0]);
         }
     }
 }

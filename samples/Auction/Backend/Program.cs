@@ -1,4 +1,5 @@
 using Auction.Backend;
+using ClusterActors;
 using ClusterActors.Client;
 
 // An ordinary web application beside the fleet. It serves the page, signs users in, and decides which lot is on sale.
@@ -13,6 +14,7 @@ builder.Services.AddAuthorization();
 var app = builder.Build();
 var catalog = new Catalog();
 app.UseFileServer();
+app.MapClusterActorsScripts();
 issuer.Map(app);
 
 app.MapGet("/api/sale", () => new { Hub = settings["Fleet:Hub"], Item = catalog.Current });

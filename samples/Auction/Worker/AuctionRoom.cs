@@ -7,18 +7,15 @@ namespace Auction.Worker;
 /// <summary>The saved state of one lot. <c>Bids</c> holds the latest bids, the highest first.</summary>
 public sealed record Lot(ImmutableList<Bid> Bids, int BidCount = 0, DateTimeOffset? ClosesAt = null, DateTimeOffset? ClosedAt = null);
 
-/// <summary>What a page shows: the lot, the room's clock, and the worker that runs the room.</summary>
-public sealed record LotView(Lot Lot, DateTimeOffset Now, string Worker);
+/// <summary>What a page shows: the lot, and the worker that runs the room.</summary>
+public sealed record LotView(Lot Lot, string Worker);
 
 /// <summary>Places a bid. The reply is null if it was accepted, and otherwise the reason.</summary>
 public sealed record Bid(string User, int Amount) : IRoomCall<string?>;
 
-/// <summary>Returns the current state.</summary>
-public sealed record Look : IRoomCall<LotView>;
-
 /// <summary>The bidding for one lot. The fleet runs one object per lot, and it handles one call at a time.</summary>
 [Room("auction")]
-public sealed class AuctionRoom(IBusinessHost host) : Room<Lot>, IHandle<Bid, string?>, IHandle<Look, LotView>
+public sealed class AuctionRoom(IBusinessHost host) : Room<Lot>, IRoomView<LotView>
 {
     private const int MaxAmount = 1_000_000;
     private const int KeptBids = 100;
@@ -26,22 +23,9 @@ public sealed class AuctionRoom(IBusinessHost host) : Room<Lot>, IHandle<Bid, st
     // A lot is sold when nobody has bid for this long.
     private static readonly TimeSpan Countdown = TimeSpan.FromSeconds(30);
 
-    private LotView View => new(State, Now, host.Node);
+    public LotView View(string? viewer) => new(State, host.Node);
 
-    public ValueTask<string?> HandleAsync(Bid bid, CancellationToken cancel) => new(Place(bid));
-
-    public ValueTask<LotView> HandleAsync(Look look, CancellationToken cancel) => new(View);
-
-    protected override Lot Initial() => new([]);
-
-    protected override ValueTask OnAlarmAsync(string name, CancellationToken cancel)
-    {
-        Save(State with { ClosedAt = Now });
-        Publish(View);
-        return default;
-    }
-
-    private string? Place(Bid bid)
+    public string? Handle(Bid bid)
     {
         // A page repeats its bid if it lost the connection before the reply.
         if (State.Bids.Contains(bid))
@@ -56,7 +40,14 @@ public sealed class AuctionRoom(IBusinessHost host) : Room<Lot>, IHandle<Bid, st
         var closesAt = Now + Countdown;
         Save(new Lot([bid, .. State.Bids.Take(KeptBids - 1)], State.BidCount + 1, closesAt));
         Alarms.Set("close", closesAt);
-        Publish(View);
         return null;
+    }
+
+    protected override Lot Initial() => new([]);
+
+    protected override ValueTask OnAlarmAsync(string name, CancellationToken cancel)
+    {
+        Save(State with { ClosedAt = Now });
+        return default;
     }
 }

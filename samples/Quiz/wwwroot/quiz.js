@@ -1,8 +1,9 @@
 // The page shows the lobby, or with ?game=NAME one game. A player leaves a game by closing the connection.
+const { watch, retryForever, startWithRetry } = ClusterActors;
 const gameId = new URLSearchParams(location.search).get("game");
 const me = localStorage.getItem("player");
 const $ = id => document.getElementById(id);
-const hub = new signalR.HubConnectionBuilder().withUrl("quiz").build();
+const hub = new signalR.HubConnectionBuilder().withUrl("quiz").withAutomaticReconnect(retryForever).build();
 let shownRound;
 
 /** Creates an element. Strings become text, never markup. */
@@ -22,11 +23,10 @@ const scoreRow = (player, points, note = "") =>
   element("li", { className: player === me ? "mine" : "" }, element("span", {}, player), element("small", {}, note), element("b", {}, points));
 
 async function showLobby() {
-  const [games, best] = await Promise.all([hub.invoke("Lobby"), hub.invoke("Leaderboard")]);
+  const games = await hub.invoke("Lobby");
   $("games").replaceChildren(...games.map(({ id, state }) => element("li", {}, element("a", { href: `?${new URLSearchParams({ game: id })}` },
     element("span", {}, id, element("small", {}, state.players.join(", "))),
     element("b", {}, state.round === 0 ? "Join" : state.question ? `Question ${state.round}` : "Finished")))));
-  $("best").replaceChildren(...best.map(score => scoreRow(score.key, score.value)));
   $("lobby").hidden = false;
 }
 
@@ -61,23 +61,10 @@ async function guess(button, round, choice) {
   }
 }
 
-/** Connects, and joins again after every loss of the connection. The room then sends its current state. */
-async function connect() {
-  try {
-    await hub.start();
-  } catch (error) {
-    if (error.message.includes("401")) return showLogin();
-    return reconnect();
-  }
-
+function showConnected() {
   notify();
   $("me").textContent = me;
-  await (gameId ? hub.invoke("Join", gameId) : showLobby()).catch(showError);
-}
-
-function reconnect() {
-  notify("Reconnecting …");
-  setTimeout(connect, 1000);
+  if (!gameId) showLobby().catch(showError);
 }
 
 function showLogin() {
@@ -94,11 +81,12 @@ $("sign-in").onsubmit = async event => {
   location.reload();
 };
 $("start").onclick = () => hub.invoke("Start", gameId).catch(showError);
-hub.on("game", showGame);
-hub.onclose(reconnect);
+hub.onreconnecting(() => notify("Reconnecting …"));
+hub.onreconnected(showConnected);
+if (gameId) watch(hub, "Play", [gameId], showGame, { onError: showError });
+else watch(hub, "Leaderboard", [], best => $("best").replaceChildren(...best.map(score => scoreRow(score.key, score.value))));
+if (!gameId) setInterval(() => hub.state === "Connected" && showConnected(), 2000);
 
 // A browser may keep the page and its connection for the back button.
 addEventListener("pagehide", () => hub.stop());
-if (!gameId) setInterval(() => hub.state === "Connected" && showLobby().then(() => notify(), showError), 2000);
-if (me) connect();
-else showLogin();
+addEventListener("pageshow", () => me ? startWithRetry(hub, { onError: () => notify("Connecting …") }).then(showConnected, showLogin) : showLogin());

@@ -1,10 +1,10 @@
 using ClusterActors.Rooms;
-using ClusterActors.SignalR;
 using Microsoft.AspNetCore.SignalR;
 
 public sealed class AuctionHub(IRooms rooms) : Hub
 {
-    public Task Watch(string lot) => rooms.Get<AuctionRoom>(lot).SubscribeAsync(Context);
+    public IAsyncEnumerable<RoomChange> Watch(string lot, CancellationToken cancel) =>
+        rooms.Get<AuctionRoom>(lot).WatchChangesAsync(Context.UserIdentifier, cancel);
 
     public Task Bid(string lot, Bid bid) => rooms.Get<AuctionRoom>(lot).CallAsync(bid);
 }

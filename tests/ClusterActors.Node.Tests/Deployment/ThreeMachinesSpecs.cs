@@ -16,7 +16,7 @@ public sealed class ThreeMachinesSpecs(ITestOutputHelper output)
     public async Task The_shop_and_its_login_survive_a_kill_a_drain_and_a_restart_of_every_instance()
     {
         Requires.Linux("signals and several loopback addresses");
-        Skip.IfNot(Browser.IsThere && Tools.Has("nginx") && Tools.Has("npm"), "needs chromium, nginx and npm");
+        Skip.IfNot(Browser.IsThere && Tools.Has("nginx"), "needs chromium and nginx");
         await using var machines = new ThreeMachines();
         try
         {

@@ -23,7 +23,7 @@ public sealed class TutorialSpecs
         // Each links to the other.
         static List<string> Content(ManualPage page) =>
         [
-            .. page.Examples("sh").Concat(page.Examples("csharp")).Select(example => example.Code),
+            .. page.Examples("sh").Concat(page.Examples("csharp")).Concat(page.Examples("js")).Select(example => example.Code),
             .. page.Links.Where(link => !link.StartsWith("README", StringComparison.Ordinal)),
         ];
     }

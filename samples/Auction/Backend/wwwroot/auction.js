@@ -1,10 +1,11 @@
+const { watch, retryForever, startWithRetry } = ClusterActors;
 const element = id => document.getElementById(id);
 const money = new Intl.NumberFormat("en", { style: "currency", currency: "EUR", maximumFractionDigits: 0 });
 const pause = milliseconds => new Promise(resolve => setTimeout(resolve, milliseconds));
 
 let user = JSON.parse(sessionStorage.getItem("user"));
-let connection, item, view, viewAt, noticeTimer;
-let isBidding = false;
+let connection, item, view, stopWatching, noticeTimer;
+let myBid = 0, clockOffset = 0;
 
 // The backend
 
@@ -24,97 +25,65 @@ function signOut() {
 // The hub
 
 async function connect(url) {
-  // SignalR's default policy gives up after four attempts. This one never does, and spreads the clients over time.
-  const retryDelay = attempts => Math.random() * Math.min(5000, 500 * 2 ** attempts);
-  connection = new signalR.HubConnectionBuilder()
-    .withUrl(url, { accessTokenFactory: () => user.token })
-    .withAutomaticReconnect({ nextRetryDelayInMilliseconds: retry => retryDelay(retry.previousRetryCount) })
-    .build();
+  connection = new signalR.HubConnectionBuilder().withUrl(url, { accessTokenFactory: () => user.token }).withAutomaticReconnect(retryForever).build();
 
-  // The room publishes "auction". The backend pushes "item", and an operator can send "notice".
-  connection.on("auction", (next, room) => { if (room === `lot-${item.lot}`) showView(next); });
-  connection.on("item", next => { changeItem(next).catch(showError); });
+  // The backend pushes "item", and an operator can send "notice".
+  connection.on("item", showItem);
   connection.on("notice", showNotice);
   connection.onreconnecting(() => showConnection("reconnecting"));
-  connection.onreconnected(() => catchUp());
+  connection.onreconnected(catchUp);
   connection.onclose(() => showConnection("disconnected"));
-
-  for (let attempts = 0; connection.state !== "Connected"; attempts++) {
-    showConnection("connecting");
-    await connection.start().catch(error => {
-      if (/Status code '401'/.test(error.message)) signOut();
-      else if (attempts > 1) showNotice("The fleet does not answer. Is it running?");
-      return pause(retryDelay(attempts));
-    });
-  }
-  await catchUp();
+  showConnection("connecting");
+  await startWithRetry(connection, { onError: () => showNotice("The fleet does not answer. Is it running?") }).then(catchUp, signOut);
 }
 
-// A new connection is in no group, and has missed what was sent meanwhile.
+// A new connection has missed what the backend pushed meanwhile. The countdown uses the worker's clock, because a phone's can be wrong.
 async function catchUp() {
-  const id = connection.connectionId;
-  while (connection.state === "Connected" && connection.connectionId === id) {
-    try {
-      await changeItem((await api("GET", "sale")).item);
-      showConnection(await connection.invoke("Worker"));
-      return;
-    } catch (error) {
-      showError(error);
-      await pause(1000);
-    }
+  try {
+    const worker = await connection.invoke("Worker");
+    clockOffset = Date.parse(worker.now) - Date.now();
+    showItem((await api("GET", "sale")).item);
+    showConnection(worker.name);
+  } catch (error) {
+    showError(error);
+    if (connection.state === "Connected") setTimeout(catchUp, 1000);
   }
-}
-
-async function changeItem(next) {
-  if (next.lot !== item.lot) {
-    connection.send("Unwatch", item.lot).catch(showError);
-    showItem(next);
-  }
-  await watch();
-}
-
-async function watch() {
-  const lot = item.lot;
-  const current = await connection.invoke("Watch", lot);
-  if (lot === item.lot) showView(current);
 }
 
 // Repeats a bid until it has a reply. The room counts the same bid only once.
 async function bid(amount) {
   const [lot, pressedAt] = [item.lot, performance.now()];
-  isBidding = true;
+  myBid = amount;
   render();
-  while (isBidding && lot === item.lot && connection.state !== "Disconnected") {
+  while (lot === item.lot && connection.state !== "Disconnected") {
     try {
       const refusal = await connection.invoke("Bid", lot, amount);
       showNotice(refusal ?? "");
-      await watch();
-      break;
+      if (refusal) myBid = 0;
+      return render();
     } catch {
       // A move to another worker takes a moment, which is not worth a notice.
       if (performance.now() - pressedAt > 5000) showNotice(`Sending your bid of ${money.format(amount)} again…`);
       await pause(200);
     }
   }
-  isBidding = false;
-  render();
 }
 
 // The page
 
 function showItem(next) {
-  [item, view] = [next, undefined];
+  if (stopWatching && next.lot === item.lot) return;
+  [item, myBid] = [next, 0];
   element("picture").src = item.picture;
   for (const field of ["title", "description"]) element(field).textContent = item[field];
   element("lot").textContent = `Lot ${item.lot}`;
-  render();
+  showView(undefined);
+  stopWatching?.();
+  stopWatching = connection && watch(connection, "Watch", [item.lot], showView);
 }
 
-// Messages can overtake each other when the room moves to another worker, so an older state is ignored.
 function showView(next) {
-  const version = ({ lot }) => lot.bidCount + (lot.closedAt ? 1 : 0);
-  if (view && version(next) < version(view)) return;
-  [view, viewAt] = [next, performance.now()];
+  view = next;
   render();
 }
 
@@ -134,14 +103,9 @@ function showError(error) {
   if (!connection || connection.state === "Connected") showNotice(error.message);
 }
 
-// Counts on the room's clock, because the clock of a phone can be wrong.
-function secondsLeft() {
-  return (Date.parse(view.lot.closesAt) - Date.parse(view.now) - (performance.now() - viewAt)) / 1000;
-}
-
 function renderClock() {
   const isRunning = view?.lot.closesAt && !view.lot.closedAt;
-  const left = isRunning ? Math.max(0, secondsLeft()) : view?.lot.closedAt ? 0 : element("countdown").max;
+  const left = isRunning ? Math.max(0, Date.parse(view.lot.closesAt) - Date.now() - clockOffset) / 1000 : view?.lot.closedAt ? 0 : element("countdown").max;
   element("clock").textContent = view?.lot.closedAt ? "Sold" : `${Math.ceil(left)} s`;
   element("countdown").value = left;
   element("standing").classList.toggle("urgent", Boolean(isRunning) && left < 10);
@@ -170,7 +134,7 @@ function render() {
   for (const button of element("raises").children) {
     button.value = (best?.amount ?? 0) + Number(button.dataset.raise);
     button.textContent = `Bid ${money.format(button.value)}`;
-    button.disabled = isBidding;
+    button.disabled = myBid > (best?.amount ?? 0);
   }
   renderClock();
 }
@@ -180,15 +144,6 @@ function render() {
 const sale = await api("GET", "sale");
 showItem(sale.item);
 setInterval(renderClock, 200);
-
-// A published message is lost if the room's worker fails just after the save, so a page that has had no news asks.
-let isAsking = false;
-setInterval(async () => {
-  if (isAsking || connection?.state !== "Connected" || !view || view.lot.closedAt || performance.now() - viewAt < 5000) return;
-  isAsking = true;
-  await watch().catch(showError);
-  isAsking = false;
-}, 1000);
 
 for (const button of element("raises").children) button.onclick = () => bid(Number(button.value));
 element("next").onclick = () => api("POST", `sale/after/${item.lot}`).catch(showError);

@@ -27,7 +27,7 @@ public sealed class RunningAuction : IAsyncDisposable
     public static void SkipWithoutTools()
     {
         Requires.Linux("env and sh");
-        Skip.IfNot(Browser.IsThere && Tools.Has("npm"), "needs chromium and npm");
+        Skip.IfNot(Browser.IsThere, "needs chromium");
     }
 
     /// <summary>Starts the fleet and then the backend.</summary>

@@ -27,7 +27,7 @@ internal sealed class Bidder(AuctionInstances instances, string user, int firstL
         for (var (lot, amount) = (firstLot, 1); !stop.IsCancellationRequested;)
         {
             // A lot is sold to the last bidder if the fleet takes very long to recover.
-            var refusal = await CallAsync<string?>("Bid", lot, amount);
+            var refusal = await CallAsync(hub => hub.InvokeAsync<string?>("Bid", lot, amount, CancellationToken.None));
             Assert.True(refusal is null or "This lot is sold.", refusal);
             if (refusal is null)
                 (Acknowledged[lot], _total) = (amount, _total + 1);
@@ -36,12 +36,14 @@ internal sealed class Bidder(AuctionInstances instances, string user, int firstL
         }
     }
 
-    /// <summary>Returns the saved state of a lot.</summary>
-    public async Task<JsonElement> LookAsync(int lot) => (await CallAsync<JsonElement>("Watch", lot)).GetProperty("lot");
+    /// <summary>Returns the saved state of a lot. The last release replies with it, and this one streams a snapshot first.</summary>
+    public async Task<JsonElement> LookAsync(int lot, bool isLastRelease) => isLastRelease
+        ? (await CallAsync(hub => hub.InvokeAsync<JsonElement>("Watch", lot))).GetProperty("lot")
+        : (await CallAsync(hub => hub.StreamAsync<JsonElement>("Watch", lot).FirstAsync().AsTask()))[0].GetProperty("value").GetProperty("lot");
 
     public ValueTask DisposeAsync() => _connection?.DisposeAsync() ?? default;
 
-    private async Task<T> CallAsync<T>(string method, params object[] arguments)
+    private async Task<T> CallAsync<T>(Func<HubConnection, Task<T>> call)
     {
         T result = default!;
         await Fleet.HoldsAsync(
@@ -51,7 +53,7 @@ internal sealed class Bidder(AuctionInstances instances, string user, int firstL
                 {
                     if (_connection?.State != HubConnectionState.Connected)
                         await ConnectAsync();
-                    result = await _connection!.InvokeCoreAsync<T>(method, arguments);
+                    result = await call(_connection!);
                     return true;
                 }
                 catch (Exception failure)
@@ -60,7 +62,7 @@ internal sealed class Bidder(AuctionInstances instances, string user, int firstL
                     return false;
                 }
             },
-            () => $"{user} gets a reply to {method}: {LastFailure}\n{instances.Context()}");
+            () => $"{user} gets a reply: {LastFailure}\n{instances.Context()}");
         return result;
     }
 
