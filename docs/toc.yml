@@ -15,6 +15,8 @@
       href: develop/aspnet-core.md
     - name: Hubs
       href: develop/hubs.md
+    - name: Clients
+      href: develop/clients.md
     - name: Storing data
       href: develop/fleet-store.md
     - name: Health, keys, cache and telemetry
@@ -53,8 +55,6 @@
       href: develop/groups.md
     - name: Authentication
       href: develop/authentication.md
-    - name: Clients
-      href: develop/clients.md
     - name: Local stores
       href: develop/data.md
 - name: Deploy
