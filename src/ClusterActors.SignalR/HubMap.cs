@@ -59,8 +59,7 @@ public sealed class HubMap
         if (!_endpoints.Exists(other => other.HubType == typeof(THub)))
         {
             _services.AddKeyedSingleton(typeof(THub), (provider, _) => FleetHub.Create<THub>(() => path, provider));
-            _services.AddSingleton<HubLifetimeManager<THub>>(provider =>
-                new FleetLifetimeManager<THub>(HubOf(provider), provider.GetRequiredService<ClientResults>()));
+            _services.AddSingleton<HubLifetimeManager<THub>>(provider => new FleetLifetimeManager<THub>(new(HubOf(provider))));
             _services.AddSingleton<IHubPresence<THub>>(provider => new HubPresence<THub>(HubOf(provider)));
             _services.AddSingleton<IHubUsers<THub>>(provider => new HubUsers<THub>(HubOf(provider)));
         }

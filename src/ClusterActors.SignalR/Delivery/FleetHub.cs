@@ -21,7 +21,6 @@ internal sealed class FleetHub
     private readonly HubSessions _sessions;
     private readonly WorkerLifetime _lifetime;
     private readonly LargeMessages _large;
-    private readonly ClientResults _results;
     private readonly IHubProtocol[] _protocols;
     private readonly Func<string> _findPath;
     private volatile Address? _address;
@@ -29,7 +28,7 @@ internal sealed class FleetHub
 
     private FleetHub(Func<string> findPath, IHubProtocol[] protocols, IServiceProvider services)
     {
-        _results = services.GetRequiredService<ClientResults>();
+        Results = services.GetRequiredService<ClientResults>();
         _host = services.GetRequiredService<IBusinessHost>();
         _sessions = services.GetRequiredService<HubSessions>();
         _lifetime = services.GetRequiredService<WorkerLifetime>();
@@ -51,6 +50,8 @@ internal sealed class FleetHub
     /// straight to a connection of the application's server, so the result would otherwise overtake that message.
     /// </summary>
     public bool WaitsForMembers { get; set; }
+
+    public ClientResults Results { get; }
 
     public IGroups Groups => _host.Groups;
 
@@ -196,8 +197,8 @@ internal sealed class FleetHub
     {
         var path = _findPath();
         var encoders = _protocols.ToFrozenDictionary(
-            protocol => protocol.Name, protocol => new HubEncoder(path, protocol, _results, _large), StringComparer.OrdinalIgnoreCase);
-        var address = new Address(path, new HubGroupNames(path), encoders, new HubEncoder(path, protocol: null, _results, _large));
+            protocol => protocol.Name, protocol => new HubEncoder(path, protocol, Results, _large), StringComparer.OrdinalIgnoreCase);
+        var address = new Address(path, new HubGroupNames(path), encoders, new HubEncoder(path, protocol: null, Results, _large));
         return Interlocked.CompareExchange(ref _address, address, null) ?? address;
     }
 

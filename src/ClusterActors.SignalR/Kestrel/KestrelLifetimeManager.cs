@@ -4,21 +4,35 @@ using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Delivery;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.Kestrel;
 
 /// <summary>Makes each connection of the application's server a client of the worker.</summary>
-internal sealed class KestrelLifetimeManager<THub>(KestrelHubs hubs, ClientResults results, HubSessions sessions, IBusinessHost host)
-    : FleetLifetimeManager<THub>(hubs.Of<THub>(), results)
+/// <remarks>
+/// The hub is created at its first use. Resolving <see cref="IHubContext{THub}"/> therefore needs neither the node nor a logger, and a
+/// logger can depend on it.
+/// </remarks>
+internal sealed class KestrelLifetimeManager<THub> : FleetLifetimeManager<THub>
     where THub : Hub
 {
-    private readonly FleetHub _hub = hubs.Of<THub>();
+    private readonly IServiceProvider _services;
+
+    public KestrelLifetimeManager(IServiceProvider services, KestrelHubs hubs)
+        : base(new Lazy<FleetHub>(hubs.Of<THub>, LazyThreadSafetyMode.PublicationOnly))
+    {
+        _services = services;
+
+        // The push API finds a hub by its path, also before its first connection.
+        hubs.WhenMapped(() => _ = Fleet);
+    }
 
     public override async Task OnConnectedAsync(HubConnectionContext connection)
     {
-        await _hub.WhenStartedAsync(connection.ConnectionAborted).ConfigureAwait(false);
-        var clients = ((BusinessHost)host).Hosted!;
-        var session = KestrelSession.Create(_hub, connection, clients, host.Node);
+        await Fleet.WhenStartedAsync(connection.ConnectionAborted).ConfigureAwait(false);
+        var (host, sessions) = ((BusinessHost)_services.GetRequiredService<IBusinessHost>(), _services.GetRequiredService<HubSessions>());
+        var clients = host.Hosted!;
+        var session = KestrelSession.Create(Fleet, connection, clients, host.Node);
         if (!clients.TryAdd(session))
         {
             await connection.WriteAsync(new CloseMessage(NegotiatePolicy.Full, allowReconnect: true)).ConfigureAwait(false);
@@ -36,7 +50,7 @@ internal sealed class KestrelLifetimeManager<THub>(KestrelHubs hubs, ClientResul
         });
 
         // The push API finds a user's connections in the worker's own group of that user.
-        await Task.WhenAll(_hub.JoinAsync(session), ((BusinessHost)host).GroupService!.AddToOwnAsync(session)).ConfigureAwait(false);
+        await Task.WhenAll(Fleet.JoinAsync(session), host.GroupService!.AddToOwnAsync(session)).ConfigureAwait(false);
     }
 
     // If OnConnectedAsync has failed, SignalR has not aborted the connection.

@@ -75,7 +75,7 @@ internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs
         var other = catalog.Services
             .Where(service => !service.IsKeyedService && service.ServiceType == typeof(HubLifetimeManager<>))
             .Select(service => service.ImplementationType)
-            .FirstOrDefault(type => type != typeof(DefaultHubLifetimeManager<>) && type != typeof(DeferredLifetimeManager<>));
+            .FirstOrDefault(type => type != typeof(DefaultHubLifetimeManager<>) && type != typeof(KestrelLifetimeManager<>));
         if (other is not null)
         {
             throw new StartupException(

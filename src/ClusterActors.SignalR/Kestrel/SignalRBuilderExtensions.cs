@@ -28,8 +28,7 @@ public static class SignalRBuilderExtensions
         HubServices.AddShared(services);
         services.AddSingleton(new ApplicationHandler(provider => HandlerServices.OfHost<HubHandler>(provider)));
         services.AddSingleton<KestrelHubs>();
-        services.AddSingleton(typeof(KestrelLifetimeManager<>));
-        services.AddSingleton(typeof(HubLifetimeManager<>), typeof(DeferredLifetimeManager<>));
+        services.AddSingleton(typeof(HubLifetimeManager<>), typeof(KestrelLifetimeManager<>));
         services.AddSingleton(typeof(IHubPresence<>), typeof(KestrelPresence<>));
         services.AddSingleton(typeof(IHubUsers<>), typeof(KestrelUsers<>));
         services.AddSingleton<KestrelStartup>();
