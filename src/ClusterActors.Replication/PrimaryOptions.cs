@@ -2,39 +2,21 @@ using Akka.Actor;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Core.Telemetry;
-using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Engine;
-using ClusterActors.Replication.Rules;
 
 namespace ClusterActors.Replication;
 
 /// <summary>Configures a <see cref="PrimaryActor"/>.</summary>
-internal sealed record PrimaryOptions
+internal sealed record PrimaryOptions : StoreActorOptions
 {
-    /// <summary>The origin: the node id of the worker that created the store.</summary>
-    public required string Origin { get; init; }
-
-    /// <summary>Node id of this worker.</summary>
-    public required string Node { get; init; }
-
     /// <summary>The host that this worker advertises. Replicas on other hosts are preferred.</summary>
     public required string Host { get; init; }
-
-    public required StorePlace Disk { get; init; }
-
-    /// <summary>Puts are rejected when fewer bytes are free on the disk.</summary>
-    public required long ReserveBytes { get; init; }
 
     /// <summary>Maximum bytes of log to retain for an unreachable replica. A replica that lags more gets a snapshot.</summary>
     public required long KeepBytes { get; init; }
 
     /// <summary>Interval between scrubs; null to scrub only on command.</summary>
     public required TimeSpan? ScrubInterval { get; init; }
-
-    public required BackupRules Rules { get; init; }
-
-    /// <summary>Connects to other workers and the leader. Not set on a standalone server.</summary>
-    public IActorRef Gateway { get; init; } = ActorRefs.Nobody;
 
     /// <summary>The store that handlers use.</summary>
     public required OriginStore Store { get; init; }
@@ -60,26 +42,14 @@ internal sealed record PrimaryOptions
     /// <summary>Notified when the store prevents the server from starting; null if the server can start without it.</summary>
     public Startup? Startup { get; init; }
 
-    /// <summary>Returns the free bytes on the disk of a directory.</summary>
-    public required Func<string, long> FreeBytes { get; init; }
-
     /// <summary>Receives the sync duration of each batch.</summary>
     public Action<TimeSpan> Synced { get; init; } = static _ => { };
 
     /// <summary>Counts a repair.</summary>
     public Action<StoreRepair> Repaired { get; init; } = static _ => { };
 
-    /// <summary>The planner's view of full disks. Nothing changes it for a local store.</summary>
-    public PartitionSpace Space { get; init; } = new();
-
-    /// <summary>The id of the fleet store that a partition belongs to; null for a local store.</summary>
-    public string? Fleet { get; init; }
-
     /// <summary>Wall clock, for the expiry of entries that an earlier primary wrote.</summary>
     public required TimeProvider Time { get; init; }
-
-    /// <summary>Monotonic clock for leases and lifetimes. It counts through suspend.</summary>
-    public required TimeProvider Clock { get; init; }
 }
 
 /// <summary>A partition's replica on the worker that takes the partition over.</summary>
