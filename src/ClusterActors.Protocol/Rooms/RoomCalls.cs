@@ -10,17 +10,16 @@ internal sealed record RoomCalls(int WaitingCount, IReadOnlyList<RoomCall> Waiti
     public static RoomCalls None { get; } = new(0, [], 0, []);
 }
 
-/// <summary>An undelivered one-way call.</summary>
-/// <param name="Type">The target's room type.</param>
-/// <param name="Id">The target's id.</param>
-/// <param name="Call">The name of the call.</param>
-/// <param name="Json">The beginning of its JSON.</param>
-/// <param name="Failures">How often the target has failed to handle it.</param>
-/// <param name="Key">Identifies a call that is set aside.</param>
-/// <param name="RetryAt">When it is tried again, in Unix milliseconds.</param>
-/// <param name="Problem">Why the last attempt has failed.</param>
+/// <summary>An undelivered one-way call. The HTTP API returns it as it is.</summary>
 internal sealed record RoomCall(
-    string Type, string Id, string Call, string Json, int Failures, string? Key = null, long? RetryAt = null, string? Problem = null);
+    [Description("The target's room type.")] string Type,
+    [Description("The target's id.")] string Id,
+    [Description("The name of the call.")] string Call,
+    [Description("The first 256 characters of the call's JSON.")] string Json,
+    [Description("How often the target has failed to handle it.")] int Failures,
+    [Description("Identifies a call that is set aside.")] string? Key = null,
+    [Description("When it is tried again, as Unix time in milliseconds.")] long? RetryAt = null,
+    [Description("Why the last attempt has failed.")] string? Problem = null);
 
 /// <summary>The outcome of a request to retry or drop calls that are set aside.</summary>
 /// <param name="Count">How many calls were found.</param>
@@ -35,7 +34,5 @@ internal sealed record ResolvedCalls(int Count, string? Problem = null)
 /// <param name="Count">How many there are; null if a worker did not reply.</param>
 internal sealed record RoomSubscribers(IReadOnlyList<RoomSubscriber> First, int? Count = null);
 
-/// <summary>A subscriber.</summary>
-/// <param name="ConnectionId">Its connection.</param>
-/// <param name="User">Its user; null for an anonymous client.</param>
-internal sealed record RoomSubscriber(string ConnectionId, string? User = null);
+/// <summary>A subscriber. The HTTP API returns it as it is.</summary>
+internal sealed record RoomSubscriber(string ConnectionId, [Description("Missing for an anonymous client.")] string? User = null);

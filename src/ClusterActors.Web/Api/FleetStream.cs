@@ -34,8 +34,10 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
     /// <summary>Polls the managers while there are listeners.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        while (await WaitForListenerAsync(stop).ConfigureAwait(false))
+        while (!stop.IsCancellationRequested)
         {
+            Task added = _listenerAdded.Reader.ReadAsync(stop).AsTask();
+            await added.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             while (!_listeners.IsEmpty && !stop.IsCancellationRequested)
             {
                 var started = time.GetTimestamp();
@@ -47,18 +49,6 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
             }
 
             (_last, _eventsRefused) = (null, false);
-        }
-    }
-
-    private async Task<bool> WaitForListenerAsync(CancellationToken stop)
-    {
-        try
-        {
-            return await _listenerAdded.Reader.ReadAsync(stop).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            return false;
         }
     }
 

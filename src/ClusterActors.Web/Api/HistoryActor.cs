@@ -6,13 +6,9 @@ namespace ClusterActors.Web.Api;
 /// <summary>
 /// Samples the fleet from the local manager every 10 s, starting with the node. Without a manager there is no reply.
 /// </summary>
-internal sealed class HistoryActor : UntypedActor, IWithTimers
+internal sealed class HistoryActor(HistoryRecorder history) : UntypedActor, IWithTimers
 {
     private sealed record TakeSample : INoSerializationVerificationNeeded;
-
-    private readonly HistoryRecorder _history;
-
-    public HistoryActor(HistoryRecorder history) => _history = history;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -29,7 +25,7 @@ internal sealed class HistoryActor : UntypedActor, IWithTimers
                 Context.ActorSelection("/user/manager").Tell(new ManagerQueries.ViewFleet());
                 break;
             case ManagerQueries.FleetView view:
-                _history.Add(view.Servers);
+                history.Add(view.Servers);
                 break;
             default:
                 Unhandled(message);

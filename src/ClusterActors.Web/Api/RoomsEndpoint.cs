@@ -149,11 +149,11 @@ internal sealed record RoomJson(
     [Description("Node ids of the workers that did not reply. The room may run on one of them.")] string[] Silent,
     [Description("Why the record or the state cannot be read.")] string? Problem,
     [Description("How many clients are subscribed; missing if that is unknown.")] int? SubscriberCount,
-    [Description("Up to 50 of them.")] SubscriberJson[] Subscribers,
+    [Description("Up to 50 of them.")] RoomSubscriber[] Subscribers,
     [Description("How many one-way calls wait for their delivery.")] int WaitingCount,
-    [Description("Up to 50 of them. Those that have failed come first.")] OneWayCallJson[] Waiting,
+    [Description("Up to 50 of them. Those that have failed come first.")] RoomCall[] Waiting,
     [Description("How many one-way calls are set aside.")] int SetAsideCount,
-    [Description("The oldest 50 of them.")] OneWayCallJson[] SetAside,
+    [Description("The oldest 50 of them.")] RoomCall[] SetAside,
     [Description("How many watch its view or its history.")] int Watchers,
     [Description("Its jobs.")] RoomJob[] Jobs,
     [Description("Its history; missing if it has none.")] RoomHistory? History)
@@ -165,29 +165,14 @@ internal sealed record RoomJson(
         [.. view.Silent],
         view.Stored?.Problem,
         view.Subscribers?.Count,
-        [.. view.Subscribers?.First.Select(subscriber => new SubscriberJson(subscriber.ConnectionId, subscriber.User)) ?? []],
+        [.. view.Subscribers?.First ?? []],
         view.Stored?.Calls?.WaitingCount ?? 0,
-        [.. view.Stored?.Calls?.Waiting.Select(OneWayCallJson.Of) ?? []],
+        [.. view.Stored?.Calls?.Waiting ?? []],
         view.Stored?.Calls?.SetAsideCount ?? 0,
-        [.. view.Stored?.Calls?.SetAside.Select(OneWayCallJson.Of) ?? []],
+        [.. view.Stored?.Calls?.SetAside ?? []],
         view.Watchers,
         view.Stored?.Jobs ?? [],
         view.Stored?.History);
-}
-
-internal sealed record SubscriberJson(string ConnectionId, [Description("Missing for an anonymous client.")] string? User);
-
-internal sealed record OneWayCallJson(
-    [Description("Identifies a call that is set aside.")] string? Key,
-    [Description("The target's room type.")] string Type,
-    [Description("The target's id.")] string Id,
-    [Description("The name of the call.")] string Call,
-    [Description("The first 256 characters of the call's JSON.")] string Json,
-    [Description("How often the target has failed to handle it.")] int Failures,
-    [Description("When it is tried again, as Unix time in milliseconds.")] long? RetryAt,
-    [Description("Why the last attempt has failed.")] string? Problem)
-{
-    public static OneWayCallJson Of(RoomCall call) => new(call.Key, call.Type, call.Id, call.Call, call.Json, call.Failures, call.RetryAt, call.Problem);
 }
 
 internal sealed record SetAsideCallsBody(

@@ -9,16 +9,12 @@ using ClusterActors.Worker.Metrics;
 namespace ClusterActors.Web.Api;
 
 /// <summary>Builds the fleet view of a standalone server (<c>clustersSwitch</c> 0), which has no manager.</summary>
-internal sealed class StandaloneViewActor : UntypedActor
+internal sealed class StandaloneViewActor(NodeSettings settings, IMachineSampler sampler) : UntypedActor
 {
     private sealed record GetView(TaskCompletionSource<ViewReply> Answer) : INoSerializationVerificationNeeded;
 
-    private readonly NodeSettings _settings;
-    private readonly IMachineSampler _sampler;
     private readonly List<TaskCompletionSource<ViewReply>> _waiting = [];
     private GatewayCommands.Status _links = new(0, 0, 0);
-
-    public StandaloneViewActor(NodeSettings settings, IMachineSampler sampler) => (_settings, _sampler) = (settings, sampler);
 
     public static Props Props(NodeSettings settings, IMachineSampler sampler) => Akka.Actor.Props.Create(() => new StandaloneViewActor(settings, sampler));
 
@@ -55,10 +51,10 @@ internal sealed class StandaloneViewActor : UntypedActor
 
     private ViewReply Build(WorkerQueries.Status worker)
     {
-        var report = ProgramStatistics.Of(Context.System).AddTo(ReportStatistics.Of(worker, _links, _sampler.Sample()));
+        var report = ProgramStatistics.Of(Context.System).AddTo(ReportStatistics.Of(worker, _links, sampler.Sample()));
         var state = worker.Draining ? ServerState.Draining : ServerState.Up;
         return new ViewReply(
             1,
-            null, 0, _settings.Node, [new ServerView(_settings.Node, state, _settings.Host, ClustersPort: 0, Role: ServerRole.Worker, LastReport: 0, report)]);
+            null, 0, settings.Node, [new ServerView(settings.Node, state, settings.Host, ClustersPort: 0, Role: ServerRole.Worker, LastReport: 0, report)]);
     }
 }
