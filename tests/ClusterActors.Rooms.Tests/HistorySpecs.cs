@@ -128,6 +128,21 @@ public class HistorySpecs
     }
 
     [Fact]
+    public void A_trim_during_the_write_of_segments_keeps_those_that_are_not_garbage()
+    {
+        var item = new HistoryItem(0, new byte[3000]);
+        var log = HistoryLog.Empty.WithLimits(count: 9, age: 0).WithAppended([.. Enumerable.Repeat(item, 9)]);
+        var writing = log.SegmentsToWrite().ToList();
+
+        log = log.WithAppended([.. Enumerable.Repeat(item, 4)]);
+        log = writing.Aggregate(log, (all, segment) => all.WithWritten(segment));
+
+        Assert.Equal([1, 4, 7], writing.Select(segment => segment.First));
+        Assert.Equal(new HistoryRange(log.Id, 1, 3), Assert.Single(log.Garbage));
+        Assert.Equal((4L, 5L, 9L, 13L), (log.Origin, log.First, log.Archived, log.Last));
+    }
+
+    [Fact]
     public async Task A_limit_by_age_trims_a_room_that_nothing_calls()
     {
         var script = new Script { OnStart = room => Keep(room, TimeSpan.FromHours(1)) };

@@ -176,7 +176,7 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
             return this;
 
         // Segments go in whole blocks, because a reader needs those at the start of a block to find the later ones.
-        var origin = first > Archived ? first : Math.Max(Origin, BlockOf(first));
+        var origin = first > Archived ? RecentOriginOf(first) : Math.Max(Origin, BlockOf(first));
         var dropped = (int)Math.Max(origin - 1 - Archived, 0);
         return this with
         {
@@ -187,4 +187,12 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
             Garbage = mayHaveSegments && origin > Origin ? Garbage.Add(new(Id, Origin, origin - 1)) : Garbage,
         };
     }
+
+    /// <summary>Returns where <see cref="Recent"/> begins once the entries before one of its own are trimmed.</summary>
+    /// <remarks>
+    /// A segment that ends by its size stays whole. Cutting it anew would move the later ones of its block, and if those are being
+    /// written, nothing would find them again to remove them.
+    /// </remarks>
+    private long RecentOriginOf(long first) =>
+        SegmentsToWrite().FirstOrDefault(segment => segment.Last >= first) is { } kept && kept.Last % BlockSize != 0 ? kept.First : first;
 }
