@@ -1,5 +1,6 @@
 using ClusterActors.Benchmarks.Authority;
 using ClusterActors.Benchmarks.Commands;
+using ClusterActors.Benchmarks.Failover;
 using ClusterActors.Benchmarks.Kestrel;
 using ClusterActors.Benchmarks.Links;
 using ClusterActors.Benchmarks.Micro;
@@ -18,6 +19,8 @@ return args switch
     ["commands", .. var options] when CommandsOptions.TryParse(options, out var commands) => await CommandsScenario.RunAsync(commands),
     ["threads", .. var options] when ThreadsOptions.TryParse(options, out var threads) => await ThreadsScenario.RunAsync(threads),
     ["authority", .. var options] when AuthorityOptions.TryParse(options, out var authority) => await AuthorityScenario.RunAsync(authority),
+    ["failover", .. var options] when FailoverOptions.Parse(options) is { Events.Count: > 0 } failover => await FailoverScenario.RunAsync(failover),
+    ["failover-instance", .. var options] => await ProbingApplication.RunAsync(options),
     ["rollout", var clients, "--", .. var program] when int.TryParse(clients, out var count) && count > 0 && program.Length > 0 => await RolloutScenario.RunAsync(count, program),
     ["postgresql", var database, var pairs, var seconds] => await PutsScenario.RunAsync(database, int.Parse(pairs), int.Parse(seconds)),
     _ => Usage(),
@@ -35,6 +38,7 @@ static int Usage()
                ClusterActors.Benchmarks commands --port N --spare N [--rounds N] [--clients N]
                ClusterActors.Benchmarks threads --port N [--rounds N] [--seconds N] [--clients N]
                ClusterActors.Benchmarks authority [EVENT...] [--rounds N] [--pause N] [--load N] -- NODE run [OPTION...]
+               ClusterActors.Benchmarks failover EVENT... [--postgresql CONNECTION_STRING] [--lease SECONDS] [--seconds N] [--timeline] [-- OPTION...]
                ClusterActors.Benchmarks rollout CLIENTS -- NODE
                ClusterActors.Benchmarks postgresql CONNECTION_STRING PAIRS SECONDS
         The measurements of whole servers are run by run.sh; see docs/contribute/benchmarking.md.

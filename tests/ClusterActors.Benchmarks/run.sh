@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Measures whole servers and compares them with the goals; docs/contribute/benchmarking.md tells what and why.
 # usage: run.sh [reports] [echo-loop] [echo-threads] [async] [websocket] [uwebsockets] [wss] [idle] [scrape] [groups] [links] [secure-links]
-#               [commands] [threads] [authority] [rollout] [store-local] [store-one] [store-slow] [store-memory] [store-restore] [store-move]
+#               [commands] [threads] [authority] [failover] [rollout] [store-local] [store-one] [store-slow] [store-memory] [store-restore] [store-move]
 #               [fleet-store] [rooms] [postgresql] [hubs] [weight] [ready] [baseline]      (none named: all)
 # Exit status: 0 every goal was met, 1 one was missed, 2 something could not be measured.
 
@@ -46,6 +46,7 @@ say() { printf '%s\n' "$*" >&2; }
 
 source "$here/processes.sh"
 source "$here/authority.sh"
+source "$here/failover.sh"
 source "$here/rollout.sh"
 source "$here/store.sh"
 source "$here/fleet-store/parts.sh"
@@ -416,7 +417,7 @@ build() { # SCENARIO...
     node=(dotnet "$root/src/ClusterActors.Node/bin/Release/net10.0/ClusterActors.Node.dll")
   fi
   for scenario in "$@"; do
-    [[ $scenario =~ ^(async|websocket|wss|groups|links|secure-links|commands|threads|authority|rollout|store-move|postgresql)$ ]] || continue
+    [[ $scenario =~ ^(async|websocket|wss|groups|links|secure-links|commands|threads|authority|failover|rollout|store-move|postgresql)$ ]] || continue
     build_project "$here" || return 1
   done
 }
@@ -432,7 +433,7 @@ print_table() {
 
 main() {
   local scenario
-  local -a all=(reports echo-loop echo-threads async websocket uwebsockets wss idle scrape groups links secure-links commands threads authority rollout store-local store-one store-slow store-memory store-restore store-move
+  local -a all=(reports echo-loop echo-threads async websocket uwebsockets wss idle scrape groups links secure-links commands threads authority failover rollout store-local store-one store-slow store-memory store-restore store-move
     fleet-store rooms postgresql hubs weight ready baseline) chosen=("$@")
   ((${#chosen[@]})) || chosen=("${all[@]}")
   for scenario in "${chosen[@]}"; do

@@ -38,6 +38,14 @@ internal sealed partial class NodeUnderTest(string name, int clusterPort, IReadO
             process.Kill();
     }
 
+    /// <summary>Sends a signal to a process that this program has started.</summary>
+    /// <exception cref="InvalidDataException">There is no such process any more.</exception>
+    public static void Send(int process, Signal signal)
+    {
+        if (Kill(process, (int)signal) != 0)
+            throw new InvalidDataException($"Process {process} had ended before signal {signal}");
+    }
+
     /// <summary>Starts it and waits until it is ready.</summary>
     /// <exception cref="InvalidDataException">It ended instead.</exception>
     /// <exception cref="TimeoutException">It was not ready within 60 s.</exception>
@@ -63,11 +71,7 @@ internal sealed partial class NodeUnderTest(string name, int clusterPort, IReadO
 
     /// <summary>Sends a signal.</summary>
     /// <exception cref="InvalidDataException">There is no such process any more.</exception>
-    public void Send(Signal signal)
-    {
-        if (Kill(Id, (int)signal) != 0)
-            throw new InvalidDataException($"{Name} had ended before signal {signal}");
-    }
+    public void Send(Signal signal) => Send(Id, signal);
 
     /// <summary>Stops it, and waits until it is: a signal returns before the last thread has taken notice.</summary>
     /// <exception cref="TimeoutException">A thread still ran after 60 s.</exception>

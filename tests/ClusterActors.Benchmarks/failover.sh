@@ -1,0 +1,41 @@
+# Part of run.sh: the pauses of rooms and keys when one of three instances is lost. The program starts the instances itself.
+# shellcheck shell=bash disable=SC2154
+
+failover() {
+  local store lease line
+  local -a database
+  for store in ${FAILOVER_STORES:-embedded postgresql}; do
+    database=()
+    if [[ $store == postgresql ]]; then
+      start_postgres || return 1
+      database=(--postgresql "$ROOMS_POSTGRES")
+    fi
+    for lease in ${FAILOVER_LEASES:-5 1}; do
+      # shellcheck disable=SC2086
+      TMPDIR="$work" dotnet "$benchmarks" failover ${FAILOVER_EVENTS:-faults move} --lease "$lease" --seconds "${FAILOVER_SECONDS:-600}" "${database[@]}" \
+        >"$work/failover.txt" || { cat "$work/failover.txt" >&2; return 1; }
+      while read -r line; do failover_rows "$(value event "$line"), $store, lease $lease s" "$lease"; done <"$work/failover.txt"
+    done
+  done
+}
+
+failover_rows() { # DETAIL LEASE
+  local count
+  case $1 in
+    busy*)
+      count=$(($(value leader_changed "$line") + $(value partitions_moved "$line") + $(value rooms_restarted "$line")))
+      record failover "$1: changes of leader, primary or room in $(value seconds "$line") s" "$count" 0 "$(verdict "$count" 0 0)"
+      ;;
+    move*) failover_pauses "$1" its 0.05 ;;
+    *)
+      failover_pauses "$1" its $(($2 + 1))
+      failover_pauses "$1" other 0.3
+      ;;
+  esac
+}
+
+failover_pauses() { # DETAIL its|other LIMIT : on PostgreSQL no key belongs to an instance
+  local rooms keys
+  rooms=$(value "$2_rooms" "$line") keys=$(value "$2_keys" "$line")
+  record failover "$1: $2 rooms, keys" "$rooms s, $keys s" "<= $3 s" "$(verdict "$(printf '%s\n' "$rooms" "${keys/#-/0}" | sort -g | tail -n 1)" "$3" 0)"
+}
