@@ -129,6 +129,9 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
             case GatewayCommands.ILeaderQuestion question:
                 _questions.Forward(new QuestionsActor.AskLeader(question, LeaderDial));
                 break;
+            case GatewayCommands.FollowLeader:
+                _questions.Tell(new QuestionsActor.LeaderChanged(LeaderDial));
+                break;
             case GatewayCommands.RedialManagers:
                 foreach (var dial in _dials.Values)
                     dial.Tell(message);
@@ -206,7 +209,7 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
                 _questions.Forward(new QuestionsActor.AskLeader(question, null));
                 break;
             case GatewayCommands.DialManager or GatewayCommands.HangUp or GatewayCommands.AskCluster
-                or GatewayCommands.RedialManagers or GatewayEvents.ClusterTold:
+                or GatewayCommands.RedialManagers or GatewayCommands.FollowLeader or GatewayEvents.ClusterTold:
                 // A node that is shutting down joins nothing.
                 break;
             default:

@@ -47,6 +47,9 @@ public static class GatewayCommands
     /// </summary>
     internal sealed record RedialManagers : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    /// <summary>This node has learned of a new leader.</summary>
+    internal sealed record FollowLeader : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     /// <summary>A request to the current leader. It gets exactly one reply, within about 2 s.</summary>
     public interface ILeaderQuestion;
 

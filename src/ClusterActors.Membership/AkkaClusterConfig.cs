@@ -132,6 +132,22 @@ internal static class AkkaClusterConfig
         }
         """;
 
+    // A lost member must be unreachable when its lease ends, and removed soon after.
+    private const string OfShortLeases = """
+        akka.cluster {
+          gossip-interval = 100ms
+          leader-actions-interval = 60ms
+          unreachable-nodes-reaper-interval = 60ms
+          failure-detector {
+            heartbeat-interval = 200ms
+            acceptable-heartbeat-pause = 400ms
+            min-std-deviation = 30ms
+          }
+        }
+        """;
+
+    private static readonly TimeSpan ShortLease = TimeSpan.FromSeconds(2);
+
     // With this transport, addresses begin with akka.ssl.tcp://.
     private static readonly string Proven = $"""
 
@@ -173,7 +189,9 @@ internal static class AkkaClusterConfig
     public static Config Defaults() => ConfigurationFactory.ParseString($"{Fixed}\n{Leases}");
 
     /// <summary>The faster timings of a member that runs rooms or users' actors. They cost more CPU when idle.</summary>
-    public static Config HostDefaults() => ConfigurationFactory.ParseString(OfHosts);
+    public static Config HostDefaults(TimeSpan lease) => lease < ShortLease
+        ? ConfigurationFactory.ParseString(OfShortLeases).WithFallback(ConfigurationFactory.ParseString(OfHosts))
+        : ConfigurationFactory.ParseString(OfHosts);
 
     /// <summary>The address, transport and roles of a member.</summary>
     public static Config IdentityOf(NodeSettings settings)

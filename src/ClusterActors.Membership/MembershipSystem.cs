@@ -27,6 +27,7 @@ internal sealed class MembershipSystem : IDisposable
     private readonly FleetTls? _tls;
     private readonly Config _config;
     private readonly IPEndPoint _configured;
+    private readonly TimeSpan _lease;
     private AkkaPort _held;
 
     /// <summary>Reserves the Akka.Remote port.</summary>
@@ -37,6 +38,7 @@ internal sealed class MembershipSystem : IDisposable
     public MembershipSystem(ActorSystem node, NodeSettings settings, Config akka)
     {
         _node = node;
+        _lease = settings.Authority.Lease;
         _tls = settings.Security is { AsksForProof: true } security ? new FleetTls(security.Accepted(SecretKind.Fleet)) : null;
         _config = ConfigurationFactory.ParseString($"akka.loglevel = {node.Settings.LogLevel}")
             .WithFallback(akka)
@@ -95,7 +97,7 @@ internal sealed class MembershipSystem : IDisposable
             defaults = RefusingSerializer.Settings().WithFallback(defaults);
         var setup = new MemberSetup(
             ConfigurationFactory.ParseString(FormattableString.Invariant($"{Tcp}.port = {Port}")).WithFallback(_config),
-            workload is null ? defaults : workload.Defaults.WithFallback(AkkaClusterConfig.HostDefaults()).WithFallback(defaults),
+            workload is null ? defaults : workload.Defaults.WithFallback(AkkaClusterConfig.HostDefaults(_lease)).WithFallback(defaults),
             workload is null ? [MemberRoles.Leases] : [MemberRoles.Leases, MemberRoles.Host, .. workload.Roles],
             _tls is null ? [lease] : [lease, _tls]);
         try

@@ -103,9 +103,10 @@ internal abstract class PendingCall : IRoomReplyTarget
             Attempt(now);
     }
 
-    /// <summary>Makes the next attempt due.</summary>
+    /// <summary>Makes the next attempt due, and starts the pauses between attempts anew.</summary>
     public void MakeAttemptDue()
     {
+        _attempts = 0;
         if (Volatile.Read(ref _nextAttempt) != long.MaxValue)
             Volatile.Write(ref _nextAttempt, 0);
     }
@@ -173,7 +174,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         var earlier = Count(+1);
         if (earlier == Ended)
             return;
-        Volatile.Write(ref _nextAttempt, now + (FirstResendMilliseconds << Math.Min(earlier, 2)));
+        Volatile.Write(ref _nextAttempt, now + (FirstResendMilliseconds << Math.Min(Math.Min(earlier, _attempts), 2)));
         _attempts++;
         _isHeld = false;
         Runtime.Send(earlier == 0 ? _request! : _request! with { IsResend = true });

@@ -7,7 +7,7 @@ internal static class LeadershipLimits
     public const int MaxVoters = 7;
 
     /// <summary>The vote timeout would not fit into a shorter lease.</summary>
-    public static readonly TimeSpan MinLease = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan MinLease = TimeSpan.FromSeconds(1);
 
     /// <summary>Limited because a failover takes at least one lease.</summary>
     public static readonly TimeSpan MaxLease = TimeSpan.FromMinutes(5);

@@ -46,8 +46,11 @@ internal sealed class FleetStoreFeature : INodeFeature
     private static void CreateRouter(NodeContext node)
     {
         var partitions = new PartitionStores(node.Settings.Node, BootClock.Instance);
-        var router = node.Add(
-            new StoreRouter(partitions, node.Settings.FleetStore.Timeout, BootClock.Instance) { HasDatabase = node.Settings.PostgreSql.IsOn });
+        var router = node.Add(new StoreRouter(partitions, node.Settings.FleetStore.Timeout, BootClock.Instance)
+        {
+            HasDatabase = node.Settings.PostgreSql.IsOn,
+            Lease = node.Settings.Authority.Lease,
+        });
         var store = new FleetStoreService(router);
         node.Add<UseFleetStore>(() =>
         {

@@ -133,13 +133,14 @@ internal sealed class PlannerActor : PartActor
 
     private void Replan()
     {
-        if (_term is not { } term || _gate.Registers is not { } registers || _gate.Now - term.Facts.StartedAt < _rules.SettleTime
-            || _writing.Contains(StoreRegister.Name))
+        if (_term is not { } term || _gate.Registers is not { } registers || _writing.Contains(StoreRegister.Name))
             return;
         _planned = registers;
         try
         {
-            _term = Plan(term with { Facts = term.Facts.At(_gate.Now), PlannedAt = _gate.Now, Fault = null }, registers);
+            if (Plan(term with { Facts = term.Facts.At(_gate.Now), PlannedAt = _gate.Now, Fault = null }, registers) is not { } planned)
+                return;
+            _term = planned;
         }
         catch (Exception error) when (error is JsonException or FormatException)
         {
@@ -154,10 +155,13 @@ internal sealed class PlannerActor : PartActor
         _board.Current = new PlacementStatus(_term.Store, _term.Facts.Rules.Copies, _term.Plan.Statuses, [.. _term.Facts.Workers.Values.Select(StatusOf)]);
     }
 
-    private Term Plan(Term term, ImmutableSortedDictionary<string, Register> registers)
+    /// <summary>Returns null while a new leader is collecting reports.</summary>
+    private Term? Plan(Term term, ImmutableSortedDictionary<string, Register> registers)
     {
         if (registers.GetValueOrDefault(StoreRegister.Name)?.Value is not { } value)
         {
+            if (!term.Facts.IsSettled())
+                return null;
             Create(term.Facts);
             return WithTable(term with { Registers = registers }, PlacementTable.Unused);
         }
@@ -168,6 +172,8 @@ internal sealed class PlannerActor : PartActor
             facts = facts.For(store);
         if (term.Registers != registers || term.Store != store)
             facts = facts with { Registers = [.. Enumerable.Range(0, store.Partitions).Select(number => ReadRegister(registers, store, number))] };
+        if (term.Table is null && !facts.IsSettled())
+            return null;
         YieldToOlderStore(facts, store);
         RestoreRegisters(facts, store);
         var roster = UpdateRoster(term.Roster, facts, registers);

@@ -26,6 +26,20 @@ internal sealed record PlannerFacts
     /// <summary>The pairs of running workers that cannot reach each other, in both orders, and when that was last seen.</summary>
     public ImmutableDictionary<(string From, string To), TimeSpan> Cuts { get; private init; } = ImmutableDictionary<(string, string), TimeSpan>.Empty;
 
+    /// <summary>
+    /// Whether a new leader has enough reports to plan. A failover need not wait for <see cref="PlannerRules.SettleTime"/> if all
+    /// workers with partitions have reported, except for primaries that their replicas have been missing.
+    /// </summary>
+    public bool IsSettled()
+    {
+        if (Now - StartedAt >= Rules.SettleTime)
+            return true;
+        PartitionDraft[] drafts = [.. Registers.Select((_, number) => new PartitionDraft(this, number, isRecovering: false))];
+        var absent = drafts.SelectMany(draft => draft.Members).Where(node => !IsLive(node)).ToHashSet();
+        return absent.Count > 0 && absent.All(
+            node => drafts.Any(draft => draft.Primary == node && draft.Survivors.Min(replica => (TimeSpan?)replica.Silence) >= Rules.FailOverAfter));
+    }
+
     /// <summary>Adds a report that has just arrived.</summary>
     public PlannerFacts With(PartitionsReport report)
     {

@@ -43,6 +43,9 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
     /// <summary>Whether a database has the store, as its only partition.</summary>
     public bool HasDatabase { get; init; }
 
+    /// <summary>The setting <c>authority.lease</c>.</summary>
+    public TimeSpan Lease { get; init; } = TimeSpan.MaxValue;
+
     /// <summary>Starts the node of an application; null for other nodes. It is set before the router is handed out.</summary>
     public StartNode? StartNode { get; set; }
 

@@ -41,7 +41,7 @@ internal sealed class StoreRouterActor : PartActor
     private static readonly TimeSpan QuickRetriesFor = TimeSpan.FromMilliseconds(150);
 
     // After a planned move, the old primary still answers its last writes. After a failover, it has long been silent.
-    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(3);
 
     private readonly StoreRouter _router;
     private readonly WatchRegistry _watches;
@@ -67,6 +67,8 @@ internal sealed class StoreRouterActor : PartActor
         _watches = new WatchRegistry(router, Route, Notify);
         _peers[router.Partitions.Node] = new StorePeer(router.Partitions.Node, _local);
     }
+
+    private TimeSpan MaxSilence => _router.Lease < LongestSilence ? _router.Lease : LongestSilence;
 
     public static Props Props(StoreRouter router) => Akka.Actor.Props.Create(() => new StoreRouterActor(router)).WithDispatcher(StoreLoopDispatcher.Name);
 

@@ -19,6 +19,9 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
     /// <param name="Dials">The actors that maintain the links to the managers.</param>
     public sealed record AskCluster(IReadOnlyList<string> Known, IReadOnlyDictionary<HostAndPort, IActorRef> Dials) : INoSerializationVerificationNeeded;
 
+    /// <summary>Ends the wait for a placement from any other leader, which may be frozen. A failover needs that report at the new one.</summary>
+    public sealed record LeaderChanged(IActorRef? Dial) : INoSerializationVerificationNeeded;
+
     private sealed record Late : INoSerializationVerificationNeeded;
 
     private sealed record Question(Action<Reply?> Answer, Action<string> Fail);
@@ -35,6 +38,7 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
     private readonly TimeSpan _timeout;
     private readonly long _start;
     private PendingRequests<Question> _pending = new(MaxPending);
+    private (long Number, IActorRef Dial)? _placement;
     private long _last;
     private long _clusterRound;
 
@@ -60,6 +64,8 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
                 Fail(replyTo, ask.Question, "no leader is known, or there is no link to it");
                 break;
             case AskLeader ask:
+                if (ask.Question is GatewayCommands.AskPlacement && !_pending.IsFull)
+                    _placement = (_last + 1, ask.Dial);
                 Send(
                     Request(ask.Question),
                     ask.Dial,
@@ -74,6 +80,12 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
                 when long.TryParse(answered.Seq.AsSpan(SeqPrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var number):
                 (_pending, var question) = _pending.Complete(number);
                 question?.Answer(answered.Reply);
+                break;
+            case LeaderChanged changed:
+                if (_placement is not { } asked || asked.Dial.Equals(changed.Dial))
+                    break;
+                (_pending, var overtaken) = _pending.Complete(asked.Number);
+                overtaken?.Fail("another node has become the leader");
                 break;
             case Late:
                 Expire();

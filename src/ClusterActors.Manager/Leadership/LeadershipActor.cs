@@ -20,7 +20,9 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
     private sealed record StatusDue : INoSerializationVerificationNeeded;
 
     private const string TickKey = "tick";
-    private static readonly TimeSpan StatusInterval = TimeSpan.FromSeconds(1);
+    private const int StatusesPerLease = 5;
+
+    private static readonly TimeSpan MaxStatusInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(1);
     private static readonly Reply NoVoters = Reply.Failed(FailureCode.BadRequest, "this fleet has no voters, because its leader holds a lease in PostgreSQL");
 
@@ -169,7 +171,8 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
         Publish();
         foreach (var effect in step.Effects)
             Execute(effect);
-        Timers.StartPeriodicTimer(nameof(StatusDue), new StatusDue(), StatusInterval);
+        var interval = _state.Settings.Lease / StatusesPerLease;
+        Timers.StartPeriodicTimer(nameof(StatusDue), new StatusDue(), interval < MaxStatusInterval ? interval : MaxStatusInterval);
         _announcements.DialVoters();
         Submit(LeadershipInput.Tick.Instance);
     }

@@ -93,13 +93,14 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
     }
 
     /// <summary>
-    /// Logs a new leader. On a manager, also notifies the manager actor and every server that dialed this node.
+    /// Logs a new leader, and notifies the gateway. On a manager, also notifies the manager actor and every server that dialed this node.
     /// </summary>
     public void AnnounceLeader(KnownLeader leader)
     {
         var isSelf = leader.Node == State.Self.Node;
         log.Info("Management authority: {Holder} ({Address}) is the leader at epoch {Epoch}{Self}",
             Newest.NodeOf(leader.Node), leader.Node, leader.Epoch, isSelf ? ", which is this server" : "");
+        Gateway.Tell(new GatewayCommands.FollowLeader());
         if (options.Manager.Current is not { } manager)
             return;
         foreach (var link in routes.Accepted)

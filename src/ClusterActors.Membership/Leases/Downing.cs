@@ -39,6 +39,9 @@ internal sealed record Downing(string Self)
     /// <summary>When a lease was last revoked.</summary>
     private TimeSpan? RevokedAt { get; init; }
 
+    /// <summary>The other leader that last granted this node a lease, and when this node last gave it a reason to extend its own.</summary>
+    private (string Member, long Epoch, TimeSpan Lease, TimeSpan ConfirmedAt)? Predecessor { get; init; }
+
     private long NextOrder { get; init; }
 
     public Downing Add(string member, bool isHost) =>
@@ -52,22 +55,33 @@ internal sealed record Downing(string Self)
 
     /// <summary>Records that this node, as the leader, has received a request. A revoked lease is not renewed.</summary>
     public Downing Grant(string member, int suspects, TimeSpan now) =>
-        Change(member, known => known.IsRevoked ? known : known with { GrantedAt = now, Suspects = suspects });
+        (Predecessor is { } last && last.Member == member ? this with { Predecessor = last with { Epoch = 0 } } : this)
+        .Change(member, known => known.IsRevoked ? known : known with { GrantedAt = now, Suspects = suspects });
+
+    /// <summary>Records that this node has replied to a request while it was not the leader.</summary>
+    public Downing Confirm(string member, TimeSpan now) =>
+        Predecessor is { } last && last.Member == member ? this with { Predecessor = last with { ConfirmedAt = now } } : this;
+
+    /// <summary>Records a grant that this node has received while it was not the leader.</summary>
+    public Downing Follow(string leader, LeaseReply grant, TimeSpan now) =>
+        leader == Self || (Predecessor is { Epoch: > 0 } last && last.Member == leader && last.Epoch == grant.Epoch)
+            ? this
+            : this with { Predecessor = (leader, grant.Epoch, grant.Duration, now) };
 
     /// <summary>Returns the members to down now.</summary>
-    /// <param name="epoch">The epoch at which this node may act as leader now; null if it may not.</param>
-    /// <param name="lease">The length of a lease.</param>
-    /// <param name="now">The current time.</param>
-    public (Downing State, ImmutableArray<string> Down) Tick(long? epoch, TimeSpan lease, TimeSpan now)
+    public (Downing State, ImmutableArray<string> Down) Tick(LeaderView leader, TimeSpan now)
     {
+        var (epoch, lease) = leader;
         if (epoch is null)
             return (this with { Leading = null }, []);
 
-        // An earlier leader may have granted leases until this one took over.
         if (Leading is not { } leading || leading.Epoch != epoch)
-            return (this with { Leading = (epoch.Value, now) }, []);
-        if (now - leading.Since < lease)
-            return (this, []);
+            return (this with { Leading = (epoch.Value, now) }).Tick(leader, now);
+
+        // Leases may have been extended until this leader took over, or while it was late. Earlier ones may be longer (M2, M4).
+        var waited = now - (leader.LateUntil > leading.Since ? leader.LateUntil.Value : leading.Since);
+        if (waited < lease || waited < Predecessor?.Lease)
+            return LostPredecessor(leader, now) is { } predecessor ? (Remove(predecessor), [predecessor]) : (this, []);
 
         var lost = Members.Where(member => member.Key != Self && IsLost(member.Value)).Select(member => member.Key).ToImmutableArray();
         if (lost.IsEmpty)
@@ -84,6 +98,14 @@ internal sealed record Downing(string Self)
     }
 
     private static bool HasRecentGrant(WatchedMember member, TimeSpan lease, TimeSpan now) => now - member.GrantedAt < lease / 2;
+
+    /// <summary>Returns the previous leader if it is unreachable and its lease has ended with its leadership (M3).</summary>
+    private string? LostPredecessor(LeaderView leader, TimeSpan now) =>
+        Predecessor is { Epoch: > 0 } last && last.Epoch == leader.ExpiredEpoch && now - last.ConfirmedAt >= last.Lease
+        && Members.GetValueOrDefault(Self) is { IsHost: true }
+        && Members.GetValueOrDefault(last.Member) is { UnreachableSince: not null } member && !(now - member.GrantedAt < leader.Lease)
+            ? last.Member
+            : null;
 
     /// <summary>
     /// Members that reach the leader but not each other stall the cluster. This removes the one with the most broken

@@ -13,6 +13,18 @@ internal sealed record LeaderView(long? Epoch, TimeSpan Lease)
     /// <summary>If this node is a voter that has supported no leader for so long that none can act, the size of a majority; otherwise 0.</summary>
     public int LeaderlessQuorum { get; init; }
 
+    /// <summary>If a database shows that the leader is late: its epoch, and a moment at which no other node had taken over (M4).</summary>
+    public (long Epoch, TimeSpan At)? LateLeader { get; init; }
+
+    /// <summary>If this node leads by a lease in a database, until when its writes were last late; otherwise null (M4).</summary>
+    public TimeSpan? LateUntil { get; init; }
+
+    /// <summary>If this node leads, the latest moment from which its own member's lease may run (M3).</summary>
+    public TimeSpan? OwnLeaseFrom { get; init; }
+
+    /// <summary>If this node leads because the previous leader's lease has run out, the epoch of that leader (M3).</summary>
+    public long? ExpiredEpoch { get; init; }
+
     /// <summary>Whether no node can run an Akka.Cluster from before this leader: it is the first, or the database lists no other node.</summary>
     public bool IsFirst { get; init; }
 
@@ -28,6 +40,10 @@ internal sealed record LeaderView(long? Epoch, TimeSpan Lease)
     /// <summary>Whether this node has been cut off from a working leader for so long that the leader has downed it.</summary>
     public bool IsLeftBehind { get; init; }
 
+    /// <summary>Returns the leader's reply to a request. Its own member's lease ends before another node can be elected (M3).</summary>
+    public LeaseReply Grant(long uid, LeaseRequest request, bool isOwn) =>
+        new(uid, isOwn && OwnLeaseFrom < request.SentAt ? OwnLeaseFrom.Value : request.SentAt, LeaseReplyKind.Granted, Lease, 0) { Epoch = Epoch!.Value };
+
     /// <summary>Reads the current view.</summary>
     public static LeaderView Of(LeadershipGate gate)
     {
@@ -37,10 +53,15 @@ internal sealed record LeaderView(long? Epoch, TimeSpan Lease)
 
         // LeaseUntil is one lease after the last renewal arrived, and a leader acts for Validity after it sent one (A2).
         var isLeaderless = state.Voter is { } voter && now >= voter.SilentUntil && now >= voter.LeaseUntil - settings.Lease + settings.Validity;
-        return new LeaderView(gate.Epoch, settings.Lease < LeaseState.MaxDuration ? settings.Lease : LeaseState.MaxDuration)
+        var (leader, lease) = (state.MayAct(now) ? state.LeaderState : null, settings.Lease < LeaseState.MaxDuration ? settings.Lease : LeaseState.MaxDuration);
+        return new LeaderView(leader?.Epoch, lease)
         {
+            LateLeader = state.Database?.LateLeader(settings),
+            LateUntil = state.Database is null ? null : leader?.LateAsOf(settings, now),
+            OwnLeaseFrom = leader?.RenewedAt(settings) + ((settings.Lease - lease) * LeaseState.TrustedShare),
+            ExpiredEpoch = leader?.ExpiredEpoch,
             Address = state.Leader?.Node,
-            IsFirst = gate.Epoch == 1 || state.Database?.View is { Others.IsEmpty: true },
+            IsFirst = leader?.Epoch == 1 || state.Database?.View is { Others.IsEmpty: true },
             LeaderlessQuorum = isLeaderless ? state.Voters.Majority : 0,
             CutOffFrom = standing?.CutOff?.Leader,
             MayBeOutnumbered = standing?.MayBeOutnumbered(settings.Lease, now) == true,

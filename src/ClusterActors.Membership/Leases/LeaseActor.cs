@@ -23,9 +23,11 @@ internal sealed class LeaseActor : PartActor
     /// <summary>The actor's name, which is the same on all members.</summary>
     public const string Name = "lease";
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+    private const int TicksPerLease = 25;
 
-    // A member asks the leader after a tenth of the lease, and all members if a fifth passes without a grant.
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromMilliseconds(200);
+
+    // A member asks the leader after a tenth of the lease, and all members if a fifth passes without a grant or the leader has changed.
     private const int RenewalsPerLease = 10;
     private const int OverdueRenewalsPerLease = 5;
 
@@ -148,10 +150,11 @@ internal sealed class LeaseActor : PartActor
 
     private void StartOrStopTicking()
     {
+        var interval = _leader().Lease / TicksPerLease;
         if (_isOut || !(IsHost || _otherHosts.Count > 0))
             Timers.Cancel(nameof(Tick));
         else if (!Timers.IsTimerActive(nameof(Tick)))
-            Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.Zero, Interval);
+            Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.Zero, interval < MaxInterval ? interval : MaxInterval);
     }
 
     private void OnTick()
@@ -165,11 +168,13 @@ internal sealed class LeaseActor : PartActor
 
         if (IsElsewhere(leader))
             _lease.Set(_state = _state.Ended());
+        else if (leader.LateLeader is not null)
+            Extend(_state.Follow(leader));
         NoteLapse();
-        RequestLease();
+        RequestLease(hasNewLeader: leader.Address != _grantor);
         if (leader is { Epoch: not null, MayBeOutnumbered: true })
             return;
-        (_downing, var lost) = _downing.Tick(leader.Epoch, leader.Lease, _lease.Now);
+        (_downing, var lost) = _downing.Tick(leader, _lease.Now);
         foreach (var key in lost)
         {
             var member = _members[key];
@@ -184,14 +189,14 @@ internal sealed class LeaseActor : PartActor
     /// <summary>Whether leadership has gone to the other side of a partition, which may run all rooms at once.</summary>
     private bool IsElsewhere(LeaderView leader) => leader.CutOffFrom is { } other && other != _grantor;
 
-    private void RequestLease()
+    private void RequestLease(bool hasNewLeader)
     {
         var now = _lease.Now;
-        if (now < _state.GrantedAt + (_state.Duration / RenewalsPerLease))
+        if (!hasNewLeader && now < _state.GrantedAt + (_state.Duration / RenewalsPerLease))
             return;
         var suspects = _members.Values.Count(member => !_cluster.FailureDetector.IsAvailable(member.Address));
         var request = new LeaseRequest(Uid, now, suspects);
-        var isOverdue = now >= _state.GrantedAt + (_state.Duration / OverdueRenewalsPerLease);
+        var isOverdue = hasNewLeader || now >= _state.GrantedAt + (_state.Duration / OverdueRenewalsPerLease);
         foreach (var (key, member) in _members)
         {
             if ((isOverdue || key == _state.Leader) && member.HasRole(MemberRoles.Leases))
@@ -204,13 +209,15 @@ internal sealed class LeaseActor : PartActor
         var leader = _leader();
         if (leader.Epoch is null)
         {
+            _downing = _downing.Confirm(member, _lease.Now);
             var kind = _lease.IsHeld ? LeaseReplyKind.LeasedMember : LeaseReplyKind.Member;
             Sender.Tell(new LeaseReply(Uid, request.SentAt, kind, _state.Duration, leader.LeaderlessQuorum));
             return;
         }
 
-        _downing = _downing.Grant(member, request.Suspects, _lease.Now);
-        Sender.Tell(new LeaseReply(Uid, request.SentAt, _downing.Members[member].IsRevoked ? LeaseReplyKind.Revoked : LeaseReplyKind.Granted, leader.Lease, 0));
+        (_downing, _state) = (_downing.Grant(member, request.Suspects, _lease.Now), _state.Leading(_lease.Now));
+        var grant = leader.Grant(Uid, request, isOwn: member == _self);
+        Sender.Tell(_downing.Members[member].IsRevoked ? grant with { Kind = LeaseReplyKind.Revoked } : grant);
     }
 
     private void HandleReply(string member, LeaseReply reply)
@@ -228,12 +235,16 @@ internal sealed class LeaseActor : PartActor
         // The members on this side of a partition cannot vouch for each other while the other side has a leader.
         var leader = _leader();
         if (reply.Kind == LeaseReplyKind.Granted)
-            _grantor = leader.Address;
+            (_grantor, _downing) = (leader.Address, leader.Epoch is null ? _downing.Follow(member, reply, _lease.Now) : _downing);
         else if (IsElsewhere(leader))
             return;
+        Extend(_state.Handle(member, reply, _otherHosts));
+    }
+
+    private void Extend(LeaseState next)
+    {
         NoteLapse();
-        _state = _state.Handle(member, reply, _otherHosts);
-        _lease.Set(_state);
+        _lease.Set(_state = next);
         if (_isHeld || !_lease.IsHeld)
             return;
         if (IsHost && (_hasLapsed || _warnAt is null))

@@ -25,7 +25,11 @@ internal sealed record LeaseRequest(long Uid, TimeSpan SentAt, int Suspects) : I
 /// <param name="Kind">What else the sender can confirm.</param>
 /// <param name="Duration">The length of the lease, as far as the sender knows it.</param>
 /// <param name="Quorum">If the sender is a voter that knows of no acting leader, the size of a majority of voters; otherwise 0.</param>
-internal sealed record LeaseReply(long Uid, TimeSpan SentAt, LeaseReplyKind Kind, TimeSpan Duration, int Quorum) : ILeaseMessage;
+internal sealed record LeaseReply(long Uid, TimeSpan SentAt, LeaseReplyKind Kind, TimeSpan Duration, int Quorum) : ILeaseMessage
+{
+    /// <summary>The epoch of a leader that keeps the rules M3 and M4; 0 from other members, and from version 0.8.</summary>
+    public long Epoch { get; init; }
+}
 
 /// <summary>The numbers are part of the wire format.</summary>
 internal enum LeaseReplyKind : byte
@@ -50,6 +54,7 @@ internal sealed class LeaseSerializer(ExtendedActorSystem system) : SerializerWi
     private const string Reply = "r";
     private const int RequestBytes = 20;
     private const int ReplyBytes = 29;
+    private const int ReplyWithEpochBytes = ReplyBytes + sizeof(long);
 
     public override int Identifier => 9391;
 
@@ -60,9 +65,10 @@ internal sealed class LeaseSerializer(ExtendedActorSystem system) : SerializerWi
         if (obj is LeaseRequest request)
             return Begin(RequestBytes, request.Uid, request.SentAt, request.Suspects);
         var reply = (LeaseReply)obj;
-        var bytes = Begin(ReplyBytes, reply.Uid, reply.SentAt, reply.Quorum);
+        var bytes = Begin(ReplyWithEpochBytes, reply.Uid, reply.SentAt, reply.Quorum);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(20), reply.Duration.Ticks);
         bytes[28] = (byte)reply.Kind;
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(ReplyBytes), reply.Epoch);
         return bytes;
     }
 
@@ -75,7 +81,10 @@ internal sealed class LeaseSerializer(ExtendedActorSystem system) : SerializerWi
         var count = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(16));
         return manifest == Request
             ? new LeaseRequest(uid, sentAt, count)
-            : new LeaseReply(uid, sentAt, (LeaseReplyKind)bytes[28], new TimeSpan(BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(20))), count);
+            : new LeaseReply(uid, sentAt, (LeaseReplyKind)bytes[28], new TimeSpan(BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(20))), count)
+            {
+                Epoch = bytes.Length < ReplyWithEpochBytes ? 0 : BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(ReplyBytes)),
+            };
     }
 
     private static byte[] Begin(int length, long uid, TimeSpan sentAt, int count)

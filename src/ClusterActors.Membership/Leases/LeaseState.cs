@@ -8,11 +8,12 @@ namespace ClusterActors.Membership.Leases;
 /// </summary>
 /// <remarks>
 /// The leader downs a member only after it has not renewed the member's lease for a whole <see cref="Duration"/> (see
-/// <see cref="Downing"/>). The member trusts 80 % of that time, counted from its request. Three things renew the lease:
+/// <see cref="Downing"/>). The member trusts 80 % of that time, counted from its request. Three things renew the lease
+/// (rules M1 to M4 in docs/contribute/leadership-rules.md):
 /// <list type="bullet">
 /// <item>The leader grants it.</item>
-/// <item>A majority of the voters knows of no acting leader, and the lease has not lapsed. The next leader waits a whole
-/// duration first. So an election does not interrupt the rooms.</item>
+/// <item>A majority of the voters knows of no acting leader, or the database shows that it is late, and the lease has not
+/// lapsed. A leader then waits a whole duration first. So an election does not interrupt the rooms.</item>
 /// <item>All other hosts confirm this member, so none of them runs its rooms. So the rooms survive while a fleet's only
 /// manager is down.</item>
 /// </list>
@@ -24,7 +25,8 @@ internal sealed record LeaseState
     /// <summary>The longest lease. It must end before the split-brain resolver can act, which takes 15 seconds.</summary>
     public static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(10);
 
-    private const double TrustedShare = 0.8;
+    /// <summary>The part of a lease that its member relies on.</summary>
+    public const double TrustedShare = 0.8;
 
     /// <summary>When the lease ends.</summary>
     public TimeSpan Until { get; private init; } = TimeSpan.MinValue;
@@ -47,6 +49,12 @@ internal sealed record LeaseState
     /// </summary>
     private ImmutableHashSet<string>? Witnesses { get; init; }
 
+    /// <summary>The <see cref="LeaseReply.Epoch"/> of the last grant.</summary>
+    private long Epoch { get; init; }
+
+    /// <summary>When this member last granted a lease as the leader.</summary>
+    private TimeSpan LedAt { get; init; } = TimeSpan.MinValue;
+
     /// <summary>The time of the newest request that each member has confirmed.</summary>
     private ImmutableDictionary<string, TimeSpan> Confirmed { get; init; } = ImmutableDictionary<string, TimeSpan>.Empty;
 
@@ -62,6 +70,12 @@ internal sealed record LeaseState
     /// <summary>Ends the lease early.</summary>
     public LeaseState Ended() => this with { Until = TimeSpan.MinValue, GrantedUntil = TimeSpan.MinValue };
 
+    /// <summary>Records that this member has granted a lease. Its successor will not wait for it, so no election extends its own (M3).</summary>
+    public LeaseState Leading(TimeSpan now) => this with { LedAt = now };
+
+    /// <summary>Extends the lease if the database shows that the leader who granted it is late (M4).</summary>
+    public LeaseState Follow(LeaderView leader) => leader.LateLeader is var (epoch, at) && epoch == Epoch && MayBridge(at) ? RenewedAt(at) : this;
+
     /// <summary>Handles a reply. A member also sends each request to itself.</summary>
     /// <param name="from">The member that replied.</param>
     /// <param name="reply">Its reply.</param>
@@ -71,7 +85,8 @@ internal sealed record LeaseState
         var duration = reply.Duration < MaxDuration ? reply.Duration : MaxDuration;
         if (reply.Kind == LeaseReplyKind.Granted)
         {
-            var granted = (this with { Duration = duration, Leader = from, Witnesses = hosts, Confirmed = Confirmed.Clear() }).RenewedAt(reply.SentAt);
+            var granted = (this with { Duration = duration, Leader = from, Epoch = reply.Epoch, Witnesses = hosts, Confirmed = Confirmed.Clear() })
+                .RenewedAt(reply.SentAt);
             return reply.SentAt < GrantedAt ? this : granted with { GrantedAt = reply.SentAt, GrantedUntil = granted.EndOf(reply.SentAt) };
         }
 
@@ -81,18 +96,19 @@ internal sealed record LeaseState
         if (reply.Quorum > 0 && reply.SentAt >= Leaderless.SentAt)
             next = next with { Leaderless = (reply.SentAt, (reply.SentAt == Leaderless.SentAt ? Leaderless.Voters : []).Add(from)) };
 
-        var wasHeld = reply.SentAt < Until;
-        if (wasHeld && reply.Quorum > 0 && next.Leaderless.SentAt == reply.SentAt && next.Leaderless.Voters.Count >= reply.Quorum)
+        if (MayBridge(reply.SentAt) && reply.Quorum > 0 && next.Leaderless.SentAt == reply.SentAt && next.Leaderless.Voters.Count >= reply.Quorum)
             return next.RenewedAt(reply.SentAt);
         return next.Witnesses switch
         {
             null => next,
 
             // A lone host that was paused cannot know whether another one has joined meanwhile.
-            { IsEmpty: true } => wasHeld ? next.RenewedAt(reply.SentAt) : next,
+            { IsEmpty: true } => reply.SentAt < Until ? next.RenewedAt(reply.SentAt) : next,
             var witnesses => witnesses.All(next.Confirmed.ContainsKey) ? next.RenewedAt(witnesses.Min(host => next.Confirmed[host])) : next,
         };
     }
+
+    private bool MayBridge(TimeSpan at) => at < Until && (LedAt == TimeSpan.MinValue || GrantedAt > LedAt);
 
     private TimeSpan EndOf(TimeSpan sentAt) => sentAt + (Duration * TrustedShare);
 

@@ -28,7 +28,7 @@ public class PartitionPlannerSpecs
                     fleet.Running.Remove(victim);
                 fleet.Run(PlannedFleet.Lease * random.NextDouble());
                 if (random.Next(2) == 0)
-                    fleet.ChangeLeader();
+                    fleet.RunWithoutLeader(PlannedFleet.Lease * (round % 2));
                 fleet.Settle();
                 AssertEven(fleet, copies, $"seed {seed}, round {round}");
             }
@@ -96,6 +96,21 @@ public class PartitionPlannerSpecs
         fleet.Settle();
 
         Assert.Equal(before, fleet.Members);
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(0, false)]
+    public void A_new_leader_plans_on_the_first_reports_only_if_the_missing_worker_has_long_been_silent(int leases, bool isOrdered)
+    {
+        var fleet = new PlannedFleet(seed: 1, partitions: 6, copies: 2, workers: 3);
+        fleet.Settle();
+        fleet.Running.Remove("w1");
+        fleet.RunWithoutLeader(PlannedFleet.Lease * leases);
+
+        fleet.Run(PlannedFleet.Lease / 10);
+
+        Assert.Equal(isOrdered ? (6, 2) : (0, 0), (fleet.Plan.Rows.Length, fleet.Plan.Rows.Count(row => row.Successor is not null)));
     }
 
     [Fact]

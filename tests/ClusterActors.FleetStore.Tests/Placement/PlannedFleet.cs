@@ -71,6 +71,15 @@ internal sealed class PlannedFleet
 
     public void ChangeLeader() => (_facts, Plan) = (new PlannerFacts { Rules = _facts.Rules, StartedAt = _now }, PartitionPlan.Empty);
 
+    /// <summary>Lets time pass in which the running primaries go on, and then elects a new leader.</summary>
+    public void RunWithoutLeader(TimeSpan time)
+    {
+        _now += time;
+        foreach (var (number, members) in Members.Index())
+            _heardAt[number] = members.Length > 0 && Works(members[0]) ? _now : _heardAt[number];
+        ChangeLeader();
+    }
+
     public void Run(TimeSpan time)
     {
         for (var end = _now + time; _now < end;)
@@ -103,7 +112,7 @@ internal sealed class PlannedFleet
         _facts = _facts.At(_now) with { Registers = [.. _registers] };
         foreach (var node in Running)
             _facts = _facts.With(ReportOf(node));
-        if (_now - _facts.StartedAt < _facts.Rules.SettleTime)
+        if (Plan.Rows.IsEmpty && !_facts.IsSettled())
             return;
         Plan = PartitionPlanner.Plan(_facts, Plan.Rows);
         for (var number = 0; number < _registers.Length; number++)

@@ -56,6 +56,21 @@ public sealed class QuestionsActorSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_placement_request_to_a_silent_leader_fails_as_soon_as_another_one_leads()
+    {
+        var questions = Start(TimeSpan.FromHours(1));
+        Ask(questions, new GatewayCommands.AskPlacement("{}"));
+        questions.Tell(new QuestionsActor.LeaderChanged(_dial.Ref));
+        Ask(questions, Read, linked: false);
+        Assert.StartsWith("no leader", await ReasonAsync(), StringComparison.Ordinal);
+
+        questions.Tell(new QuestionsActor.LeaderChanged(null));
+
+        var (answered, _) = await _asker.NextAsync<GatewayEvents.PlacementAnswered>();
+        Assert.Equal("another node has become the leader", answered.Reply.Msg);
+    }
+
+    [Fact]
     public async Task A_request_to_a_silent_leader_times_out_and_the_late_reply_is_dropped()
     {
         var questions = Start(TimeSpan.FromMilliseconds(20));

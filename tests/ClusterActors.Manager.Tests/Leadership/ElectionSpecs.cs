@@ -12,7 +12,7 @@ public class ElectionSpecs
         manager.Renew(M1, 1);
         var stagger = manager.State.Settings.Stagger;
 
-        Assert.InRange(Election.StartsAt(manager.State)!.Value - manager.Now - Lease, stagger, stagger * 1.5);
+        Assert.InRange(Election.StartsAt(manager.State)!.Value - manager.Now - Lease, stagger / 4, stagger * 1.5 / 4);
         Assert.Equal(Election.StartsAt(manager.State), LeadershipDecisions.DueAt(manager.State));
     }
 

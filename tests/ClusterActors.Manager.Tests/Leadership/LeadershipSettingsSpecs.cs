@@ -7,7 +7,8 @@ public class LeadershipSettingsSpecs
     [Theory]
     [InlineData(5, 3000, 500, 800, 1200)]
     [InlineData(10, 6000, 1000, 1600, 2400)]
-    [InlineData(2, 1200, 200, 320, 480)] // the shortest
+    [InlineData(2, 1200, 200, 320, 480)]
+    [InlineData(1, 600, 100, 300, 450)] // the shortest
     public void The_constants_follow_from_the_lease(int lease, int validity, int renew, int voteTimeout, int voteLease)
     {
         var settings = LeadershipSettings.Of(TimeSpan.FromSeconds(lease));
@@ -33,9 +34,9 @@ public class LeadershipSettingsSpecs
     }
 
     [Theory]
-    [InlineData(1.999, "authority.lease is 1.999 s; it must be from 2 s to 300 s")]
-    [InlineData(301, "authority.lease is 301 s; it must be from 2 s to 300 s")]
-    [InlineData(-5, "authority.lease is -5 s; it must be from 2 s to 300 s")]
+    [InlineData(0.999, "authority.lease is 0.999 s; it must be from 1 s to 300 s")]
+    [InlineData(301, "authority.lease is 301 s; it must be from 1 s to 300 s")]
+    [InlineData(-5, "authority.lease is -5 s; it must be from 1 s to 300 s")]
     public void A_lease_out_of_range_is_refused_by_name(double lease, string message)
     {
         var error = Assert.Throws<ArgumentOutOfRangeException>(() => LeadershipSettings.Of(TimeSpan.FromSeconds(lease)));

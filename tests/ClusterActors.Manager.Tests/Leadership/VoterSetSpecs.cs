@@ -44,5 +44,5 @@ public class VoterSetSpecs
 
     [Fact]
     public void A_lease_below_the_minimum_is_refused() =>
-        Assert.Throws<ArgumentOutOfRangeException>(() => VoterSet.Create(["a"], TimeSpan.FromSeconds(1)));
+        Assert.Throws<ArgumentOutOfRangeException>(() => VoterSet.Create(["a"], TimeSpan.FromMilliseconds(999)));
 }

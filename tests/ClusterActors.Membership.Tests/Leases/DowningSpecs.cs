@@ -43,6 +43,24 @@ public class DowningSpecs
         Assert.Equal(["a"], Pass(1));
     }
 
+    [Theory]
+    [InlineData(2, true, 5, 1)]
+    [InlineData(0, true, 5, 6)] // it runs version 0.8
+    [InlineData(1, true, 5, 6)] // another leader may have granted it a lease since
+    [InlineData(2, false, 5, 6)] // it needs no confirmation from a manager without rooms
+    [InlineData(0, true, 8, 9)] // its leases were longer
+    public void The_previous_leader_is_downed_at_once_only_if_its_lease_has_ended_with_its_epoch(long epoch, bool isHost, int lease, int seconds)
+    {
+        var grant = new LeaseReply(1, TimeSpan.Zero, LeaseReplyKind.Granted, TimeSpan.FromSeconds(lease), 0) { Epoch = epoch };
+        (_state, _epoch) = (_state.Remove("leader").Add("leader", isHost).Follow("a", grant, TimeSpan.Zero), null);
+        Lose("a");
+        Pass(10);
+
+        _epoch = 3;
+        Assert.Empty(Pass(seconds - 1));
+        Assert.Equal(["a"], Pass(1));
+    }
+
     [Fact]
     public void A_member_of_an_older_version_is_downed_one_lease_after_it_became_unreachable()
     {
@@ -98,7 +116,7 @@ public class DowningSpecs
             var now = TimeSpan.FromSeconds(++_now);
             foreach (var (member, suspects) in _requesting.Where(_ => _epoch is not null))
                 _state = _state.Grant(member, suspects, now);
-            (_state, var down) = _state.Tick(_epoch, TimeSpan.FromSeconds(5), now);
+            (_state, var down) = _state.Tick(new LeaderView(_epoch, TimeSpan.FromSeconds(5)) { ExpiredEpoch = _epoch - 1 }, now);
             downed.AddRange(down);
         }
 

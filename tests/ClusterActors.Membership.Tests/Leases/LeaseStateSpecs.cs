@@ -112,6 +112,19 @@ public class LeaseStateSpecs
         Assert.Equal(until, Until);
     }
 
+    [Theory]
+    [InlineData(11, 14)]
+    [InlineData(9, 17)] // another leader has granted it a lease since
+    public void No_election_extends_the_lease_of_the_previous_leader(double ledAt, double until)
+    {
+        _state = _state.Leading(TimeSpan.FromSeconds(ledAt));
+        Reply("leader", 10, LeaseReplyKind.Granted);
+
+        Reply("voter", 13, quorum: 1);
+
+        Assert.Equal(until, Until);
+    }
+
     private void Reply(string from, double sentAt, LeaseReplyKind kind = LeaseReplyKind.Member, int quorum = 0) =>
         _state = _state.Handle(from, new LeaseReply(1, TimeSpan.FromSeconds(sentAt), kind, TimeSpan.FromSeconds(5), quorum), _hosts);
 }

@@ -30,13 +30,22 @@ public class MemberLeaseSpecs
     public void Lease_messages_survive_the_wire_with_fields_that_a_later_version_adds()
     {
         var serializer = new LeaseSerializer(null!);
-        object[] messages = [new LeaseRequest(-7, TimeSpan.FromDays(400), 3), new LeaseReply(9, TimeSpan.FromTicks(1), LeaseReplyKind.Revoked, TimeSpan.FromSeconds(5), 2)];
+        object[] messages = [new LeaseRequest(-7, TimeSpan.FromDays(400), 3), new LeaseReply(9, TimeSpan.FromTicks(1), LeaseReplyKind.Revoked, TimeSpan.FromSeconds(5), 2) { Epoch = 7 }];
 
         Assert.All(messages, message =>
         {
             var (bytes, manifest) = (serializer.ToBinary(message), serializer.Manifest(message));
             Assert.Equal(message, serializer.FromBinary([.. bytes, 1, 2], manifest));
-            Assert.Throws<SerializationException>(() => serializer.FromBinary(bytes[..^1], manifest));
+            Assert.Throws<SerializationException>(() => serializer.FromBinary(bytes[..(message is LeaseReply ? 28 : 19)], manifest));
         });
+    }
+
+    [Fact]
+    public void A_reply_of_version_0_8_names_no_epoch()
+    {
+        var serializer = new LeaseSerializer(null!);
+        var grant = new LeaseReply(9, TimeSpan.FromTicks(1), LeaseReplyKind.Granted, TimeSpan.FromSeconds(5), 0);
+
+        Assert.Equal(grant, serializer.FromBinary(serializer.ToBinary(grant with { Epoch = 7 })[..29], serializer.Manifest(grant)));
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Manager.Leadership.Rules;
 
 namespace ClusterActors.Manager.Leadership.Database;
 
@@ -14,6 +15,9 @@ internal sealed record DatabaseState(ListedNode Self)
 
     /// <summary>When the first reply with the present server and token arrived.</summary>
     public TimeSpan UnchangedSince { get; init; }
+
+    /// <summary>When the request of the newest reply was sent.</summary>
+    public TimeSpan AskedAt { get; init; }
 
     /// <summary>The request in flight. There is at most one.</summary>
     public SentRequest? Pending { get; init; }
@@ -55,6 +59,12 @@ internal sealed record DatabaseState(ListedNode Self)
     /// <summary>Returns the other nodes that are in contact with this one. Before version 0.9, only managers got a status every second.</summary>
     public ImmutableArray<KnownServer> InContact(IEnumerable<KnownServer> linked, TimeSpan lease, TimeSpan now) =>
         [.. linked.Where(peer => !Self.IsManager || now - peer.At < lease)];
+
+    /// <summary>Returns the epoch of the lease, and a moment at which its holder was late and had no successor; null if none is known (M4).</summary>
+    public (long Epoch, TimeSpan At)? LateLeader(LeadershipSettings settings) =>
+        View?.Lease is { } lease && lease.Duration == settings.Lease && Standing.Candidate is null && AskedAt - UnchangedSince >= settings.ProvenLateAfter
+            ? (lease.Epoch, AskedAt)
+            : null;
 
     /// <summary>Explains why there is no leader, without a final period.</summary>
     public string WhyNoLeader(TimeSpan now) => Problem ?? (View!.Lease is { } lease && UnchangedSince + lease.Duration - now is { Ticks: > 0 } left

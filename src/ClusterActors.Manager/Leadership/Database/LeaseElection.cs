@@ -15,6 +15,9 @@ internal class LeaseElection : ILeaderElection
 
     // A heartbeat is half as frequent as a renewal, which keeps twenty nodes near twenty statements a second.
     private const int RenewalsPerHeartbeat = 2;
+
+    // A small fleet can afford to look as often as the leader writes, and so notices its loss sooner.
+    private const int SmallFleet = 5;
     private const int LeasesUntilUnlisted = 2;
 
     /// <summary>Creates the initial state of a node. Its fence stays unknown until the database has replied (D6).</summary>
@@ -68,7 +71,7 @@ internal class LeaseElection : ILeaderElection
             Objection = database.Standing.Objection,
         };
         var sent = new SentRequest(request, now, IsRenewal: change is not null && change.Next.Epoch == state.LeaderState?.Epoch);
-        var interval = state.Settings.RenewEvery * (change?.Next.Holder is null ? RenewalsPerHeartbeat : 1);
+        var interval = state.Settings.RenewEvery * (change?.Next.Holder is not null || database.View?.Others.Length < SmallFleet ? 1 : RenewalsPerHeartbeat);
         return step.With(state with { Database = database with { Pending = sent, NextAt = now + interval } }).Then(new LeadershipEffect.AskDatabase(request));
     }
 
@@ -211,6 +214,7 @@ internal class LeaseElection : ILeaderElection
             Standing = standing,
             NextAt = soon < before.NextAt && view.Others.Any(other => !standing.Writers.ContainsKey(other.Run.Run)) ? soon : before.NextAt,
             UnchangedSince = unchangedSince,
+            AskedAt = sent.At,
             Pending = null,
             Failure = null,
             ReachableSince = before.View?.Identity == view.Identity ? before.ReachableSince ?? now : now,
@@ -220,7 +224,7 @@ internal class LeaseElection : ILeaderElection
         if (before.Failure is not null)
             step = step.Log(new LeadershipNotice.DatabaseRegained());
         if (sent.Request.Change is { Next: var written } && written.Token == view.Lease?.Token)
-            step = HandleWritten(step, written, sent, now);
+            step = HandleWritten(step, written, sent, before.View!, now);
         else if (step.State.LeaderState is { } leader)
             step = view.Lease?.Holder == state.Self
                 ? AskNow(step, now)
@@ -230,7 +234,7 @@ internal class LeaseElection : ILeaderElection
         return step.With(step.State with { Database = step.State.Database! with { HasLeft = hasLeft } });
     }
 
-    private LeadershipStep HandleWritten(LeadershipStep step, LeaseRow written, SentRequest sent, TimeSpan now)
+    private LeadershipStep HandleWritten(LeadershipStep step, LeaseRow written, SentRequest sent, DatabaseView replaced, TimeSpan now)
     {
         var state = step.State;
         if (written.Holder is null)
@@ -240,7 +244,10 @@ internal class LeaseElection : ILeaderElection
         var validUntil = ValidUntil(state.Settings, sent.At, now);
         if (now >= validUntil || state.Leaving || state.Release is not null || (sent.IsRenewal && state.LeaderState is null))
             return step;
-        var leader = sent.IsRenewal ? state.LeaderState! : new LeaderState { Epoch = written.Epoch, WonAt = now, NextRenewalAt = now };
+        var hasExpired = IsCurrent(replaced) && replaced.Lease is { Holder: { } holder } old && holder != state.Self && old.Epoch == written.Epoch - 1;
+        var leader = sent.IsRenewal
+            ? state.LeaderState! with { LateUntil = state.LeaderState.LateAsOf(state.Settings, now) }
+            : new LeaderState { Epoch = written.Epoch, WonAt = now, NextRenewalAt = now, ExpiredEpoch = hasExpired ? written.Epoch - 1 : null };
         step = step.With((state with { LeaderState = leader with { ValidUntil = validUntil } }).ObserveLeader(state.Self.Node, written.Epoch, now));
         return LeaderRules.ClaimWorkers(sent.IsRenewal ? step : step.Log(new LeadershipNotice.BecameLeader(written.Epoch)), now);
     }

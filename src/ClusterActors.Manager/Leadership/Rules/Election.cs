@@ -3,6 +3,9 @@ namespace ClusterActors.Manager.Leadership.Rules;
 /// <summary>The candidate's rules: starting, winning and abandoning an election.</summary>
 internal static class Election
 {
+    // A leader's lease ends at the same moment on all voters, so a shorter delay keeps the candidates apart (A7).
+    private const double DelayShareAfterLeader = 0.25;
+
     /// <summary>When this node starts an election unless it sees a leader first; null if it starts none.</summary>
     public static TimeSpan? StartsAt(LeadershipState state)
     {
@@ -10,7 +13,10 @@ internal static class Election
             || !state.IsVoter)
             return null;
         var from = voter.LeaseUntil > voter.SilentUntil ? voter.LeaseUntil : voter.SilentUntil;
-        return (from > state.GaveUpAt ? from : state.GaveUpAt) + state.ElectionDelay;
+        if (from <= state.GaveUpAt)
+            return state.GaveUpAt + state.ElectionDelay;
+        var followsLeader = from > voter.SilentUntil && voter.LeaseHolder is { } holder && holder.Node == state.Leader?.Node;
+        return from + (followsLeader ? state.ElectionDelay * DelayShareAfterLeader : state.ElectionDelay);
     }
 
     /// <summary>Runs the work that is due.</summary>
@@ -88,6 +94,7 @@ internal static class Election
             {
                 Granted = candidacy.Granted.Add(KeyValuePair.Create(voter, reply.Incarnation)),
                 Refused = candidacy.Refused.Remove(voter),
+                PreVote = candidacy.IsVoting ? candidacy.PreVote : (Math.Max(candidacy.PreVote?.Promised ?? 0, reply.Promised), candidacy.Deadline),
             };
         }
         else
@@ -106,13 +113,16 @@ internal static class Election
     private static LeadershipStep AskForVotes(LeadershipStep step, long epoch, long? released, int triesLeft, TimeSpan now)
     {
         var state = step.State.NextSeq().ObserveEpoch(epoch);
-        state = state with { CandidateState = new CandidateState(epoch, true, state.Seq, now + state.Settings.VoteTimeout, released, triesLeft, [], []) };
+        var voting = new CandidateState(epoch, true, state.Seq, now + state.Settings.VoteTimeout, released, triesLeft, [], []);
+        state = state with { CandidateState = released is null ? voting with { PreVote = state.CandidateState?.PreVote } : voting };
         return step.With(state).SendToVoters(new VoterRequest.Vote(state.Self, state.Voters.Id, state.Seq, epoch, released));
     }
 
     private static LeadershipStep Win(LeadershipStep step, CandidateState candidacy, TimeSpan now)
     {
-        var leader = new LeaderState { Epoch = candidacy.Epoch, WonAt = now, NextRenewalAt = now };
+        // A leader elected since the pre-vote would still bind the voters (A8). A single voter does not wait after a restart (A3).
+        long? expired = candidacy.PreVote is var (promised, deadline) && now < deadline && step.State.Voters.Voters.Length > 1 ? promised : null;
+        var leader = new LeaderState { Epoch = candidacy.Epoch, WonAt = now, NextRenewalAt = now, ExpiredEpoch = expired };
         return step.With(step.State with { CandidateState = null, Release = null, LeaderState = leader }).Log(new LeadershipNotice.Won(candidacy.Epoch));
     }
 

@@ -51,8 +51,14 @@ internal sealed record LeadershipSettings
     /// <summary>How long a leader waits for its successor after a handover before it starts an election.</summary>
     public TimeSpan SuccessorWithin => VoteTimeout * 2 + VoteLease;
 
+    /// <summary>How long after sending its last successful write the holder of a lease in a database counts as late (M4).</summary>
+    public TimeSpan LateAfter => Lease * 0.25;
+
+    /// <summary>How long such a lease must stay unchanged to prove that its holder is late, even if the clocks drift (M4).</summary>
+    public TimeSpan ProvenLateAfter => LateAfter * 1.5;
+
     /// <summary>Derives the timings from a lease.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">The lease is shorter than 2 s or longer than 5 min.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The lease is shorter than 1 s or longer than 5 min.</exception>
     public static LeadershipSettings Of(TimeSpan lease)
     {
         if (lease < LeadershipLimits.MinLease || lease > LeadershipLimits.MaxLease)

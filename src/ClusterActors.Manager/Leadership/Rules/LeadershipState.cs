@@ -213,7 +213,11 @@ internal sealed record CandidateState(
     long? Released,
     int TriesLeft,
     ImmutableArray<KeyValuePair<string, string>> Granted,
-    ImmutableArray<string> Refused);
+    ImmutableArray<string> Refused)
+{
+    /// <summary>The highest epoch that a voter had promised when it granted the pre-vote, and the pre-vote's deadline; null without one.</summary>
+    public (long Promised, TimeSpan Deadline)? PreVote { get; init; }
+}
 
 /// <summary>An epoch that this run has won and that is neither released nor expired. Never persisted or restored.</summary>
 internal sealed record LeaderState
@@ -227,6 +231,12 @@ internal sealed record LeaderState
 
     /// <summary>Until when the leader may act; null until a majority has acknowledged a renewal.</summary>
     public TimeSpan? ValidUntil { get; init; }
+
+    /// <summary>The epoch whose lease had run out before the election, with no leader since; null after a handover or if unknown (M3).</summary>
+    public long? ExpiredEpoch { get; init; }
+
+    /// <summary>When a late write of the lease in a database last succeeded; null if none was late (M4).</summary>
+    public TimeSpan? LateUntil { get; init; }
 
     /// <summary>When a voter was added or removed; null if the present voters have elected this leader.</summary>
     public TimeSpan? VotersChangedAt { get; init; }
@@ -242,6 +252,12 @@ internal sealed record LeaderState
 
     /// <summary>Whether the leader may act. Check it in the same step that sends, immediately before sending.</summary>
     public bool MayAct(TimeSpan now) => now < ValidUntil;
+
+    /// <summary>When the renewal was sent on which the leader acts; null before the first has succeeded.</summary>
+    public TimeSpan? RenewedAt(LeadershipSettings settings) => ValidUntil - settings.Validity;
+
+    /// <summary>Returns <see cref="LateUntil"/>, or <paramref name="now"/> if the next write is late already.</summary>
+    public TimeSpan? LateAsOf(LeadershipSettings settings, TimeSpan now) => now - RenewedAt(settings) >= settings.LateAfter ? now : LateUntil;
 
     /// <summary>When leadership expires if no further acknowledgement arrives.</summary>
     public TimeSpan ExpiresAt(LeadershipSettings settings) => ValidUntil ?? WonAt + settings.FirstRenewalWithin;

@@ -13,12 +13,11 @@ internal sealed class LeaseSimulation
 {
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(5);
 
-    private const double MaxDrift = 0.2;
-
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(20);
 
     private readonly LeaseElection _election;
     private readonly Random _random;
+    private readonly double _maxDrift;
     private readonly PriorityQueue<Action, (TimeSpan At, long Order)> _events = new();
     private readonly List<Node> _nodes = [];
     private readonly List<LeaseRow?> _history = [null];
@@ -29,15 +28,17 @@ internal sealed class LeaseSimulation
     private TimeSpan _awayUntil;
     private bool _hasFaults;
 
-    public LeaseSimulation(int seed, int nodes, LeaseElection? election = null)
+    public LeaseSimulation(int seed, int nodes, LeaseElection? election = null, double maxDrift = 0.2)
     {
-        (_election, _random) = (election ?? LeaseElection.Instance, new Random(seed));
+        (_election, _random, _maxDrift) = (election ?? LeaseElection.Instance, new Random(seed), maxDrift);
         for (var count = 0; count < nodes; count++)
             Start();
     }
 
     /// <summary>The first breach of safety; null if there was none.</summary>
     public string? Violation { get; private set; }
+
+    public TimeSpan Now => _now;
 
     public int Requests { get; private set; }
 
@@ -48,7 +49,7 @@ internal sealed class LeaseSimulation
     public Node Start()
     {
         var name = $"10.0.0.{_nodes.Count + 1}:9292";
-        var node = new Node(1 + ((_random.NextDouble() * 2) - 1) * MaxDrift);
+        var node = new Node(1 + ((_random.NextDouble() * 2) - 1) * _maxDrift);
         _nodes.Add(node);
         Apply(node, _election.Start(new ListedNode(new ManagerRun(name, $"run{_nodes.Count}"), name, IsManager: true), isWorker: true, Lease, node.Clock(_now)));
         foreach (var (manager, worker) in Running.SelectMany(other => new[] { (node, other), (other, node) }).Distinct().ToList())

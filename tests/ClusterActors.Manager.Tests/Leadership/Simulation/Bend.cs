@@ -36,6 +36,9 @@ internal sealed record Bend
     /// <summary>A holder that a worker calls stale does nothing about it.</summary>
     public bool IgnoresStaleWorkers { get; init; }
 
+    /// <summary>The target of a handover believes that the previous lease has run out.</summary>
+    public bool TakesHandoverForExpiry { get; init; }
+
     public bool OwnLeases { get; init; }
 
     /// <summary>No broken rule: operators add and remove voters.</summary>

@@ -3,9 +3,10 @@ using ClusterActors.Manager.Leadership.Rules;
 namespace ClusterActors.Manager.Tests.Leadership.Simulation;
 
 /// <summary>Watches over what must always hold, in true time.</summary>
-internal sealed class Judge(SimulatedNode[] nodes)
+internal sealed class Judge(SimulatedNode[] nodes, Bend bend)
 {
     private readonly Dictionary<long, ManagerRun> _holders = [];
+    private readonly Dictionary<long, long> _renewedAt = [];
     private readonly long[] _actsUntil = new long[nodes.Length];
     private readonly (long Epoch, ManagerRun Holder)[] _accepted = new (long, ManagerRun)[nodes.Length];
 
@@ -19,6 +20,10 @@ internal sealed class Judge(SimulatedNode[] nodes)
         _actsUntil[node.Index] = until;
         if (until <= time)
             return;
+
+        // The other bent rules must be noticed by what they are there to prevent.
+        if (bend.Name == Bend.None.Name || bend.TakesHandoverForExpiry)
+            CheckSuccession(node, holding!, time);
         foreach (var other in nodes)
         {
             if (other != node && _actsUntil[other.Index] > time)
@@ -52,6 +57,22 @@ internal sealed class Judge(SimulatedNode[] nodes)
     {
         if (!node.State!.MayAct(node.Local(time)) || command.Epoch != node.State.LeaderState!.Epoch)
             throw new Violation($"{node.Name} sent {command.Token} of epoch {command.Epoch}, which it does not hold");
+    }
+
+    // The previous leader's own member relies on this (M3). The fastest clock counts a lease in five sixths of it.
+    private void CheckSuccession(SimulatedNode node, LeaderState leader, long time)
+    {
+        var renewedAt = node.True(leader.RenewedAt(node.State!.Settings)!.Value);
+        _renewedAt[leader.Epoch] = Math.Max(_renewedAt.GetValueOrDefault(leader.Epoch, renewedAt), renewedAt);
+        if (leader.ExpiredEpoch is not { } expired)
+            return;
+        for (var between = expired + 1; between < leader.Epoch; between++)
+        {
+            if (_renewedAt.ContainsKey(between))
+                throw new Violation($"{node.Name} believes that it follows epoch {expired}, but {_holders[between]} has acted at epoch {between}");
+        }
+        if (_renewedAt.TryGetValue(expired, out var renewed) && _holders[expired] != node.State.Self && time < renewed + (Simulation.Lease * 5 / 6) - 10)
+            throw new Violation($"{node.Name} takes the lease of epoch {expired} for expired {time - renewed} µs after its last renewal");
     }
 
     private void Hold(long epoch, ManagerRun holder)

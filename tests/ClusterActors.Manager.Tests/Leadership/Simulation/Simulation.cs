@@ -36,7 +36,7 @@ internal sealed class Simulation
         foreach (var node in Nodes)
             _indexes[node.Name] = node.Index;
         _weather = new Weather(_random, Nodes.Length, Lease);
-        _judge = new Judge(Nodes);
+        _judge = new Judge(Nodes, bend);
         _disks = new Disks(this, _random, bend);
         _mishaps = new Mishaps(this, _weather, _random);
         _service = new Service(this);
@@ -231,6 +231,8 @@ internal sealed class Simulation
         {
             node.LastWon = holding.Epoch;
             node.Lapsed = 0;
+            if (_bend.TakesHandoverForExpiry && state.Voters.Voters.Length > 1)
+                state = state with { LeaderState = holding with { ExpiredEpoch = holding.Epoch - 1 } };
             if (_bend.ActsOnVotes)
                 state = state with { LeaderState = holding with { ValidUntil = holding.WonAt + state.Settings.Validity } };
         }

@@ -35,6 +35,17 @@ public class SimulationSpecs(ITestOutputHelper output)
     [Trait("Category", "Slow")]
     public void At_most_one_leader_acts_and_service_recovers_while_voters_change_with_many_seeds() => RunWithChanges(Seeds / 4, SlowSeeds / 4);
 
+    [Fact]
+    public void At_most_one_leader_acts_and_service_recovers_with_the_timings_of_the_shortest_lease()
+    {
+        var bend = Bend.None with { Rules = new ShortestLease() };
+        foreach (var seed in Enumerable.Range(0, Seeds / 10))
+        {
+            if (SimulationRun.Try(seed, bend) is { } violation)
+                Assert.Fail(SimulationRun.Retell(seed, bend, violation));
+        }
+    }
+
     private void RunWithChanges(int first, int end)
     {
         var (bend, changes) = (Bend.None with { ChangesVoters = true }, 0);
@@ -73,4 +84,19 @@ public class SimulationSpecs(ITestOutputHelper output)
     }
 
     private static string Leases(long time) => (time / (double)Simulation.Lease).ToString("0.00", CultureInfo.InvariantCulture);
+
+    /// <summary>The timings of a lease of one second, stretched to the simulation's lease. The vote takes a larger part of it.</summary>
+    private sealed class ShortestLease : LeadershipRules
+    {
+        public override LeadershipSettings Settings(TimeSpan lease)
+        {
+            var (shortest, factor) = (base.Settings(TimeSpan.FromSeconds(1)), lease.TotalSeconds);
+            return base.Settings(lease) with
+            {
+                VoteTimeout = shortest.VoteTimeout * factor,
+                VoteLease = shortest.VoteLease * factor,
+                Stagger = shortest.Stagger * factor,
+            };
+        }
+    }
 }
