@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ClusterActors.Testing;
@@ -80,6 +81,23 @@ public class ViewSpecs
         await rooms.RunAsync(room => room.Save(new Tally { Count = ++seen }));
 
         Assert.Equal(2, (await next).Count);
+    }
+
+    [Fact]
+    public async Task A_poll_that_its_room_holds_is_sent_again_when_the_room_has_stopped()
+    {
+        await using var rooms = new RoomHarness();
+        await using var views = rooms.Room.WatchAsync<Tally>().Read();
+        await views.NextAsync();
+        await Eventually.HoldsAsync(() => Array.Exists(CallsOf(rooms.Runtime.Caller), call => call is { IsHeld: true }), "the room holds the poll");
+
+        await rooms.StopRoomsAsync();
+        await rooms.Room.CallAsync(new Increment());
+
+        await views.UntilAsync(view => view.Count == 1);
+
+        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_slots")]
+        static extern ref PendingCall?[] CallsOf(RoomCaller caller);
     }
 
     [Fact]
