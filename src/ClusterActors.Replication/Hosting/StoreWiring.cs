@@ -11,6 +11,7 @@ using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Replication.Rules;
+using ClusterActors.Store.Files;
 
 namespace ClusterActors.Replication.Hosting;
 
@@ -64,7 +65,7 @@ internal static class StoreWiring
         Stores = stores,
         Origins = origins,
         Startup = startup,
-        FreeBytes = directory => new DriveInfo(directory).AvailableFreeSpace,
+        FreeBytes = DiskSpace.FreeBytes,
         Time = time,
         Clock = BootClock.Instance,
     };

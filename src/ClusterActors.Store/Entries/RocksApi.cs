@@ -206,10 +206,15 @@ internal static class RocksLibrary
             }
         }
 
-        return InSystem() is var found and not 0 ? found : throw new EntriesLibraryException(
-            reason ?? $"RocksDB, which the local store needs, is missing: there is no {FileNames[0]} for {System} beside the program; "
-                + "build or publish it for this system");
+        return InSystem() is var found and not 0 ? found : throw new EntriesLibraryException(reason ?? DescribeMissing(System, FileNames[0]));
     }
+
+    /// <summary>Explains why a platform, such as <c>win-arm64</c>, lacks its library.</summary>
+    internal static string DescribeMissing(string system, string file) => system is "linux-x64" or "linux-arm64" or "osx-x64" or "osx-arm64" or "win-x64"
+        ? $"RocksDB, which the embedded store needs, is missing: there is no {file} for {system} beside the program. A build has only the library "
+            + "of its own platform. Use dotnet publish, for this platform or without a runtime identifier"
+        : $"RocksDB, which the embedded store needs, has no library for {system}. Keep the data in PostgreSQL (postgreSql.connectionString), "
+            + (system.StartsWith("win", StringComparison.Ordinal) ? "or build the program for win-x64" : $"or install {file} on this system");
 
     /// <summary>
     /// Returns paths in the runtime's native search directories, and beside the assemblies for a copied deployment.
@@ -235,7 +240,7 @@ internal static class RocksLibrary
         // .NET's message starts with advice and ends with the loader's error.
         var reason = message.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)[^1];
         return reason.Contains("GLIBC_", StringComparison.Ordinal)
-            ? $"RocksDB, which the local store needs, requires glibc 2.34 or newer, but this system has an older one: {reason}"
-            : $"RocksDB, which the local store needs, cannot be loaded from {path}: {reason}";
+            ? $"RocksDB, which the embedded store needs, requires glibc 2.34 or newer, but this system has an older one: {reason}"
+            : $"RocksDB, which the embedded store needs, cannot be loaded from {path}: {reason}";
     }
 }

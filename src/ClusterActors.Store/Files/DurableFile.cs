@@ -57,7 +57,7 @@ public sealed class DurableFile(string path, int maxBytes)
             FileSync.Sync(file);
         }
 
-        File.Move(temporary, FilePath, overwrite: true);
+        BusyFiles.Move(temporary, FilePath, overwrite: true);
         DirectorySync.Sync(_directory);
     }
 
@@ -71,7 +71,7 @@ public sealed class DurableFile(string path, int maxBytes)
         while (Path.Exists($"{FilePath}.damaged-{number}"))
             number++;
         var aside = $"{FilePath}.damaged-{number}";
-        File.Move(FilePath, aside);
+        BusyFiles.Move(FilePath, aside, overwrite: false);
         DirectorySync.Sync(_directory);
         return aside;
     }
@@ -94,9 +94,9 @@ public static class DirectoryMove
     {
         // A crash between the two renames of Finish: restore the old directory.
         if (!Directory.Exists(path) && Directory.Exists(ReplacedOf(path)))
-            Directory.Move(ReplacedOf(path), path);
+            BusyFiles.MoveDirectory(ReplacedOf(path), path);
         foreach (var left in new[] { UnfinishedOf(path), ReplacedOf(path), RemovedOf(path) }.Where(Directory.Exists))
-            Directory.Delete(left, recursive: true);
+            BusyFiles.DeleteDirectory(left);
     }
 
     /// <summary>Durably moves a complete, synced directory into place, and replaces any existing one.</summary>
@@ -106,11 +106,11 @@ public static class DirectoryMove
     public static void Finish(string path)
     {
         if (Directory.Exists(path))
-            Directory.Move(path, ReplacedOf(path));
-        Directory.Move(UnfinishedOf(path), path);
+            BusyFiles.MoveDirectory(path, ReplacedOf(path));
+        BusyFiles.MoveDirectory(UnfinishedOf(path), path);
         DirectorySync.Sync(Path.GetDirectoryName(path)!);
         if (Directory.Exists(ReplacedOf(path)))
-            Directory.Delete(ReplacedOf(path), recursive: true);
+            BusyFiles.DeleteDirectory(ReplacedOf(path));
     }
 
     /// <summary>Deletes a directory atomically, if it exists.</summary>
@@ -120,9 +120,9 @@ public static class DirectoryMove
     {
         if (!Directory.Exists(path))
             return;
-        Directory.Move(path, RemovedOf(path));
+        BusyFiles.MoveDirectory(path, RemovedOf(path));
         DirectorySync.Sync(Path.GetDirectoryName(path)!);
-        Directory.Delete(RemovedOf(path), recursive: true);
+        BusyFiles.DeleteDirectory(RemovedOf(path));
     }
 
     /// <summary>Renames a directory with the first free suffix of <c>~damaged-1</c>, <c>~damaged-2</c>, ...</summary>
@@ -135,7 +135,7 @@ public static class DirectoryMove
         while (Path.Exists($"{path}~damaged-{number}"))
             number++;
         var aside = $"{path}~damaged-{number}";
-        Directory.Move(path, aside);
+        BusyFiles.MoveDirectory(path, aside);
         DirectorySync.Sync(Path.GetDirectoryName(path)!);
         return aside;
     }
@@ -150,12 +150,19 @@ internal static partial class DirectorySync
 {
     private const int OpenReadOnly = 0;
 
-    /// <summary>Syncs a directory. Does nothing on Windows, which needs and offers no such call.</summary>
+    // FILE_FLAG_BACKUP_SEMANTICS, without which Windows opens no directory.
+    private const FileOptions OpenDirectory = (FileOptions)0x02000000;
+
+    /// <summary>Syncs a directory. On Windows it only tries to.</summary>
     /// <exception cref="IOException">The sync failed.</exception>
     public static void Sync(string path)
     {
         if (OperatingSystem.IsWindows())
+        {
+            TrySyncOnWindows(path);
             return;
+        }
+
         var descriptor = OpenFile(path, OpenReadOnly);
         if (descriptor < 0)
             throw new IOException($"cannot open the directory {path} (error {Marshal.GetLastPInvokeError()})");
@@ -184,6 +191,20 @@ internal static partial class DirectorySync
         OwnerFiles.CreateDirectory(path);
         foreach (var parent in changed)
             Sync(parent);
+    }
+
+    // NTFS writes a rename to its journal only after some seconds, so a power failure could bring back an old vote.
+    private static void TrySyncOnWindows(string path)
+    {
+        try
+        {
+            using var directory = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete, OpenDirectory);
+            RandomAccess.FlushToDisk(directory);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // Network shares cannot sync a directory, and the parent of the data directory may not be writable.
+        }
     }
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

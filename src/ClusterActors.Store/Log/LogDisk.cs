@@ -56,9 +56,9 @@ internal sealed class LogDisk(string path) : ILogDisk
 
     public ILogFile OpenRead(string name) => Open(name, FileAccess.Read);
 
-    public void Rename(string from, string to) => Run("rename", PathOf(from), () => File.Move(PathOf(from), PathOf(to), overwrite: true));
+    public void Rename(string from, string to) => Run("rename", PathOf(from), () => BusyFiles.Move(PathOf(from), PathOf(to), overwrite: true));
 
-    public void Delete(string name) => Run("delete", PathOf(name), () => File.Delete(PathOf(name)));
+    public void Delete(string name) => Run("delete", PathOf(name), () => BusyFiles.Delete(PathOf(name)));
 
     public void SyncNames()
     {

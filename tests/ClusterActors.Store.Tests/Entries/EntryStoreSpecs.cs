@@ -38,8 +38,10 @@ public sealed class EntryStoreSpecs : IDisposable
             try
             {
                 // The list of tables before the tables, which may still be replaced in the background: then once more.
-                foreach (var file in Directory.GetFiles(_directory).OrderBy(file => file.EndsWith(".sst", StringComparison.Ordinal)))
-                    File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+                // Windows lets nobody read the lock file.
+                var files = Directory.GetFiles(_directory).Where(file => Path.GetFileName(file) != "LOCK");
+                foreach (var file in files.OrderBy(file => file.EndsWith(".sst", StringComparison.Ordinal)))
+                    File.WriteAllBytes(Path.Combine(copy, Path.GetFileName(file)), Log.LogExamples.ReadOpenFile(file));
                 var crashed = EntryStore.Open(copy, Options);
                 _store.Dispose();
                 _store = crashed;

@@ -15,12 +15,19 @@ public sealed class RocksLibrarySpecs : IDisposable
     public void A_missing_library_is_named() =>
         Assert.Contains("rocksdb", Refusal(Path.Combine(_files.Root, "a"), Path.Combine(_files.Root, "b")), StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("win-arm64", "has no library for win-arm64. Keep the data in PostgreSQL (postgreSql.connectionString), or build the program for win-x64")]
+    [InlineData("linux-arm", "has no library for linux-arm. Keep the data in PostgreSQL (postgreSql.connectionString), or install the-file on this system")]
+    [InlineData("linux-arm64", "there is no the-file for linux-arm64 beside the program. A build has only the library of its own platform. Use dotnet publish")]
+    public void The_advice_depends_on_whether_RocksDB_has_a_library_for_the_platform(string system, string expected) =>
+        Assert.Contains(expected, RocksLibrary.DescribeMissing(system, "the-file"), StringComparison.Ordinal);
+
     [Fact]
     public void An_invalid_library_file_is_reported_with_its_path()
     {
         var file = _files.Write("librocksdb.so", "no library");
 
-        Assert.StartsWith($"RocksDB, which the local store needs, cannot be loaded from {file}: ", Refusal(file), StringComparison.Ordinal);
+        Assert.StartsWith($"RocksDB, which the embedded store needs, cannot be loaded from {file}: ", Refusal(file), StringComparison.Ordinal);
     }
 
     [SkippableFact]

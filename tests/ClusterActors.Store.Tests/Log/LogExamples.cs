@@ -46,6 +46,15 @@ internal static class LogExamples
         return content.ToArray();
     }
 
+    /// <summary>Reads a file that is open for writing, which <see cref="File.ReadAllBytes"/> cannot do on Windows.</summary>
+    public static byte[] ReadOpenFile(string path)
+    {
+        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        var bytes = new byte[file.Length];
+        file.ReadExactly(bytes);
+        return bytes;
+    }
+
     public static OriginLog Opened(LogOpening opening) => opening is LogOpening.Opened opened
         ? opened.Log
         : throw new Xunit.Sdk.XunitException($"the log was not opened: {opening}");

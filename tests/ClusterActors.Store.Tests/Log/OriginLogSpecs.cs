@@ -202,7 +202,7 @@ public sealed class OriginLogSpecs : IDisposable
         _log.Flush();
 
         var segment = Assert.Single(_log.Segments);
-        var bytes = File.ReadAllBytes(Path.Combine(_directory, segment.Name));
+        var bytes = LogExamples.ReadOpenFile(Path.Combine(_directory, segment.Name));
         Assert.Equal("00000000000000000001.log", segment.Name);
         Assert.Equal((4096, -1), (bytes.Length, bytes.AsSpan((int)segment.Bytes).IndexOfAnyExcept((byte)0)));
         Assert.NotEqual(0, bytes[segment.Bytes - 1]);
@@ -308,7 +308,7 @@ public sealed class OriginLogSpecs : IDisposable
         _log.CutAfter(4, null);
 
         var segment = Assert.Single(_log.Segments);
-        var bytes = File.ReadAllBytes(Path.Combine(_directory, segment.Name));
+        var bytes = LogExamples.ReadOpenFile(Path.Combine(_directory, segment.Name));
         Assert.Equal((4096, -1), (bytes.Length, bytes.AsSpan((int)segment.Bytes).IndexOfAnyExcept((byte)0)));
         Assert.Single(Directory.GetFiles(_directory));
     }

@@ -62,7 +62,7 @@ public sealed class TailWriterSpecs : IDisposable
 
     private static void AssertSame(byte[] expected, LogDisk disk)
     {
-        using var file = disk.Open("log");
+        using var file = disk.OpenRead("log");
         var found = new byte[expected.Length + 1];
         Assert.Equal(expected.Length, file.Read(found, 0));
         Assert.True(found.AsSpan(0, expected.Length).SequenceEqual(expected), $"differs at {found.AsSpan().CommonPrefixLength(expected)}");

@@ -58,6 +58,9 @@ public sealed class DisposableAuctionSpecs(PostgreSqlServer server, ITestOutputH
 
         Assert.Empty(instances.WrittenFiles);
 
+        // That is why this mode works where RocksDB has no library.
+        Assert.DoesNotContain("librocksdb", await File.ReadAllTextAsync($"/proc/{instances.Ready[0].Id}/maps"), StringComparison.Ordinal);
+
         async Task BidsAgainAsync(string incident, Task happening)
         {
             var watch = Stopwatch.StartNew();
