@@ -31,7 +31,7 @@ public sealed class TcpProbe
     /// <summary>Probes every second until <see cref="End"/>.</summary>
     public void Begin()
     {
-        if (_before is not null)
+        if (_before is not null || !OperatingSystem.IsLinux())
             return;
         _before = [.. ProbeOptions.Select(option => (option.Name, (int)_socket.GetSocketOption(SocketOptionLevel.Tcp, option.Name)!))];
         Set(ProbeOptions);

@@ -268,8 +268,21 @@ internal static class SocketOptions
     {
         socket.NoDelay = true;
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, Math.Max(1, (int)keepAlive.TotalSeconds));
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, ProbeSeconds);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, Probes);
+        SetKeepAliveTimes(socket, keepAlive);
+    }
+
+    /// <summary>Sets when probes are sent. A system that lacks these options, such as Windows Server 2016, keeps its own times.</summary>
+    internal static void SetKeepAliveTimes(Socket socket, TimeSpan keepAlive)
+    {
+        try
+        {
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, Math.Max(1, (int)keepAlive.TotalSeconds));
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, ProbeSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, Probes);
+        }
+        catch (SocketException failure) when (failure.SocketErrorCode == SocketError.ProtocolOption)
+        {
+            // Links have heartbeats too. A silent client is found later.
+        }
     }
 }
