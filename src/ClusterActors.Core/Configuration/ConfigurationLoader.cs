@@ -63,7 +63,7 @@ public static class ConfigurationLoader
         }
 
         var resolved = Reading(() => HoconResolver.Resolve(written, environment));
-        var loaded = Read(resolved, reference, machineName, journal, files.ReferencedRoots);
+        var loaded = Read(resolved, reference, machineName, journal, files.ReferencedRoots, environment);
 
         // A truncated file must not start a manager, which is the default role.
         return read is null || read.Members.ContainsKey(KnownKeys.Root) || read.Members.ContainsKey(KnownKeys.Akka) ? loaded : throw Refusal(
@@ -79,9 +79,14 @@ public static class ConfigurationLoader
         });
 
     private static LoadedConfiguration Read(
-        HoconSection written, HoconSection reference, string machineName, SettingsJournal journal, IReadOnlySet<string> mentioned)
+        HoconSection written,
+        HoconSection reference,
+        string machineName,
+        SettingsJournal journal,
+        IReadOnlySet<string> mentioned,
+        Func<string, string?>? environment = null)
     {
-        var settings = NodeSettingsReader.Read(written, reference, machineName, journal, mentioned);
+        var settings = NodeSettingsReader.Read(written, reference, machineName, journal, mentioned, environment ?? Environment.GetEnvironmentVariable);
         journal.ThrowIfRefused();
         return new LoadedConfiguration(
             settings,

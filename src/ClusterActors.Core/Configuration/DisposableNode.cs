@@ -16,18 +16,30 @@ internal static class DisposableNode
     /// <param name="written">Section <c>clusterActors</c>, including the defaults.</param>
     /// <param name="reference">The same section of reference.hocon.</param>
     /// <param name="machineName">The first part of a generated id.</param>
-    public static NodeSettings Complete(NodeSettings settings, HoconSection written, HoconSection reference, string machineName)
+    /// <param name="environment">Reads an environment variable.</param>
+    public static NodeSettings Complete(
+        NodeSettings settings, HoconSection written, HoconSection reference, string machineName, Func<string, string?> environment)
     {
         // Without a secret, the cluster ports listen on loopback only.
         var isOnNetwork = settings.Security.AsksForProof || settings.Security.Insecure;
+        var azure = isOnNetwork ? AppService.Detect(environment) : null;
+
+        // A port that the user has set may be one of the private ones.
+        int?[] taken = [IsSet("clustersPort") ? settings.ClustersPort : null, IsSet("akkaPort") ? settings.AkkaPort : null];
+        var ports = new Queue<int>(azure?.Ports.Where(port => !taken.Contains(port)) ?? []);
+        var (clustersPort, akkaPort) = (taken[0] ?? NextPort(), taken[1] ?? NextPort());
+        var lacksAddress = azure?.Address is null && !IsSet("host") && !IsSet("clustersHost");
         return settings with
         {
             Node = settings.Node.Length > 0 ? settings.Node : MachineNames.IdOf(machineName, RandomNumberGenerator.GetHexString(SuffixLength, lowercase: true)),
-            Host = !IsSet("host") && isOnNetwork && Choose(OwnAddresses()) is { } address ? address.ToString() : settings.Host,
-            ClustersPort = IsSet("clustersPort") ? settings.ClustersPort : 0,
+            Host = !IsSet("host") && isOnNetwork && (azure?.Address ?? Choose(OwnAddresses())) is { } address ? address.ToString() : settings.Host,
+            ClustersPort = clustersPort,
             ClustersServer = IsSet("clustersServer") ? settings.ClustersServer : [],
-            AkkaPort = IsSet("akkaPort") ? settings.AkkaPort : 0,
+            AkkaPort = akkaPort,
+            AddressWarning = azure is not null && (lacksAddress || clustersPort == 0 || akkaPort == 0) ? AppService.Unreachable : null,
         };
+
+        int NextPort() => ports.TryDequeue(out var port) ? port : 0;
 
         bool IsSet(string key) => written.Members.GetValueOrDefault(key) is { } value and not HoconNull && value.Origin != reference.Members[key].Origin;
     }

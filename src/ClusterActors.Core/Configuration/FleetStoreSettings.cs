@@ -18,7 +18,7 @@ internal sealed record FleetStoreSettings(int Partitions, int Memory, TimeSpan T
 
     public static FleetStoreSettings Read(SettingsReader reader) => reader.Complete(new FleetStoreSettings(
         reader.Integer("partitions", 1, FleetPartitions.MaxCount),
-        reader.Size("memory", 8 << 20, 1 << 30),
+        reader.MemorySize("memory", 8 << 20, 1 << 30),
         reader.Time("timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(10)),
         reader.Time("handOverTimeout", TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10)),
         reader.OnOff("holdPartitions")));

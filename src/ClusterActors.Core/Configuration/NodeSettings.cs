@@ -132,6 +132,9 @@ public sealed record NodeSettings
     /// <summary>Top-level variables that no substitution uses, each with its location.</summary>
     internal IReadOnlyList<string> Unused { get; init; } = [];
 
+    /// <summary>Why other nodes cannot reach the detected address; null if nothing is known against it.</summary>
+    internal string? AddressWarning { get; init; }
+
     /// <summary>Reads the configuration again for a reload; <see langword="null"/> if it cannot be.</summary>
     internal ConfigurationSource? Source { get; init; }
 
@@ -408,7 +411,7 @@ public sealed record StoreSettings
     internal static StoreSettings Read(SettingsReader reader) => reader.Complete(new StoreSettings
     {
         SegmentSize = reader.Size("segmentSize", MinSegment, MaxBytes),
-        Memory = reader.Size("memory", MinMemory, MaxBytes),
+        Memory = reader.MemorySize("memory", MinMemory, MaxBytes),
         Reserve = reader.Size("reserve", 0, MaxBytes),
         StallTimeout = reader.TimeOrOff("stallTimeout", TimeSpan.FromSeconds(3), TimeSpan.FromHours(1)),
     });

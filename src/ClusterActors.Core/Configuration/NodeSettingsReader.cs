@@ -14,8 +14,14 @@ internal static class NodeSettingsReader
     /// <param name="machineName">For the default of <c>node</c>.</param>
     /// <param name="journal">Collects errors and changes. The result is valid only if there are no errors.</param>
     /// <param name="mentioned">The first path element of each substitution.</param>
+    /// <param name="environment">Reads an environment variable.</param>
     public static NodeSettings Read(
-        HoconSection written, HoconSection reference, string machineName, SettingsJournal journal, IReadOnlySet<string> mentioned)
+        HoconSection written,
+        HoconSection reference,
+        string machineName,
+        SettingsJournal journal,
+        IReadOnlySet<string> mentioned,
+        Func<string, string?> environment)
     {
         var below = (HoconSection)reference.Members[KnownKeys.Root];
         var keys = new KnownKeys(below);
@@ -64,7 +70,7 @@ internal static class NodeSettingsReader
         });
 
         if (settings.PostgreSql.IsOn)
-            settings = DisposableNode.Complete(settings, section, below, machineName);
+            settings = DisposableNode.Complete(settings, section, below, machineName, environment);
         NodeSettingsRules.Check(settings, reader.Refuse, journal.NeedsNoPort);
         settings.Worker.Limits.Check(reader, settings.Connection.MaxMessageBytes);
         var (node, former) = settings.Node.Length > 0 ? (settings.Node, null) : DefaultNode(settings, machineName);

@@ -47,6 +47,9 @@ internal sealed class SettingsReader(
     public int Size(string name, int min, int max) =>
         Read(name, $"a size from {SettingText.Of(min)} to {SettingText.Of(max)}", SettingParsers.Size(min, max), meaning: SettingParsers.DescribeAmbiguousSize);
 
+    /// <summary>Reads a size whose default shrinks in a process with little memory.</summary>
+    public int MemorySize(string name, int min, int max) => IsUnset(name) ? MemoryLimit.Fit(Size(name, min, max)) : Size(name, min, max);
+
     public bool OnOff(string name) => Read<bool>(name, "off or on", SettingParsers.Switch);
 
     public bool ZeroOrOne(string name) => Read<bool>(name, "0 or 1", SettingParsers.Switch);

@@ -188,9 +188,9 @@ public sealed record GroupSettings
         PerClient = reader.Integer("perClient", 1, 100_000),
         Memberships = reader.Integer("memberships", 1, 100_000_000),
         KeepMessages = reader.Integer("keepMessages", 1, 10_000),
-        KeepMemory = reader.Size("keepMemory", 0, int.MaxValue),
+        KeepMemory = reader.MemorySize("keepMemory", 0, int.MaxValue),
         ResendTimeout = reader.Time("resendTimeout", TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10)),
-        ResendMemory = reader.Size("resendMemory", 0, 1 << 30),
+        ResendMemory = reader.MemorySize("resendMemory", 0, 1 << 30),
         CloseOnGap = reader.OnOff("closeOnGap"),
     });
 }

@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.Hosting;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Telemetry;
@@ -44,15 +45,13 @@ internal sealed class NodeSetup : Setup
 /// <summary>A node as its features see it: settings, clock and event loops, and the parts and actors that features have added.</summary>
 internal sealed class NodeContext
 {
-    private const long MinTotal = 64 * 1024 * 1024;
-
     private readonly INodeFeature[] _features;
 
     private NodeContext(ActorSystem system, NodeSetup setup)
     {
         (System, Setup, Settings) = (system, setup, setup.Settings);
         Live = new LiveSettings(Settings);
-        Loops = new LoopGroup(ToTransport(Settings.Connection, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
+        Loops = new LoopGroup(ToTransport(Settings.Connection, MemoryLimit.Available));
         _features = [.. setup.Features];
         if (Settings.PostgreSql.IsOn && !_features.OfType<IDatabaseFeature>().Any())
         {
@@ -145,5 +144,5 @@ internal sealed class NodeContext
 
     /// <summary>Defaults to an eighth of the memory, and to at least twice the limit of one connection.</summary>
     private static int Total(int configured, long memory, int ofOne) =>
-        configured > 0 ? configured : (int)Math.Clamp(memory / 8, Math.Max(MinTotal, Math.Min(2L * ofOne, int.MaxValue)), int.MaxValue);
+        configured > 0 ? configured : (int)Math.Clamp(memory / 8, Math.Min(2L * ofOne, int.MaxValue), int.MaxValue);
 }

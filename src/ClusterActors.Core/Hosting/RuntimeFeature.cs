@@ -58,6 +58,10 @@ internal sealed class RuntimeFeature : INodeFeature
         var (system, settings, loops) = (node.System, node.Settings, node.Loops);
         LogThrottle.Install(system, node.Time);
         DescriptorLimit.Check(settings, system.Log);
+        if (settings.AddressWarning is { } warning)
+            system.Log.Warning("{Warning}", warning);
+        if (MemoryLimit.IsSmall)
+            system.Log.Info("The heap is limited to {MiB} MiB, so caches and queues have smaller defaults", MemoryLimit.Available >> 20);
         var meter = NodeMetrics.Install(system, settings.Node).Meter;
         node.StartActor<IoActor>(
             IoActor.Props(

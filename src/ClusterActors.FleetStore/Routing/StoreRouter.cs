@@ -1,5 +1,6 @@
 using System.Text.Unicode;
 using Akka.Actor;
+using ClusterActors.Core;
 using ClusterActors.Core.Worker;
 using ClusterActors.FleetStore.Partitions;
 using ClusterActors.Protocol.Partitions;
@@ -17,7 +18,7 @@ namespace ClusterActors.FleetStore.Routing;
 internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, TimeProvider clock)
 {
     public const int MaxCalls = 20_000;
-    public const long MaxBytes = 64 << 20;
+    public static readonly long MaxBytes = MemoryLimit.Fit(64 << 20);
 
     // The actor ends overdue calls itself, unless the disk blocks the store loop.
     private static readonly TimeSpan StallMargin = TimeSpan.FromSeconds(5);

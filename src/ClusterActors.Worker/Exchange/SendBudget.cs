@@ -1,3 +1,5 @@
+using ClusterActors.Core;
+
 namespace ClusterActors.Worker.Exchange;
 
 /// <summary>
@@ -6,7 +8,7 @@ namespace ClusterActors.Worker.Exchange;
 internal sealed class SendBudget
 {
     /// <summary>Above this many bytes, sends are refused.</summary>
-    public const long MaxBytes = 64 * 1024 * 1024;
+    public static readonly long MaxBytes = MemoryLimit.Fit(64 * 1024 * 1024);
 
     // Above this, sending clients are paused and awaitable sends wait. The rest is left to senders that cannot wait.
     private const long CongestedBytes = 2 * 1024 * 1024;

@@ -63,5 +63,38 @@ public static class DisposableNodeSpecs
     public static void The_detected_address_is_routable_and_on_the_adapter_with_a_gateway(string? expected, params string[] addresses) => Assert.Equal(
         expected, DisposableNode.Choose(addresses.Select(text => text.Split(' ')).Select(parts => (IPAddress.Parse(parts[0]), parts.Length > 1)))?.ToString());
 
+    [Theory]
+    [InlineData("10.0.1.254", "20000,20001", "node=a", "10.0.1.254 20000 20001")]
+    [InlineData("10.0.1.254", "20000, 20001,20002", "clustersPort=20000", "10.0.1.254 20000 20001")]
+    [InlineData("10.0.1.254", "20000,20001", "akkaPort=20000", "10.0.1.254 20001 20000")]
+    [InlineData(null, "20000,20001", "host=10.9.9.9", "10.9.9.9 20000 20001")]
+    [InlineData("10.0.1.254", "20000", "node=a", "10.0.1.254 20000 0 warning")]
+    [InlineData("10.0.1.254", "many,70000", "node=a", "10.0.1.254 0 0 warning")]
+    [InlineData("10.0.1.254", null, "node=a", "10.0.1.254 0 0 warning")]
+    public static void On_App_Service_a_node_advertises_its_private_address_and_ports(string? address, string? ports, string setting, string expected)
+    {
+        var settings = LoadOnAppService(address, ports, "security.insecure=on", setting);
+
+        Assert.Equal(expected, $"{settings.ClustersHost} {settings.ClustersPort} {settings.AkkaPort}{(settings.AddressWarning is null ? "" : " warning")}");
+    }
+
+    [Fact]
+    public static void On_App_Service_without_a_virtual_network_a_node_starts_with_a_warning() =>
+        Assert.Contains("virtual network", LoadOnAppService(null, null, "security.insecure=on").AddressWarning, StringComparison.Ordinal);
+
+    [Fact]
+    public static void On_App_Service_without_a_secret_a_node_stays_on_loopback()
+    {
+        var settings = LoadOnAppService("10.0.1.254", "20000,20001");
+
+        Assert.Equal(("127.0.0.1", 0, IPAddress.Loopback), (settings.Host, settings.ClustersPort, settings.ClustersBindAddress));
+    }
+
+    private static NodeSettings LoadOnAppService(string? address, string? ports, params string[] settings)
+    {
+        var variables = new Dictionary<string, string?> { ["WEBSITE_INSTANCE_ID"] = "7d9f", ["WEBSITE_PRIVATE_IP"] = address, ["WEBSITE_PRIVATE_PORTS"] = ports };
+        return ConfigurationLoader.Load(null, [Database, .. settings], name => variables.GetValueOrDefault(name), "web").Settings;
+    }
+
     private static NodeSettings Load(params string[] settings) => ConfigurationLoader.Load(null, [Database, .. settings], _ => null, "web-7d9f").Settings;
 }

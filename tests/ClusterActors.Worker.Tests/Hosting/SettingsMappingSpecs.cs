@@ -59,7 +59,7 @@ public class SettingsMappingSpecs
 
     [Theory]
     [InlineData("", 1L << 30, 128, 128)]
-    [InlineData("", 64L << 20, 64, 64)] // never less
+    [InlineData("", 192L << 20, 24, 24)] // a container of 256 MiB
     [InlineData("", 1L << 50, 2047, 2047)] // never more
     [InlineData("connection { maxMessageBytes = 100MiB, outputLimit = 150MiB }", 1L << 30, 300, 200)] // one may need so much
     [InlineData("connection { totalOutputLimit = 5MiB, totalInputLimit = 6MiB }", 1L << 30, 5, 6)]
