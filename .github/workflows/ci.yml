@@ -37,3 +37,38 @@ jobs:
             ~/.cache/clusteractors
           key: ${{ runner.os }}-${{ matrix.parts }}-${{ hashFiles('Directory.Packages.props', '.config/dotnet-tools.json', '.ci/previous-release') }}
       - run: .ci/run ${{ matrix.parts }}
+
+  # Most tests that start a node as a process need Linux. These projects run their nodes inside the test process.
+  platform:
+    name: ${{ matrix.os }}, .NET ${{ matrix.runtime }}
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { os: windows-2025, runtime: 10 }
+          - { os: macos-15, runtime: 10 }
+          - { os: ubuntu-24.04, runtime: 11 }
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v4
+        with:
+          dotnet-version: |
+            ${{ matrix.runtime }}.0.x
+            10.0.x
+      - name: Test the store, replication, rooms and hubs
+        shell: bash
+        env:
+          ROLL_FORWARD: ${{ matrix.runtime == 10 && 'Minor' || 'LatestMajor' }}
+          # The sample Quiz uses AddValidation, whose generated code must be compiled for .NET 11 to run there.
+          FILTER: ${{ matrix.runtime == 10 && 'Category!=Slow' || 'FullyQualifiedName!~QuizSpecs' }}
+        run: |
+          status=0
+          for part in Store Replication FleetStore Rooms SignalR; do
+            dotnet test "tests/ClusterActors.$part.Tests" --filter "$FILTER" --environment "DOTNET_ROLL_FORWARD=$ROLL_FORWARD" \
+              --blame-hang-timeout 10m --blame-hang-dump-type none || status=1
+          done
+          exit "$status"

@@ -24,6 +24,9 @@ public class WebFleet : HubServers
 
     public bool HasRooms { get; init; }
 
+    /// <summary>Maps further endpoints on the instance with an id.</summary>
+    public Action<string, WebApplication>? MapMore { get; init; }
+
     /// <summary>Whether the second instance serves its hubs on the worker's own transport.</summary>
     protected bool IsMixed { get; init; }
 
@@ -94,6 +97,7 @@ public class WebFleet : HubServers
             Map(app);
         if (HasRooms)
             app.MapHub<LotHub>("/lots");
+        MapMore?.Invoke(node, app);
         await app.StartAsync().WaitAsync(Eventually.Limit);
         _instances.Add((app, ownPort is null ? app.Urls.Single() : $"http://127.0.0.1:{ownPort}"));
     }

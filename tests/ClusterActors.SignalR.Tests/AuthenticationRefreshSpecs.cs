@@ -1,0 +1,61 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using ClusterActors.SignalR.Tests.Harness;
+using ClusterActors.TestSupport;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http.Connections;
+using Microsoft.AspNetCore.SignalR;
+
+namespace ClusterActors.SignalR.Tests;
+
+/// <summary>From .NET 11 on, a client can replace the token of its open connection. <c>tests/platforms/run net11</c> runs these tests.</summary>
+public sealed class AuthenticationRefreshSpecs
+{
+    [Authorize]
+    public sealed class AccountHub : Hub
+    {
+        public string Describe() => $"{Context.ConnectionId} {(Context.User!.IsInRole("admin") ? "admin" : "guest")}";
+
+        public Task Tell(string user, string text) => Clients.User(user).SendAsync("on", text);
+    }
+
+    [SkippableFact]
+    public async Task A_connection_keeps_its_id_and_its_messages_after_a_refresh_that_only_its_instance_offers()
+    {
+        var enable = typeof(HttpConnectionDispatcherOptions).GetProperty("EnableAuthenticationRefresh");
+        Skip.If(enable is null, "needs .NET 11");
+        await using var fleet = new WebFleet
+        {
+            MapMore = (node, app) => app.MapHub<AccountHub>("/account", options => enable.SetValue(options, node == "worker-2")),
+        };
+        await fleet.InitializeAsync();
+        var url = $"{fleet.Worker(1)}/account";
+        var negotiated = await PostAsync($"{url}/negotiate?negotiateVersion=1", "guest");
+        var (id, token) = (negotiated.GetProperty("connectionId").GetString(), negotiated.GetProperty("connectionToken").GetString());
+        using var ann = await RawHubClient.ConnectAsync($"{url}?id={token}", ("Authorization", $"Bearer {HubFleet.TokenOf("ann")}"));
+        await using var bo = await HubClient.ConnectAsync($"{fleet.Worker(0)}/account", HubFleet.TokenOf("bo"));
+        Assert.Equal($"{id} guest", await ann.CallAsync("Describe"));
+
+        await PostAsync($"{url}/refresh", "admin", token);
+
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        while (await ann.CallAsync("Describe") != $"{id} admin")
+            await Task.Delay(10, limit.Token);
+        await bo.CallAsync("Tell", "ann", "hello");
+        Assert.Equal("hello", (await ann.ReceiveAsync()).GetProperty("arguments")[0].GetString());
+        await ann.SendAsync(new { type = 1, target = "Tell", arguments = (string[])["bo", "welcome"] });
+        Assert.Equal("welcome", await bo.ReceiveAsync());
+    }
+
+    private static async Task<JsonElement> PostAsync(string url, string role, string? connectionToken = null)
+    {
+        using var http = new HttpClient { DefaultRequestHeaders = { Authorization = new("Bearer", HubFleet.TokenOf("ann", role)) } };
+        if (connectionToken is not null)
+            http.DefaultRequestHeaders.Add("X-SignalR-Connection-Token", connectionToken);
+        using var response = await http.PostAsync(new Uri(url), null);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        return await response.Content.ReadFromJsonAsync<JsonElement>();
+    }
+}
