@@ -7,7 +7,6 @@ namespace ClusterActors.Core.Configuration;
 /// <summary>Builds <see cref="NodeSettings"/> from a configuration and collects all its errors.</summary>
 internal static class NodeSettingsReader
 {
-
     /// <summary>Reads section <c>clusterActors</c>.</summary>
     /// <param name="written">The effective configuration, including the defaults.</param>
     /// <param name="reference">reference.hocon.</param>
