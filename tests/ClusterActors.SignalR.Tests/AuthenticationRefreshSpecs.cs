@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.Tests;
 
@@ -26,8 +27,11 @@ public sealed class AuthenticationRefreshSpecs
     {
         var enable = typeof(HttpConnectionDispatcherOptions).GetProperty("EnableAuthenticationRefresh");
         Skip.If(enable is null, "needs .NET 11");
+
+        // One connection fills an instance, which must still accept a refresh.
         await using var fleet = new WebFleet
         {
+            Settings = ["worker:maxClientCount=1"],
             MapMore = (node, app) => app.MapHub<AccountHub>("/account", options => enable.SetValue(options, node == "worker-2")),
         };
         await fleet.InitializeAsync();
@@ -47,6 +51,23 @@ public sealed class AuthenticationRefreshSpecs
         Assert.Equal("hello", (await ann.ReceiveAsync()).GetProperty("arguments")[0].GetString());
         await ann.SendAsync(new { type = 1, target = "Tell", arguments = (string[])["bo", "welcome"] });
         Assert.Equal("welcome", await bo.ReceiveAsync());
+    }
+
+    [SkippableFact]
+    public async Task A_refresh_without_sticky_sessions_fails_the_start()
+    {
+        var enable = typeof(HttpConnectionDispatcherOptions).GetProperty("EnableAuthenticationRefresh");
+        Skip.If(enable is null, "needs .NET 11");
+        using var files = new TemporaryFiles();
+        var builder = WebFleet.CreateBuilder($"dataDirectory={files.Root}");
+        builder.Services.AddSignalR().AddClusterActors().WithoutStickySessions();
+        await using var app = builder.Build();
+        app.MapHub<TypedHub>("/typed", options => enable.SetValue(options, true));
+
+        var failure = await Assert.ThrowsAsync<Actors.StartupException>(() => app.StartAsync().WaitAsync(Eventually.Limit));
+        await app.StopAsync();
+
+        Assert.Contains("Remove either EnableAuthenticationRefresh", failure.Message, StringComparison.Ordinal);
     }
 
     private static async Task<JsonElement> PostAsync(string url, string role, string? connectionToken = null)

@@ -46,9 +46,9 @@ internal sealed class NegotiatePolicy(IBusinessHost host, HubSessions sessions, 
         var invoke = options.Value.HasStickySessions || !StatelessNegotiation.AppliesTo(endpoint) ? InvokeAsync : WrapStateless(endpoint, next);
         return new RouteEndpoint(invoke, endpoint.RoutePattern, endpoint.Order, endpoint.Metadata, endpoint.DisplayName);
 
-        // A request with an id belongs to a connection that this server has accepted.
+        // A request with a token belongs to a connection that this server has accepted. An authentication refresh has it in a header.
         Task InvokeAsync(HttpContext http) =>
-            !negotiates && http.Request.Query.ContainsKey("id") ? next(http)
+            !negotiates && (http.Request.Query.ContainsKey("id") || http.Request.Headers.ContainsKey("X-SignalR-Connection-Token")) ? next(http)
             : TryRefuse(http) ?? (negotiates ? NegotiateAsync(http, next) : next(http));
     }
 
