@@ -47,7 +47,7 @@ internal sealed class ImmutableTypes(JsonSerializerOptions configured, JsonSeria
     ];
 
     private readonly bool _hasDefaultOptions = typeof(JsonSerializerOptions).GetProperties(BindingFlags.Public | BindingFlags.Instance)
-        .All(option => HarmlessOptions.Contains(option.Name) || Equals(option.GetValue(configured), option.GetValue(JsonSerializerOptions.Web)));
+        .All(option => HarmlessOptions.Contains(option.Name) || PublishedJson.HasDefault(configured, option));
 
     /// <summary>Returns a function for the values of a type, or <see langword="null"/> if all of them need JSON.</summary>
     /// <remarks>The function returns an upper bound of the size as JSON, which is above every limit if the value needs JSON.</remarks>

@@ -45,8 +45,16 @@ internal sealed class PublishedJson
         }
     }
 
+    /// <summary>Whether an option has the value of the web defaults. Each instance has its own lists, such as the type classifiers of .NET 11.</summary>
+    public static bool HasDefault(JsonSerializerOptions options, PropertyInfo option) =>
+        (option.GetValue(options), option.GetValue(JsonSerializerOptions.Web)) switch
+        {
+            (IEnumerable<object> own, IEnumerable<object> web) => own.SequenceEqual(web),
+            var (own, web) => Equals(own, web),
+        };
+
     private static bool IsDefault(JsonSerializerOptions options) => options.Converters.Count == 0
         && typeof(JsonSerializerOptions).GetProperties(BindingFlags.Public | BindingFlags.Instance)
             .Where(option => option.Name is not (nameof(options.Converters) or nameof(options.TypeInfoResolverChain)))
-            .All(option => Equals(option.GetValue(options), option.GetValue(JsonSerializerOptions.Web)));
+            .All(option => HasDefault(options, option));
 }
