@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ClusterActors.Rooms.Watching;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 
@@ -191,6 +192,27 @@ public class ViewSpecs
         await second.RunAsync(room => room.Save(new Tally { Count = 1, Text = room.State.Text }));
 
         Assert.Equal("of the second instance", (await views.UntilAsync(view => view.Count > 0)).Text);
+    }
+
+    [Fact]
+    public async Task A_poll_that_overtakes_the_one_before_it_begins_the_feed_again_without_waiting_for_that()
+    {
+        await using var host = new RoomHarness();
+        var firstFeed = 0L;
+        await using var rooms = new RoomHarness(route: _ => new Relay(request =>
+        {
+            // The first poll never arrives, however often it is sent.
+            var poll = WatchPoll.Of(request);
+            Interlocked.CompareExchange(ref firstFeed, poll.Feed, 0);
+            if (poll.Sequence > 1 || poll.Feed != firstFeed)
+                host.Router.Send(request);
+        }));
+        var first = rooms.Room.WatchAsync<Tally>("ann").FirstAsync().AsTask();
+        await Eventually.HoldsAsync(() => Volatile.Read(ref firstFeed) != 0, "the first poll is sent");
+
+        await Task.WhenAll(first, rooms.Room.WatchAsync<Tally>("bo").FirstAsync().AsTask()).WaitAsync(Eventually.Limit);
+
+        Assert.Empty(rooms.Failures);
     }
 
     [Fact]

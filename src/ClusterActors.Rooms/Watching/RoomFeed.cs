@@ -13,8 +13,8 @@ namespace ClusterActors.Rooms.Watching;
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer.")]
 internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef actor)
 {
-    /// <summary>Tells the actor that the oldest poll has ended or, with neither a reply nor a failure, that a pause has.</summary>
-    public sealed record Ended(RoomFeed Feed, long Id, RoomReply? Reply, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    /// <summary>Tells the actor that a poll has ended or, with neither a reply nor a failure, that a pause has.</summary>
+    public sealed record Ended(RoomFeed Feed, WatchPoll Poll, RoomReply? Reply, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     // JSON may need six bytes for a character, and a request has at most 100,000.
     private const int MaxAddedLength = 12_000;
@@ -27,11 +27,12 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
     private readonly Dictionary<long, WatchedTopic> _byNumber = [];
     private readonly HashSet<WatchedTopic> _added = [];
     private readonly HashSet<long> _removed = [];
-    private readonly Queue<Task<RoomReply>> _polls = new();
+    private readonly Dictionary<long, byte[]> _replies = [];
     private CancellationTokenSource _cancel = new();
     private long _id = Random.Shared.NextInt64();
     private long? _sender;
     private long _sequence;
+    private long _applied;
     private long _lastNumber;
     private int _failures;
     private bool _isPaused;
@@ -40,7 +41,9 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
 
     public int Watchers { get; private set; }
 
-    public bool IsFinished => _byName.Count == 0 && _polls.Count == 0 && !_isPaused;
+    public bool IsFinished => _byName.Count == 0 && InFlight == 0 && !_isPaused;
+
+    private long InFlight => _sequence - _applied;
 
     private bool HasChanges => _added.Count > 0 || _removed.Count > 0;
 
@@ -69,7 +72,7 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
     /// <summary>Sends the polls that are needed.</summary>
     public void Continue()
     {
-        while (!_isPaused && (_polls.Count == 0 ? HasChanges || _byName.Count > 0 : HasChanges && _polls.Count == 1))
+        while (!_isPaused && (InFlight == 0 ? HasChanges || _byName.Count > 0 : HasChanges && InFlight == 1))
         {
             var length = 0;
             var added = _added.TakeWhile(topic => (length += topic.Name.Length + 4) <= MaxAddedLength).ToList();
@@ -78,15 +81,14 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
             _removed.ExceptWith(poll.Removed);
             var now = RoomRuntime.RealNow;
             var call = new OutgoingCall(room, RoomRequestKind.Watch, "", poll.ToJson(), now, now + WatchPoll.Timeout);
-            _polls.Enqueue(runtime.Caller.Start<RoomReply>(call, _cancel.Token));
-            if (_polls.Count == 1)
-                AwaitOldest();
+            runtime.Caller.Start<RoomReply>(call, _cancel.Token)
+                .PipeTo(actor, success: reply => new Ended(this, poll, reply, null), failure: failure => new Ended(this, poll, null, failure));
         }
     }
 
     public void End(Ended ended)
     {
-        if (ended.Id != _id)
+        if (ended.Poll.Feed != _id)
             return;
         if (ended is { Reply: null, Failure: null })
         {
@@ -94,12 +96,12 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
         }
         else if (ended.Reply is { Json: [_, ..] reply } && (_sender ??= WatchReply.SenderOf(reply)) == WatchReply.SenderOf(reply))
         {
-            _failures = 0;
-            _polls.Dequeue();
-            foreach (var (number, value) in WatchReply.Read(reply, number => _byNumber.GetValueOrDefault(number)?.Current.Value.Bytes))
-                Show(_byNumber[number], value);
-            if (_polls.Count > 0)
-                AwaitOldest();
+            (_failures, _replies[ended.Poll.Sequence]) = (0, reply);
+            for (; _replies.Remove(_applied + 1, out var next); _applied++)
+            {
+                foreach (var (number, value) in WatchReply.Read(next, number => _byNumber.GetValueOrDefault(number)?.Current.Value.Bytes))
+                    Show(_byNumber[number], value);
+            }
         }
         else
         {
@@ -112,12 +114,6 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
     {
         foreach (var topic in _byName.Values.ToList())
             Show(topic, TopicValue.Of(failure));
-    }
-
-    private void AwaitOldest()
-    {
-        var id = _id;
-        _polls.Peek().PipeTo(actor, success: reply => new Ended(this, id, reply, null), failure: failure => new Ended(this, id, null, failure));
     }
 
     private void Show(WatchedTopic topic, TopicValue value)
@@ -146,11 +142,11 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
         else if (failure is not null)
             Fail(failure);
         _cancel.Cancel();
-        (_cancel, _id, _sender, _sequence, _isPaused) = (new CancellationTokenSource(), Random.Shared.NextInt64(), null, 0, waits);
-        _polls.Clear();
+        (_cancel, _id, _sender, _sequence, _applied, _isPaused) = (new CancellationTokenSource(), Random.Shared.NextInt64(), null, 0, 0, waits);
+        _replies.Clear();
         _removed.Clear();
         _added.UnionWith(_byName.Values);
-        var resumed = new Ended(this, _id, null, null);
+        var resumed = new Ended(this, new WatchPoll(_id, 0, [], []), null, null);
         if (waits)
             Task.Delay(Backoff.Pause(FirstPause, LastPause, _failures++), TimeProvider.System).PipeTo(actor, success: () => resumed);
     }
