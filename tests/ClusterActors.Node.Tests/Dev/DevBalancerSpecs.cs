@@ -57,6 +57,15 @@ public sealed class DevBalancerSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task An_authentication_refresh_goes_to_the_instance_of_its_connection()
+    {
+        Assert.Equal("a200 b200", await SendAsync("POST /hub/negotiate", 2));
+        _http.DefaultRequestHeaders.Add("X-SignalR-Connection-Token", "token-b");
+
+        Assert.Equal("b200 b200", await SendAsync("POST /hub/refresh", 2));
+    }
+
+    [Fact]
     public async Task Other_requests_do_not_change_where_the_next_connection_goes()
     {
         Assert.Equal("a200", await SendAsync("POST /hub/negotiate", 1));
