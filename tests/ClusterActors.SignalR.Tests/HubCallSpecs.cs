@@ -13,14 +13,16 @@ public abstract class HubCallSpecs(HubServers fleet)
         [Fact]
         public async Task A_call_sent_just_before_the_client_stops_is_executed()
         {
-            var client = await Fleet.ConnectAsync(0);
-            await client.CallAsync("Node");
+            // Microsoft's client may itself drop what it has not written when it stops, so this sends the same messages directly.
+            using var client = await RawHubClient.ConnectAsync($"{((HubFleet)Fleet).Worker(0)}/test");
+            var id = await client.CallAsync("Id");
 
-            await client.Connection.SendAsync("Note", $"last words of {client.Id}");
-            await client.DisposeAsync();
+            await client.SendAsync(new { type = 1, target = "Note", arguments = new[] { $"last words of {id}" } });
+            await client.SendAsync(new { type = 7 });
+            await client.CloseAsync();
 
-            await Fleet.Events.WaitForAsync($"last words of {client.Id}");
-            await Fleet.Events.WaitForAsync($"disconnected {client.Id}");
+            await Fleet.Events.WaitForAsync($"last words of {id}");
+            await Fleet.Events.WaitForAsync($"disconnected {id}");
         }
     }
 

@@ -82,6 +82,9 @@ public sealed class RawHubClient : IDisposable
         return (await ReceiveAsync()).GetProperty("result").GetString()!;
     }
 
+    /// <summary>Sends a close frame.</summary>
+    public Task CloseAsync() => _socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, _limit.Token);
+
     /// <summary>Ends the connection without a close frame.</summary>
     public void Abort() => _socket.Abort();
 
