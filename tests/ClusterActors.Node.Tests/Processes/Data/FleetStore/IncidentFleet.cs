@@ -51,8 +51,16 @@ internal sealed class IncidentFleet : IAsyncDisposable
     {
         await StartAsync(Nodes);
         await WriteAsync(Nodes[0], "first");
+        await HasStoredRegistersAsync();
+    }
+
+    /// <summary>Waits until the store is at full strength, and every worker has stored the registers of its last moves (rule B14).</summary>
+    public async Task HasStoredRegistersAsync()
+    {
         await IsWholeAsync();
-        await Fleet.HoldsAsync(() => Task.FromResult(Array.TrueForAll(Nodes, HasStoredRegisters)), () => $"all workers have stored the registers\n{Store.Context()}");
+        await ShowsAsync(
+            data => HasAllReplicas(data) && Nodes.All(node => StoredPrimaries(node).SequenceEqual(data.Partitions.Select(partition => partition.Primary))),
+            "all workers have stored the registers");
     }
 
     /// <summary>Writes a value to keys of each partition, until two disks have confirmed each write.</summary>
@@ -116,9 +124,9 @@ internal sealed class IncidentFleet : IAsyncDisposable
     public ValueTask DisposeAsync() => Store.DisposeAsync();
 
     // The path leads through the process, because a node may have a disk that only it has mounted.
-    private static bool HasStoredRegisters(FleetMember node)
+    private static IEnumerable<string?> StoredPrimaries(FleetMember node)
     {
         var file = JsonNode.Parse(File.ReadAllText($"/proc/{node.ProcessId}/root{Path.Combine(node.Folder, node.Node, "fleet", "placement.json")}"))!;
-        return JsonNode.Parse(file["table"]!.GetValue<string>())!["rows"]!.AsArray().All(row => row!["register"] is not null);
+        return JsonNode.Parse(file["table"]!.GetValue<string>())!["rows"]!.AsArray().Select(row => row!["register"] is null ? null : (string?)row["primary"]);
     }
 }

@@ -74,7 +74,7 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
         LoseDisk(fleet[0]);
         await StartAsync(fleet[0]);
         await fleet.ReadsAsync(fleet[1], "first");
-        await fleet.IsWholeAsync();
+        await fleet.HasStoredRegistersAsync();
 
         // Alone, the new machine cannot know that the fleet is not new.
         await KillAsync(fleet.Nodes);
