@@ -14,7 +14,8 @@ namespace ClusterActors.Rooms.Watching;
 internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef actor)
 {
     /// <summary>Tells the actor that a poll has ended or, with neither a reply nor a failure, that a pause has.</summary>
-    public sealed record Ended(RoomFeed Feed, WatchPoll Poll, RoomReply? Reply, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    public sealed record Ended(RoomFeed Feed, WatchPoll Poll, RoomReply? Reply, Exception? Failure)
+        : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     // JSON may need six bytes for a character, and a request has at most 100,000.
     private const int MaxAddedLength = 12_000;
