@@ -75,6 +75,7 @@ internal sealed class MembershipSystem : IDisposable
             var log = ((ExtendedActorSystem)system).SystemActorOf(LogRelayActor.Props(_node), "log-relay");
             system.EventStream.Subscribe(log, typeof(LogEvent));
             system.ActorOf(LeaseActor.Props(lease, leader), LeaseActor.Name);
+            system.ActorOf(RemovedMembersActor.Props(checkFor: TimeSpan.FromSeconds(3)), "removed-members");
             if (workload is not null)
                 await workload.Start(system).ConfigureAwait(false);
             system.ActorOf(membership(lease), "membership");
