@@ -146,7 +146,11 @@ internal static class AkkaClusterConfig
         }
         """;
 
+    // Heartbeats go to nine members, so they are most of a large fleet's idle traffic.
+    private const string OfLongLeases = "akka.cluster.failure-detector.heartbeat-interval = 1s";
+
     private static readonly TimeSpan ShortLease = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LongLease = TimeSpan.FromSeconds(5);
 
     // With this transport, addresses begin with akka.ssl.tcp://.
     private static readonly string Proven = $"""
@@ -189,9 +193,9 @@ internal static class AkkaClusterConfig
     public static Config Defaults() => ConfigurationFactory.ParseString($"{Fixed}\n{Leases}");
 
     /// <summary>The faster timings of a member that runs rooms or users' actors. They cost more CPU when idle.</summary>
-    public static Config HostDefaults(TimeSpan lease) => lease < ShortLease
-        ? ConfigurationFactory.ParseString(OfShortLeases).WithFallback(ConfigurationFactory.ParseString(OfHosts))
-        : ConfigurationFactory.ParseString(OfHosts);
+    public static Config HostDefaults(TimeSpan lease) =>
+        ConfigurationFactory.ParseString(lease < ShortLease ? OfShortLeases : lease >= LongLease ? OfLongLeases : "")
+            .WithFallback(ConfigurationFactory.ParseString(OfHosts));
 
     /// <summary>The address, transport and roles of a member.</summary>
     public static Config IdentityOf(NodeSettings settings)

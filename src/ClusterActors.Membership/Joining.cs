@@ -76,8 +76,8 @@ internal static class Joining
         if (!next.IsMember)
             (next, move) = Move(next, now);
 
-        // A member also queries, at half the rate, so that two clusters discover each other.
-        var asks = !next.IsMember || next.Ticks % 2 == 0;
+        // A member also queries, at half the rate, so that two clusters discover each other. The leader's cluster can leave that to the other.
+        var asks = !next.IsMember || (next.Ticks % 2 == 0 && next is not { HasHosts: true, HasFreshGrant: true });
         ImmutableArray<MembershipEffect> effects = asks ? [new MembershipEffect.Ask(next.IsMember ? next.MemberTable.SeedAddresses : [])] : [];
         return (next, move is null ? effects : effects.Insert(0, move));
     }

@@ -153,6 +153,7 @@ internal sealed class MembershipActor : PartActor
             Leader = leader.Address,
             IsExcluded = leader.IsAstray || leader.IsLeftBehind,
             HasGrant = _lease.IsGranted,
+            HasFreshGrant = _lease.GrantedAt > _lease.Now - Interval,
             HasHosts = _cluster.SelfRoles.Contains(MemberRoles.Host) || _cluster.State.Members.Any(member => member.HasRole(MemberRoles.Host)),
         };
     }

@@ -28,6 +28,9 @@ internal sealed record MembershipState(Address Self, string SelfKey)
     /// <summary>Whether the leader has recently renewed this member's lease.</summary>
     public bool HasGrant { get; init; }
 
+    /// <summary>Whether it has done so in the last second, so that it has not restarted since.</summary>
+    public bool HasFreshGrant { get; init; }
+
     /// <summary>The source of the leader's reports, if a leader is known.</summary>
     public string? Leader { get; init; }
 

@@ -104,4 +104,16 @@ public class AkkaClusterConfigSpecs
         Assert.Equal(TimeSpan.FromSeconds(6), cluster.GetTimeSpan("failure-detector.acceptable-heartbeat-pause"));
         Assert.Equal(TimeSpan.FromSeconds(2), cluster.GetTimeSpan("retry-unsuccessful-join-after"));
     }
+
+    [Theory]
+    [InlineData(1, 200)]
+    [InlineData(3, 500)]
+    [InlineData(5, 1000)]
+    public void A_host_misses_a_lost_member_before_its_lease_ends(int lease, int interval)
+    {
+        var detector = AkkaClusterConfig.HostDefaults(TimeSpan.FromSeconds(lease)).GetConfig("akka.cluster.failure-detector");
+
+        Assert.Equal(TimeSpan.FromMilliseconds(interval), detector.GetTimeSpan("heartbeat-interval"));
+        Assert.True(detector.GetTimeSpan("heartbeat-interval") + detector.GetTimeSpan("acceptable-heartbeat-pause") < TimeSpan.FromSeconds(lease));
+    }
 }

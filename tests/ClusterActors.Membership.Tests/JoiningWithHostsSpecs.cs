@@ -26,6 +26,16 @@ public class JoiningWithHostsSpecs
         Assert.Empty(Told(node, "other", 100, "a", "b").TakeMoves());
     }
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 2)]
+    public void A_member_queries_the_managers_only_while_its_grant_is_not_fresh(bool isFresh, int questions)
+    {
+        var node = new JoiningDriver().BecomesMember().With(state => state with { HasHosts = true, HasGrant = true, HasFreshGrant = isFresh });
+
+        Assert.Equal(questions, node.Skip().Pass(4).TakeQuestions().Count);
+    }
+
     [Fact]
     public void A_host_retries_its_join_with_the_leaders_cluster_and_not_the_largest()
     {

@@ -14,6 +14,7 @@ internal sealed class MemberLease(TimeProvider clock) : Setup
 {
     private long _until = TimeSpan.MinValue.Ticks;
     private long _grantedUntil = TimeSpan.MinValue.Ticks;
+    private long _grantedAt = TimeSpan.MinValue.Ticks;
     private TaskCompletionSource _renewed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ImmutableDictionary<object, Action<Exception>> _users = ImmutableDictionary<object, Action<Exception>>.Empty;
 
@@ -26,6 +27,9 @@ internal sealed class MemberLease(TimeProvider clock) : Setup
     /// <summary>Whether the leader itself has confirmed that.</summary>
     public bool IsGranted => Now.Ticks < Volatile.Read(ref _grantedUntil);
 
+    /// <summary>When this member sent the last request that the leader granted.</summary>
+    public TimeSpan GrantedAt => new(Volatile.Read(ref _grantedAt));
+
     /// <summary>Returns the lease of a membership system.</summary>
     public static MemberLease Of(ActorSystem system) => system.Settings.Setup.Get<MemberLease>().Value;
 
@@ -34,6 +38,7 @@ internal sealed class MemberLease(TimeProvider clock) : Setup
     {
         Volatile.Write(ref _until, state.Until.Ticks);
         Volatile.Write(ref _grantedUntil, state.GrantedUntil.Ticks);
+        Volatile.Write(ref _grantedAt, state.GrantedAt.Ticks);
         if (IsHeld)
             Interlocked.Exchange(ref _renewed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
