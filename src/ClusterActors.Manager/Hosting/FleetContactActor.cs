@@ -17,8 +17,10 @@ internal sealed class FleetContactActor : PartActor
 
     private sealed record Probed(bool IsAnyReachable) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private static readonly TimeSpan StartInterval = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private const int ChecksPerLease = 5;
+
+    private static readonly TimeSpan StartInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(1);
 
     private readonly Readiness _readiness = Readiness.Of(Context.System);
     private readonly LeadershipGate _gate;
@@ -39,7 +41,7 @@ internal sealed class FleetContactActor : PartActor
         switch (message)
         {
             case Tick:
-                Timers.StartSingleTimer(nameof(Tick), message, _contact.HasJoined ? Interval : StartInterval);
+                Timers.StartSingleTimer(nameof(Tick), message, NextInterval());
                 if (_gate.Newest is { } newest)
                     HandleTick(newest);
                 break;
@@ -62,6 +64,11 @@ internal sealed class FleetContactActor : PartActor
                 break;
         }
     }
+
+    private TimeSpan NextInterval() =>
+        !_contact.HasJoined ? StartInterval
+        : _gate.Newest!.State.Settings.Lease / ChecksPerLease is var share && share < MaxInterval ? share
+        : MaxInterval;
 
     private void HandleTick(LeadershipSnapshot newest)
     {

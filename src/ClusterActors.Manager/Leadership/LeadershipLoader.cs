@@ -60,6 +60,7 @@ internal static class LeadershipLoader
 
             // A manager that is not configured as a voter may be added later.
             Rank = open.Rank ?? (options.Manager.Current is not null && !open.Voters.Contains(open.Name) ? open.Voters.Length : null),
+            RankedBefore = [.. open.Voters.Take(open.Rank ?? 0)],
             IsWorker = options.IsWorker,
             Ballot = (ballot as Stored<Ballot>.Found)?.Value,
             BallotDamaged = ballot is Stored<Ballot>.Damaged,

@@ -23,6 +23,7 @@ internal sealed class AuthorityDriver
                 Self = self ?? M0,
                 Voters = voters ?? Three,
                 Rank = rank,
+                RankedBefore = [.. Three.Voters.Take(rank ?? 0).Where(voter => voter != (self ?? M0).Node)],
                 IsWorker = isWorker,
                 Ballot = ballot,
                 BallotDamaged = damaged,

@@ -17,6 +17,16 @@ public class ElectionSpecs
     }
 
     [Fact]
+    public void A_manager_skips_the_turn_of_a_lost_leader_that_ranks_before_it()
+    {
+        var manager = Voter(rank: 2);
+        manager.Renew(M1, 1);
+        var stagger = manager.State.Settings.Stagger;
+
+        Assert.InRange(Election.StartsAt(manager.State)!.Value - manager.Now - Lease, stagger / 4, stagger * 1.5 / 4);
+    }
+
+    [Fact]
     public void A_witness_and_a_non_voting_manager_never_start_an_election_on_their_own()
     {
         Assert.Null(Election.StartsAt(Voter(rank: null).State));

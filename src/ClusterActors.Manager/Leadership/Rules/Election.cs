@@ -15,8 +15,12 @@ internal static class Election
         var from = voter.LeaseUntil > voter.SilentUntil ? voter.LeaseUntil : voter.SilentUntil;
         if (from <= state.GaveUpAt)
             return state.GaveUpAt + state.ElectionDelay;
-        var followsLeader = from > voter.SilentUntil && voter.LeaseHolder is { } holder && holder.Node == state.Leader?.Node;
-        return from + (followsLeader ? state.ElectionDelay * DelayShareAfterLeader : state.ElectionDelay);
+        if (from <= voter.SilentUntil || voter.LeaseHolder is not { } holder || holder.Node != state.Leader?.Node)
+            return from + state.ElectionDelay;
+
+        // The lost leader's turn is skipped.
+        var skipped = state.RanksAfter(holder.Node) ? state.Settings.Stagger : TimeSpan.Zero;
+        return from + ((state.ElectionDelay - skipped) * DelayShareAfterLeader);
     }
 
     /// <summary>Runs the work that is due.</summary>

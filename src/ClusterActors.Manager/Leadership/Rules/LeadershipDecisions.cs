@@ -20,6 +20,7 @@ internal static class LeadershipDecisions
             Rules = start.Rules,
             Self = start.Self,
             Rank = start.Rank,
+            RankedBefore = start.RankedBefore,
             Voters = voters,
             ConfiguredLease = start.Voters.Lease,
             Settings = start.Rules.Settings(voters.Lease),
@@ -268,6 +269,9 @@ internal sealed record LeadershipStart
 
     /// <summary>See <see cref="LeadershipState.Rank"/>. Null for a witness and a worker.</summary>
     public int? Rank { get; init; }
+
+    /// <inheritdoc cref="LeadershipState.RankedBefore"/>
+    public ImmutableArray<string> RankedBefore { get; init; } = [];
 
     /// <summary>Whether the node is a worker and therefore has a fence.</summary>
     public bool IsWorker { get; init; }

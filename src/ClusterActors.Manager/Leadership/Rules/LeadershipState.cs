@@ -30,6 +30,9 @@ internal sealed record LeadershipState
     /// </summary>
     public int? Rank { get; init; }
 
+    /// <summary>The configured voters that have a lower <see cref="Rank"/>.</summary>
+    public ImmutableArray<string> RankedBefore { get; init; } = [];
+
     public required VoterSet Voters { get; init; }
 
     /// <summary>Used when the operator forces a new voter set.</summary>
@@ -125,6 +128,11 @@ internal sealed record LeadershipState
 
     /// <summary>Raises <see cref="HighestSeen"/> to the epoch.</summary>
     public LeadershipState ObserveEpoch(long epoch) => epoch > HighestSeen ? this with { HighestSeen = epoch } : this;
+
+    /// <summary>Whether <see cref="ElectionDelay"/> includes the turn of another voter.</summary>
+    public bool RanksAfter(string voter) => Voters.IsFromChange
+        ? Voters.Voters.IndexOf(voter) is >= 0 and var rank && rank < Voters.Voters.IndexOf(Self.Node)
+        : RankedBefore.Contains(voter);
 
     /// <summary>Draws a new delay for the next election.</summary>
     public LeadershipState DrawDelay()

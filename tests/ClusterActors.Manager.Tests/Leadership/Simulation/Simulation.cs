@@ -204,6 +204,7 @@ internal sealed class Simulation
                 Self = new ManagerRun(node.Name, run),
                 Voters = node.Voters,
                 Rank = node.Index < (Changes is null ? Shape.VotingManagers : Shape.Managers) ? node.Index : null,
+                RankedBefore = [.. Nodes.Take(node.Index).Select(other => other.Name)],
                 IsWorker = !Shape.IsManager(node.Index),
                 Ballot = node.Ballot,
                 Fence = node.Fence ?? (_bend.LostFenceIsZero ? new Fence(0, null) : null),
