@@ -72,7 +72,7 @@ internal sealed class PartitionDraft
         from replica in Register.Active?.Set.Replicas ?? []
         let report = _facts.ReplicaAt(replica.Node, Number)
         where report?.Store == replica.Store && !_facts.IsStalled(replica.Node)
-        select (replica.Node, TimeSpan.FromMilliseconds(report.SilentMs));
+        select (replica.Node, _facts.SilenceOf(report));
 
     /// <summary>Whether enough replicas survive to replace the primary without losing an acknowledged write (rule B7).</summary>
     public bool CanFailOver => Register.Active is { Set: { Needed: > 0 } set } && Survivors.Count() >= set.FencesNeeded;

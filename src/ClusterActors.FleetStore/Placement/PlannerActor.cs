@@ -171,7 +171,7 @@ internal sealed class PlannerActor : PartActor
         if (term.Store != store)
             facts = facts.For(store);
         if (term.Registers != registers || term.Store != store)
-            facts = facts with { Registers = [.. Enumerable.Range(0, store.Partitions).Select(number => ReadRegister(registers, store, number))] };
+            facts = facts.With([.. Enumerable.Range(0, store.Partitions).Select(number => ReadRegister(registers, store, number))]);
         if (term.Table is null && !facts.IsSettled())
             return null;
         YieldToOlderStore(facts, store);

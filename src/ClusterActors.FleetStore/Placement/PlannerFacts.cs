@@ -26,6 +26,9 @@ internal sealed record PlannerFacts
     /// <summary>The pairs of running workers that cannot reach each other, in both orders, and when that was last seen.</summary>
     public ImmutableDictionary<(string From, string To), TimeSpan> Cuts { get; private init; } = ImmutableDictionary<(string, string), TimeSpan>.Empty;
 
+    /// <summary>When this leader saw each partition get another primary.</summary>
+    private ImmutableDictionary<int, TimeSpan> PromotedAt { get; init; } = ImmutableDictionary<int, TimeSpan>.Empty;
+
     /// <summary>
     /// Whether a new leader has enough reports to plan. A failover need not wait for <see cref="PlannerRules.SettleTime"/> if all
     /// workers with partitions have reported, except for primaries that their replicas have been missing.
@@ -52,6 +55,21 @@ internal sealed record PlannerFacts
         var cut = silent.Union(report.Unreachable ?? []).Where(node => facts.IsSteady(report.Node) && facts.IsSteady(node));
         return facts with { Cuts = cut.Aggregate(Cuts, (cuts, node) => cuts.SetItem((report.Node, node), Now).SetItem((node, report.Node), Now)) };
     }
+
+    /// <summary>Replaces the registers.</summary>
+    public PlannerFacts With(ImmutableArray<OriginRegister> registers) => this with
+    {
+        Registers = registers,
+        PromotedAt = PromotedAt.SetItems(Registers.Zip(registers).Index()
+            .Where(pair => pair.Item.First.Active?.Primary != pair.Item.Second.Active?.Primary)
+            .Select(pair => KeyValuePair.Create(pair.Index, Now))),
+    };
+
+    /// <summary>Returns how long a replica has missed the present primary. Its report may still be about the previous one.</summary>
+    public TimeSpan SilenceOf(ReplicaReport replica) =>
+        TimeSpan.FromMilliseconds(replica.SilentMs) is var silence && PromotedAt.TryGetValue(replica.Partition, out var at) && Now - at < silence
+            ? Now - at
+            : silence;
 
     /// <summary>Applies <see cref="PartitionsReport.For"/> to the reports that arrived before the store was known.</summary>
     public PlannerFacts For(StoreIdentity store) => this with

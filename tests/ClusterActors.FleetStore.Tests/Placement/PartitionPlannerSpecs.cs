@@ -131,6 +131,21 @@ public class PartitionPlannerSpecs
     }
 
     [Theory]
+    [InlineData(0.1, null)]
+    [InlineData(0.6, "w2")]
+    public void A_new_primary_is_not_replaced_for_the_silence_of_the_previous_one(double leases, string? successor)
+    {
+        ReplicaId[] members = [new("w0", "a"), new("w1", "b"), new("w2", "c")];
+        var facts = new PlannerFacts { Rules = new PlannerRules(PlannedFleet.Lease, 2), StartedAt = default }
+            .With([new OriginRegister(1, new Ownership(1, members[0], new ReplicaSet(1, 1, [members[1], members[2]])))])
+            .With([new OriginRegister(2, new Ownership(2, members[1], new ReplicaSet(2, 1, [members[2]])))])
+            .At(PlannedFleet.Lease * leases)
+            .With(new PartitionsReport("w2", "10.0.0.2:7000") { Replicas = [new ReplicaReport(0, "c", SilentMs: 1_000_000)] });
+
+        Assert.Equal(successor, PartitionPlanner.Plan(facts, []).Rows.Single().Successor);
+    }
+
+    [Theory]
     [InlineData("promoted", OriginState.Restoring)]
     [InlineData("another", OriginState.Waiting)]
     public void A_primary_that_was_last_reported_as_a_replica_is_not_shown_as_lost(string reported, OriginState state)

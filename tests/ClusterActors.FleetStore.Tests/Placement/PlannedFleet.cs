@@ -109,7 +109,7 @@ internal sealed class PlannedFleet
     private void Step()
     {
         _now += Lease / 10;
-        _facts = _facts.At(_now) with { Registers = [.. _registers] };
+        _facts = _facts.At(_now).With([.. _registers]);
         foreach (var node in Running)
             _facts = _facts.With(ReportOf(node));
         if (Plan.Rows.IsEmpty && !_facts.IsSettled())
