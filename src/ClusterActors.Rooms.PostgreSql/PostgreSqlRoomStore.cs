@@ -47,9 +47,12 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
             _ = RemoveExpiredAsync(tables);
         var version = Random.Shared.NextInt64();
         long? condition = expected is null ? null : long.Parse(expected, CultureInfo.InvariantCulture);
-        var rows = await RunAsync(
-            _writes, new Statement(condition is null ? tables.Insert : tables.Update, Parameters, _ => Changed), room, cancellation).ConfigureAwait(false);
-        return rows.Count == 1 ? version.ToString(CultureInfo.InvariantCulture) : null;
+        var write = new Statement(condition is null ? tables.Insert : tables.Update, Parameters, _ => version)
+        {
+            Update = condition is { } old && json.Length <= RoomUpdate.MaxCombinedBytes ? new RoomUpdate(tables, room, version, json, lifetime, old) : null,
+        };
+        var written = await RunAsync(_writes, write, room, cancellation).ConfigureAwait(false);
+        return written.Exists(row => (long)row == version) ? version.ToString(CultureInfo.InvariantCulture) : null;
 
         NpgsqlParameter[] Parameters() =>
         [
@@ -166,7 +169,7 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
     {
         try
         {
-            if (await pool.EndStalledAsync(tables.Insert, tables.Update, tables.AddAlarm, tables.RemoveAlarm, tables.RemoveExpired).ConfigureAwait(false) > 0)
+            if (await pool.EndStalledAsync(tables.Writes).ConfigureAwait(false) > 0)
                 log.LogWarning("Ended the PostgreSQL session of a worker that stopped in the middle of a batch and kept rooms locked");
         }
         catch (NpgsqlException failure)

@@ -44,6 +44,15 @@ internal sealed class RoomTables(string schema)
         WHERE type = $1 AND id = $2 AND version = $6 AND {IsCurrent} RETURNING 1
         """;
 
+    public string UpdateMany { get; } = $"""
+        UPDATE {schema}.clusteractors_rooms AS room SET version = saved.version, record = saved.record, expires_at = now() + lifetime
+        FROM unnest($1, $2, $3, $4, $5, $6) AS saved (type, id, version, record, lifetime, expected)
+        WHERE room.type = saved.type AND room.id = saved.id AND room.version = expected AND {IsCurrent} RETURNING saved.version
+        """;
+
+    /// <summary>The statements that lock rows.</summary>
+    public string[] Writes => [Insert, Update, UpdateMany, AddAlarm, RemoveAlarm, RemoveExpired];
+
     public string RemoveExpired { get; } = $"""
         DELETE FROM {schema}.clusteractors_rooms WHERE (type, id) IN
             (SELECT type, id FROM {schema}.clusteractors_rooms WHERE expires_at <= now() LIMIT 1000 FOR UPDATE SKIP LOCKED) RETURNING 1

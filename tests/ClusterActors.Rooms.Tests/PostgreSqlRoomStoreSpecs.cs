@@ -1,3 +1,4 @@
+using System.Text;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
@@ -45,6 +46,28 @@ public sealed class PostgreSqlRoomStoreSpecs(PostgreSqlServer server) : RoomStor
 
         await Assert.ThrowsAsync<PostgresException>(() => writes[50]);
         Assert.All(await Task.WhenAll(writes.Where(write => write != writes[50])), Assert.NotNull);
+    }
+
+    [Theory]
+    [InlineData("{}")]
+    [InlineData("{")]
+    public async Task Updates_that_share_a_statement_each_have_their_own_outcome(string last)
+    {
+        var store = await CreateAsync();
+        RoomKey[] rooms = [.. Enumerable.Range(0, 100).Select(number => new RoomKey("test", $"{number}"))];
+        var versions = await Task.WhenAll(rooms.Select(room => WriteAsync(store, room.Id, "{}"u8.ToArray())));
+
+        // Every third update expects a wrong version, and every second one sets a lifetime.
+        var updates = rooms[..^1].Select((room, number) => store.TryWriteAsync(
+            room, Encoding.UTF8.GetBytes($"[{number}]"), number % 3 == 0 ? "1" : versions[number], number % 2 == 0 ? TimeSpan.FromDays(1) : null, default)).ToList();
+        var failure = await Record.ExceptionAsync(() => store.TryWriteAsync(rooms[^1], Encoding.UTF8.GetBytes(last), versions[^1], null, default));
+
+        Assert.Equal(last == "{", failure is PostgresException);
+        foreach (var (number, written) in (await Task.WhenAll(updates)).Index())
+        {
+            var stored = (await store.ReadAsync(rooms[number], default))!;
+            Assert.Equal(number % 3 == 0 ? (null, "{}") : (stored.Version, $"[{number}]"), (written, Encoding.UTF8.GetString(stored.Json.Span)));
+        }
     }
 
     [Theory]
