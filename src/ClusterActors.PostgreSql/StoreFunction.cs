@@ -62,6 +62,6 @@ internal static partial class StoreFunction
         }
     }
 
-    [GeneratedRegex("CREATE OR REPLACE FUNCTION .+COMMENT ON FUNCTION [^;]+;", RegexOptions.Singleline)]
+    [GeneratedRegex("UPDATE clusteractors_store_clock SET watched_until .+COMMENT ON FUNCTION [^;]+;", RegexOptions.Singleline)]
     private static partial Regex Definition();
 }

@@ -35,15 +35,16 @@ CREATE TABLE IF NOT EXISTS clusteractors_store (
 
 CREATE INDEX IF NOT EXISTS clusteractors_store_expiry ON clusteractors_store (expires_at) WHERE expires_at IS NOT NULL;
 
--- One row. Writers hold its lock until they commit, so versions become visible in their order. The last version is the greater of this one
--- and the last change. The row is rarely updated, because every writer would read all its old copies while a long transaction keeps them.
+-- One row. While an instance watches, writers hold its lock until they commit, so versions become visible in their order. The last version is
+-- the greater of this one and the last change. The row is rarely updated, because every writer would read all its old copies while a long
+-- transaction keeps them.
 CREATE TABLE IF NOT EXISTS clusteractors_store_clock (
     id integer PRIMARY KEY,
     version bigint NOT NULL,
     watched_until timestamptz NOT NULL,
     backed_up_at timestamptz);
 
-INSERT INTO clusteractors_store_clock VALUES (1, 0, now()) ON CONFLICT DO NOTHING;
+INSERT INTO clusteractors_store_clock VALUES (1, 0, 'epoch') ON CONFLICT DO NOTHING;
 
 -- The changes of the last minute, while an instance watches. Each names the one before it, so a reader notices any gap.
 -- Without a watcher, a batch leaves one row of the kind gap.
@@ -53,6 +54,9 @@ CREATE TABLE IF NOT EXISTS clusteractors_store_changes (
     kind text NOT NULL,
     key bytea NOT NULL,
     value bytea);
+
+-- The function of version 0.8 locks only that row. The new one does the same until its last call has surely ended.
+UPDATE clusteractors_store_clock SET watched_until = greatest(watched_until, now()) WHERE version > 0;
 
 -- Applies a batch of writes in order, and returns a row for each. It also removes expired entries and old changes.
 -- A kind is put, remove or add. An expected version is 0 for "no entry", and null for "any". Lifetimes are in milliseconds.
@@ -71,17 +75,35 @@ DECLARE
     since bigint;
     is_sweep boolean := cardinality(kinds) = 0 OR keys[1] = decode('ff', 'hex');
     is_logged boolean;
-    moves_clock boolean;
+    is_concurrent boolean;
     op record;
     stored text;
     expiry timestamptz;
 BEGIN
-    SELECT * INTO STRICT clock FROM clusteractors_store_clock WHERE id = 1 FOR UPDATE;
+    SELECT * INTO STRICT clock FROM clusteractors_store_clock WHERE id = 1;
+    moment := clock_timestamp();
+
+    -- Without a watcher, batches lock only their keys, and so share their commits. 64 is the default of max_locks_per_transaction.
+    -- The table's lock keeps out the other batches and a new watcher. The transaction id marks a session that holds locks.
+    is_concurrent := clock.watched_until + interval '105 s' <= moment AND clock.version > extract(epoch FROM moment) * 1000000 - 9000000
+        AND NOT is_sweep AND NOT kinds <@ '{remove}' AND cardinality(keys) <= 64;
+    IF is_concurrent THEN
+        LOCK TABLE clusteractors_store_clock IN SHARE MODE;
+        PERFORM txid_current(), pg_advisory_xact_lock('clusteractors_store'::regclass::oid::integer, hash)
+            FROM (SELECT DISTINCT hashtext(encode(key, 'escape')) AS hash FROM unnest(keys) AS key ORDER BY 1) AS sorted;
+        IF clock.watched_until <> (SELECT watched_until FROM clusteractors_store_clock WHERE id = 1) THEN
+            RAISE serialization_failure USING MESSAGE = 'a watch has just begun';
+        END IF;
+    ELSE
+        LOCK TABLE clusteractors_store_clock IN ROW EXCLUSIVE MODE;
+        SELECT * INTO STRICT clock FROM clusteractors_store_clock WHERE id = 1 FOR UPDATE;
+    END IF;
+
     moment := clock_timestamp();
     micros := extract(epoch FROM moment) * 1000000;
     earlier := coalesce((SELECT version FROM clusteractors_store_changes WHERE version > clock.version ORDER BY version DESC LIMIT 1), clock.version);
     latest := earlier;
-    is_logged := clock.watched_until + interval '105 s' > moment;
+    is_logged := NOT is_concurrent AND clock.watched_until + interval '105 s' > moment;
 
     -- A batch removes only what has become old since the one before, so it never reads the removed rows that a long transaction keeps.
     -- A sweep removes the rest. It is empty, or removes the impossible key 0xFF with the time to start from as its amount.
@@ -89,7 +111,7 @@ BEGIN
 
     FOR op IN
         (SELECT 'expire' AS kind, key, NULL::bytea AS content, NULL::bigint AS expected, 0::bigint AS lifetime, 0::bigint AS amount, 0 AS place
-            FROM clusteractors_store WHERE expires_at BETWEEN to_timestamp(since / 1e6) AND moment ORDER BY expires_at LIMIT 1000)
+            FROM clusteractors_store WHERE expires_at BETWEEN to_timestamp(since / 1e6) AND moment AND NOT is_concurrent ORDER BY expires_at LIMIT 1000)
         UNION ALL SELECT * FROM unnest(kinds, keys, contents, expected_versions, lifetimes, amounts) WITH ORDINALITY
         ORDER BY place
     LOOP
@@ -143,16 +165,22 @@ BEGIN
     END LOOP;
 
     -- An instance of version 0.8 reads only the clock, and watches further ahead. Removals must not need space, because the disk may be full.
-    moves_clock := clock.version < micros - 10000000 OR clock.watched_until > moment + interval '20 s'
-        OR (NOT is_sweep AND kinds <@ '{remove}' AND NOT is_logged);
-    IF moves_clock THEN
+    IF NOT is_concurrent AND (clock.version <= micros - 9000000 OR clock.watched_until > moment + interval '20 s'
+        OR (NOT is_sweep AND kinds <@ '{remove}' AND NOT is_logged)) THEN
         UPDATE clusteractors_store_clock SET version = latest WHERE id = 1 AND version <> latest;
     ELSIF latest <> earlier AND NOT is_logged THEN
-        INSERT INTO clusteractors_store_changes VALUES (latest, -1, 'gap', '', NULL);
+        INSERT INTO clusteractors_store_changes VALUES (latest, -1, 'gap', '', NULL) ON CONFLICT DO NOTHING;
+    END IF;
+
+    -- These removals come last and wait for no lock, so concurrent batches cannot deadlock.
+    IF is_concurrent THEN
+        DELETE FROM clusteractors_store WHERE key = ANY (ARRAY(
+            SELECT key FROM clusteractors_store WHERE expires_at BETWEEN to_timestamp(since / 1e6) AND moment LIMIT 1000 FOR UPDATE SKIP LOCKED));
     END IF;
 
     DELETE FROM clusteractors_store_changes WHERE version = ANY (ARRAY(
-        SELECT version FROM clusteractors_store_changes WHERE version >= since - 60000000 AND version < micros - 60000000 ORDER BY version LIMIT 2000));
+        SELECT version FROM clusteractors_store_changes WHERE version >= since - 60000000 AND version < micros - 60000000
+        ORDER BY version LIMIT 2000 FOR UPDATE SKIP LOCKED));
 END $$;
 
 -- Instances replace a function without this comment, if their role may.

@@ -151,7 +151,7 @@ public sealed class CrowdedDatabaseSpecs(IncidentDatabase database) : IClassFixt
         var cache = FleetStoreService.FailingFast(node.Store);
 
         // Other calls wait for two minutes.
-        await using (await BeginAsync("SELECT FROM clusteractors_store_clock FOR UPDATE"))
+        await using (await BeginAsync("LOCK TABLE clusteractors_store_clock IN EXCLUSIVE MODE"))
             await Assert.ThrowsAsync<FleetStoreException>(() => cache.PutAsync("session", "1").WaitAsync(Eventually.Limit / 2));
         cable.IsSilent = true;
         var failure = await Assert.ThrowsAsync<FleetStoreException>(() => cache.GetAsync("session").WaitAsync(Eventually.Limit / 2));
