@@ -36,7 +36,9 @@ internal sealed class DatabaseStore : IDatabaseStore
         _reads = new StatementQueue(database.Data, connections: 2, writes: false);
         _writer = new StoreWriter(database, Respond, log, isCommitted =>
         {
-            if (!isCommitted || Poller.IsWatching)
+            if (isCommitted)
+                Poller.Announce();
+            else
                 Poller.WakeUp();
         });
         _get = $"SELECT ''::bytea, value, version, {Expiry} FROM {database.Schema}.clusteractors_store WHERE key = $1 AND {IsCurrent}";

@@ -2,6 +2,7 @@ using Akka.Event;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
+using ClusterActors.Core.Worker;
 using ClusterActors.FleetStore.Routing;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
@@ -23,6 +24,7 @@ internal sealed class DatabaseStoreFeature : INodeFeature
             Open(node, database);
         if (stage != StartStage.Services)
             return;
+        node.Get<DatabaseStore>().Poller.Notices = node.Find<IStoreNotices>();
         var exports = node.System.ActorOf(ExportActor.Props(database, node.Settings.Node), "store-export");
         node.Get<RequestRoutes>().Add<BackupStreamRequest>((stream, source) =>
             stream.Use == StreamUse.Read && FleetPartitions.NumberOf(stream.Origin) == 0 ? StoreWiring.StreamTo(exports, stream, source) : null);
@@ -45,7 +47,7 @@ internal sealed class DatabaseStoreFeature : INodeFeature
         using var logs = new NodeLoggerProvider(node.System, typeof(DatabaseRoomStore));
         var store = new DatabaseStore(
             database, node.Get<StoreRouter>().Actor, PartLogger.Of(node.System, typeof(DatabaseStore)), logs.CreateLogger(nameof(DatabaseRoomStore)));
-        node.Add<IDatabaseStore>(store);
+        node.Add<IDatabaseStore>(node.Add(store));
         node.Add<IBuiltInRoomStore>(store.Rooms);
         node.System.RegisterOnTermination(store.Dispose);
 

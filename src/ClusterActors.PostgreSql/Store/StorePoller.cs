@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Threading.Channels;
 using Akka.Event;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Replication.Sessions;
 using ClusterActors.Rooms.PostgreSql;
@@ -44,7 +45,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
-    // While nothing happens, the watches of a whole fleet then poll 20 times a second.
+    // While nothing happens, the watches of a whole fleet then poll 20 times a second. They find the writes that come without a notice.
     private static readonly TimeSpan PausePerNode = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
 
@@ -102,7 +103,19 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
 
     public DateTimeOffset? LastBackup => _last?.LastBackup;
 
-    public bool IsWatching => Volatile.Read(ref _watches) > 0;
+    /// <summary>Carries notices of writes between the instances; null until the worker has started, and without one.</summary>
+    public IStoreNotices? Notices
+    {
+        get;
+        set
+        {
+            field = value;
+            if (IsWatching)
+                value?.Listen(HandleNoticeAsync);
+        }
+    }
+
+    private bool IsWatching => Volatile.Read(ref _watches) > 0;
 
     /// <summary>Returns when the first alarm of a shard is due, as of the last poll.</summary>
     public long FirstAlarmOf(int shard) => _last?.Alarms[shard] ?? long.MaxValue;
@@ -113,7 +126,16 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         if (isWatched == _watched.Find(name) is not null)
             return;
         _watched.Update(name, _ => isWatched ? name : null);
-        Interlocked.Add(ref _watches, isWatched ? 1 : -1);
+        if (Interlocked.Add(ref _watches, isWatched ? 1 : -1) == (isWatched ? 1 : 0))
+            Notices?.Listen(isWatched ? HandleNoticeAsync : null);
+    }
+
+    /// <summary>Has the watches of this instance and the others look for a batch that was just committed.</summary>
+    public void Announce()
+    {
+        Notices?.Announce(isWatched: _last is { IsLogged: true });
+        if (IsWatching)
+            WakeUp();
     }
 
     /// <summary>Answers a request after the next poll. From then on, every change is reported or the watches end.</summary>
@@ -178,6 +200,12 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         {
             return false;
         }
+    }
+
+    private Task HandleNoticeAsync()
+    {
+        WakeUp();
+        return Task.Delay(MinPause);
     }
 
     private void NoteQuestion() => Interlocked.CompareExchange(ref _askedAt, Stopwatch.GetTimestamp(), 0);

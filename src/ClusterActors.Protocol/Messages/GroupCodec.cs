@@ -17,6 +17,7 @@ public static partial class GroupCodec
     private const byte GapKind = 5;
     private const byte WithheldKind = 6;
     private const byte DelayKind = 7;
+    private const byte StoreChangedKind = 10;
 
     // FNV-1a, mixed: any peer can compute it.
     private const ulong FnvOffset = 14695981039346656037;
@@ -139,6 +140,9 @@ public static partial class GroupCodec
                 Write(writer, DelayKind);
                 Write(writer, delay.Age);
                 break;
+            case GroupContent.StoreChanged:
+                Write(writer, StoreChangedKind);
+                break;
             default:
                 throw new ArgumentException($"{content?.GetType().Name} cannot be written.", nameof(content));
         }
@@ -160,6 +164,7 @@ public static partial class GroupCodec
             GapKind => new GroupContent.Gap(reader.Number(), reader.Byte() == 1, reader.Hashes()),
             WithheldKind => new GroupContent.Withheld(reader.Number(), reader.Byte() == 1, reader.Hashes()),
             DelayKind => new GroupContent.Delay(reader.Number()),
+            StoreChangedKind => new GroupContent.StoreChanged(),
             OperationsKind => new GroupContent.Messages(ReadOperations(ref reader)),
             RosterKind => new GroupContent.Roster(reader.Name(), reader.Byte() == 1),
             _ => null,

@@ -47,6 +47,9 @@ public abstract partial record GroupContent
     /// <summary>Reports that messages are reaching some worker late, so that workers see them in different orders.</summary>
     /// <param name="Age">How long ago the delay began, in milliseconds.</param>
     public sealed record Delay(int Age) : GroupContent;
+
+    /// <summary>Reports that the sender has written to the fleet store in a database.</summary>
+    internal sealed record StoreChanged : GroupContent;
 }
 
 /// <summary>A message for the members of a group.</summary>

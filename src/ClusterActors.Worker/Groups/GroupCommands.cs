@@ -73,6 +73,12 @@ internal static class GroupCommands
     /// <summary>End a <see cref="Watch"/>.</summary>
     public sealed record Unwatch(string Group, ChannelWriter<MemberChange> Watcher) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    /// <inheritdoc cref="Core.Worker.IStoreNotices.Listen"/>
+    public sealed record ListenToStore(Func<Task>? Listener) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <inheritdoc cref="Core.Worker.IStoreNotices.Announce"/>
+    public sealed record AnnounceStoreChange(bool IsWatched) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     /// <summary>Add a connection of another worker to a group, or remove it.</summary>
     /// <param name="Message">The operation.</param>
     /// <param name="Delivery">Its share of the budget. The actor releases one hold.</param>

@@ -20,7 +20,7 @@ namespace ClusterActors.Actors.Groups;
 /// <param name="groups">The actor.</param>
 /// <param name="settings">The actor's options.</param>
 /// <param name="order">Keeps direct sends in order with group messages.</param>
-internal sealed partial class GroupService(IActorRef groups, GroupsSettings settings, DeliveryOrder order) : IGroups, ISubscriberGroups
+internal sealed partial class GroupService(IActorRef groups, GroupsSettings settings, DeliveryOrder order) : IGroups, ISubscriberGroups, IStoreNotices
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
@@ -93,6 +93,10 @@ internal sealed partial class GroupService(IActorRef groups, GroupsSettings sett
             groups.Tell(new GroupCommands.Unwatch(group, changes.Writer), ActorRefs.NoSender);
         }
     }
+
+    public void Listen(Func<Task>? listener) => groups.Tell(new GroupCommands.ListenToStore(listener), ActorRefs.NoSender);
+
+    public void Announce(bool isWatched) => groups.Tell(new GroupCommands.AnnounceStoreChange(isWatched), ActorRefs.NoSender);
 
     /// <summary>Adds an authenticated client to its user's group.</summary>
     /// <returns>
@@ -246,6 +250,9 @@ internal sealed partial class GroupService(IActorRef groups, GroupsSettings sett
 internal static class GroupName
 {
     public const int MaxUserBytes = 1024;
+
+    /// <summary>The name under which a worker asks for <see cref="StoreNotices"/>.</summary>
+    public const string Store = "\u0004";
 
     private const char UserMark = '\u0001';
     private const char ConnectionMark = '\u0002';

@@ -37,6 +37,7 @@ internal sealed class GroupsActor : PartActor
     private HistorySync _history = null!;
     private RemoteChanges _changes = null!;
     private MemberWatches _watches = null!;
+    private StoreNotices _storeNotices = null!;
 
     public GroupsActor(GroupsSettings settings)
     {
@@ -70,6 +71,7 @@ internal sealed class GroupsActor : PartActor
         _history = new HistorySync(_settings, _messageHistory, _fleet, options.Now);
         _publisher = new InterestPublisher(_settings, options, _fleet, roster.Discovery, Timers);
         _watches = new MemberWatches(_interest, _fleet, _publisher, options.Now, Self);
+        _storeNotices = new StoreNotices(_interest, _fleet, _publisher);
         _links.Disconnected += _ => _watches.Check(hasLostLink: true);
         _publisher.GapFound += HandleGap;
         _publisher.PeerSilent += _messageHistory.InvalidateAll;
@@ -127,6 +129,12 @@ internal sealed class GroupsActor : PartActor
                 break;
             case GroupCommands.Unwatch unwatch:
                 _watches.Remove(unwatch.Group, unwatch.Watcher);
+                break;
+            case GroupCommands.ListenToStore listen:
+                _storeNotices.Listen(listen.Listener);
+                break;
+            case GroupCommands.AnnounceStoreChange change:
+                _storeNotices.Announce(change.IsWatched);
                 break;
             case GroupCommands.Count count:
                 _publisher.TurnOn();
@@ -393,6 +401,9 @@ internal sealed class GroupsActor : PartActor
                 break;
             case GroupContent.Withheld question when peer is not null:
                 received.Reply(Binary(GroupCodec.Write(peer.FindWithheld(question, now))));
+                break;
+            case GroupContent.StoreChanged:
+                _ = _storeNotices.ReceiveAsync(() => received.Reply(""));
                 break;
             case GroupContent.Delay delay:
                 _messageHistory.Delays.Add(now - TimeSpan.FromMilliseconds(delay.Age), now);

@@ -80,6 +80,7 @@ internal sealed class WorkerStart
         var worker = StartWorkerActor(PortFactory(groups, calls), backup);
 
         _node.Add<ISubscriberGroups>(groups);
+        _node.Add<IStoreNotices>(groups);
         if (hosted.IsUsed)
             _node.Get<WorkerAdditions>().Reports.Add(static report => report with { Hosted = true });
         _node.Get<WorkerAdditions>().Outputs.Add(("messages to other workers", groups.FlushAsync));

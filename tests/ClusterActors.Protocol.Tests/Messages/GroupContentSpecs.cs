@@ -20,6 +20,7 @@ public class GroupContentSpecs
         { new GroupContent.Gap(9, false, [2]), [5, 0, 0, 0, 9, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2] },
         { new GroupContent.Withheld(9, true, []), [6, 0, 0, 0, 9, 1, 0, 0, 0, 0] },
         { new GroupContent.Delay(258), [7, 0, 0, 1, 2] },
+        { new GroupContent.StoreChanged(), [10] },
     };
 
     [Theory]
