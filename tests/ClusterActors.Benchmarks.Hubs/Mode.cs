@@ -15,8 +15,8 @@ internal sealed record Mode(string Name, double Call, double Memory, Func<int, i
     {
         (2, 1) => 0.7,
         (2, _) => 0.3,
-        (_, 1) => 1.0,
-        _ => 0.6,
+        (_, 1) => 0.85,
+        _ => 0.5,
     });
 
     /// <summary>An application with a room, for <see cref="LiveScenarios"/>.</summary>

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using ClusterActors.Benchmarks.Rooms;
 using static ClusterActors.Benchmarks.Rooms.Servers;
 
-if (args is ["worker" or "silo" or "instance", ..])
+if (args is ["worker" or "silo" or "instance" or "redis", ..])
 {
     await Server.RunAsync(args);
     return 0;
@@ -12,7 +12,9 @@ var (seconds, settle, pairCount) = (Setting("SECONDS_EACH", 4), Setting("ROOMS_S
 Dictionary<string, Func<Task>> parts = new()
 {
     ["calls"] = CallsAsync,
-    ["saves"] = SavesAsync,
+    ["saves"] = () => SavesAsync(Postgres(), "on PostgreSQL"),
+    ["pooled-saves"] = () => SavesAsync(Required("ROOMS_POOLER"), "behind PgBouncer"),
+    ["store"] = StoreAsync,
     ["kill"] = KillAsync,
     ["moves"] = MovesAsync,
     ["memory"] = MemoryAsync,
@@ -36,21 +38,23 @@ return 0;
 
 static int Setting(string name, int usual) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? int.Parse(text, null) : usual;
 
-static string Postgres() => Environment.GetEnvironmentVariable("ROOMS_POSTGRES") ?? throw new InvalidOperationException("Set ROOMS_POSTGRES to a connection string.");
+static string Required(string name) => Environment.GetEnvironmentVariable(name) ?? throw new InvalidOperationException($"Set {name}, as rooms.sh does.");
+
+static string Postgres() => Required("ROOMS_POSTGRES");
 
 // The columns are those of the table of run.sh.
 static void Report(string detail, double figure, double limit, string unit, bool isMinimum = false) => Console.WriteLine(
     $"{detail}|{figure:0.##}{unit}|{(isMinimum ? ">=" : "<=")} {limit}{unit}|{((isMinimum ? figure >= limit : figure <= limit) ? "met" : "missed")}");
 
 // Lets the just-in-time compiler settle, and then returns the pair with the median ratio.
-async Task<(double Ours, double Orleans)> CompareAsync(int warmUp, Func<int, Task<double>> ours, Func<int, Task<double>> orleans)
+async Task<(double Ours, double Peer)> CompareAsync(int warmUp, Func<int, Task<double>> ours, Func<int, Task<double>> peer)
 {
     await ours(warmUp);
-    await orleans(warmUp);
-    List<(double Ours, double Orleans)> pairs = [];
+    await peer(warmUp);
+    List<(double Ours, double Peer)> pairs = [];
     while (pairs.Count < pairCount)
-        pairs.Add((await ours(seconds), await orleans(seconds)));
-    return pairs.OrderBy(pair => pair.Ours / pair.Orleans).ElementAt(pairCount / 2);
+        pairs.Add((await ours(seconds), await peer(seconds)));
+    return pairs.OrderBy(pair => pair.Ours / pair.Peer).ElementAt(pairCount / 2);
 }
 
 async Task CallsAsync()
@@ -63,7 +67,7 @@ async Task CallsAsync()
         await AskAsync(silos[0], "target", silos[host].Id);
         var median = await CompareAsync(
             host == 1 ? settle : seconds, time => MicrosecondsAsync(ours, workers[0], time), time => MicrosecondsAsync(orleans, silos[0], time));
-        Report($"CPU per call to {where}, 64 in flight, ours/Orleans us: {median.Ours:0.0}/{median.Orleans:0.0}", median.Ours / median.Orleans, limit, "x");
+        Report($"CPU per call to {where}, 64 in flight, ours/Orleans us: {median.Ours:0.0}/{median.Peer:0.0}", median.Ours / median.Peer, limit, "x");
     }
 
     static async Task<double> MicrosecondsAsync(Servers servers, Process caller, int seconds)
@@ -74,10 +78,11 @@ async Task CallsAsync()
     }
 }
 
-async Task SavesAsync()
+// Orleans always connects directly, because it prepares its statement.
+async Task SavesAsync(string connection, string where)
 {
     var postgres = Postgres();
-    using Servers ours = new(postgres), orleans = new(postgres);
+    using Servers ours = new(connection), orleans = new(postgres);
     Process[] workers = [ours.Worker(0, voters: 1), ours.Worker(1, voters: 1)], silos = [await orleans.SiloAsync(0), await orleans.SiloAsync(1)];
     await PostgreSqlGrainStorage.CreateTableAsync(postgres);
     foreach (var servers in new[] { workers, silos })
@@ -88,9 +93,30 @@ async Task SavesAsync()
     }
 
     var median = await CompareAsync(settle, time => RateAsync(workers[0], time), time => RateAsync(silos[0], time));
-    Report($"calls that save per second, 128 rooms on PostgreSQL, ours/Orleans: {median.Ours:0}/{median.Orleans:0}", median.Ours / median.Orleans, 1, "x", isMinimum: true);
+    Report($"calls that save per second, 128 rooms {where}, ours/Orleans: {median.Ours:0}/{median.Peer:0}", median.Ours / median.Peer, 3.5, "x", isMinimum: true);
 
     static async Task<double> RateAsync(Process caller, int seconds) => await AskAsync(caller, "load", seconds) is [var calls, 0, _] ? calls / seconds : double.NaN;
+}
+
+async Task StoreAsync()
+{
+    using Servers ours = new(), redis = new();
+    Process[] workers = [.. Enumerable.Range(0, 3).Select(index => ours.Worker(index, voters: 3))];
+    Process[] clients = [.. workers.Select(_ => redis.RedisClient(int.Parse(Required("ROOMS_REDIS_PORT"), null)))];
+    await RateAsync(workers, "puts", 3, 10);
+    foreach (var (callers, goal, warmUp) in new[] { (128, 1.5, settle), (16, 1.2, seconds) })
+    {
+        var (puts, waiting) = await CompareAsync(warmUp, time => RateAsync(workers, "puts", callers, time), time => RateAsync(clients, "waiting-sets", callers, time));
+        var detail = $"puts per second of {callers} callers in three applications, ours/StackExchange.Redis with WAIT: {puts:0}/{waiting:0}";
+        Report($"{detail}; without WAIT {await RateAsync(clients, "sets", callers, seconds):0}", puts / waiting, goal, "x", isMinimum: true);
+    }
+
+    static async Task<double> RateAsync(Process[] servers, string call, int callers, int seconds)
+    {
+        await Task.WhenAll(servers.Select((server, index) => AskAsync(server, call, (callers + index) / servers.Length)));
+        var loads = await Task.WhenAll(servers.Select(server => AskAsync(server, "load", seconds)));
+        return loads.Any(load => load[1] > 0) ? double.NaN : loads.Sum(load => load[0]) / seconds;
+    }
 }
 
 async Task KillAsync()

@@ -6,10 +6,11 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using StackExchange.Redis;
 
 namespace ClusterActors.Benchmarks.Rooms;
 
-/// <summary>A worker or an Orleans silo that makes calls on command. It answers each line of input with a line of numbers.</summary>
+/// <summary>A worker, an Orleans silo or a client of Redis that makes calls on command. It answers each line of input with a line of numbers.</summary>
 internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IServiceProvider services, int inFlight)
 {
     private Func<ValueTask<int>>[] _targets = [];
@@ -26,6 +27,10 @@ internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IService
             builder.UseOrleans(silo => silo.UseLocalhostClustering(number, gatewayPort: 0, primary));
             builder.Services.AddSingleton<Orleans.Runtime.PlacementStrategy, Orleans.Runtime.RandomPlacement>();
             builder.Services.AddKeyedSingleton<Orleans.Storage.IGrainStorage>(PostgreSqlGrainStorage.Name, (_, _) => new PostgreSqlGrainStorage(postgres!));
+        }
+        else if (args[0] == "redis")
+        {
+            builder.Services.AddSingleton<IConnectionMultiplexer>(await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{number}"));
         }
         else if (args[0] == "instance")
         {
@@ -69,6 +74,9 @@ internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IService
     private async Task<double[]> RunAsync(string command, int number) => command switch
     {
         "target" => [await TargetAsync(number)],
+        "puts" => Use(Puts.ToFleet(services), number),
+        "sets" => Use(Puts.ToRedis(services, waits: false), number),
+        "waiting-sets" => Use(Puts.ToRedis(services, waits: true), number),
         "load" => await LoadAsync(TimeSpan.FromSeconds(number)),
         "first" => [await Task.WhenAny(_targets.Select(ping => ping().AsTask())).Unwrap()],
         "live" => [await HeapPerRoomAsync(number, index => pingOf($"live-{index}")().AsTask(), TimeSpan.Zero)],
@@ -77,6 +85,13 @@ internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IService
         "watch" => await WatchAsync(),
         _ => [],
     };
+
+    /// <summary>Selects a call and the number of its callers for the next commands.</summary>
+    private double[] Use(Func<ValueTask<int>> call, int callers)
+    {
+        _targets = [.. Enumerable.Repeat(call, callers)];
+        return [];
+    }
 
     private async Task<double[]> HealthyAsync()
     {
@@ -120,7 +135,7 @@ internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IService
                 {
                     await ping();
                 }
-                catch (RoomException)
+                catch (Exception failure) when (failure is RoomException or FleetStoreException)
                 {
                     failures++;
                 }

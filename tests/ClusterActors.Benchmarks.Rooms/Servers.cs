@@ -46,6 +46,8 @@ internal sealed class Servers(string? postgres = null) : IDisposable
         .. fleet is null ? new[] { $"--ClusterActors:dataDirectory={_folder}" } : [$"--fleet={fleet}", $"--ClusterActors:postgreSql:schema={schema}"],
     ]);
 
+    public Process RedisClient(int port) => Start(["redis", $"{port}"]);
+
     public async Task<Process> SiloAsync(int index)
     {
         var silo = Start(["silo", $"{_ports[index]}", $"--primary={_ports[0]}"]);

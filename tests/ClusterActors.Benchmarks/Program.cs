@@ -23,6 +23,9 @@ return args switch
     ["failover-instance", .. var options] => await ProbingApplication.RunAsync(options),
     ["rollout", var clients, "--", .. var program] when int.TryParse(clients, out var count) && count > 0 && program.Length > 0 => await RolloutScenario.RunAsync(count, program),
     ["postgresql", var database, var pairs, var seconds] => await PutsScenario.RunAsync(database, int.Parse(pairs), int.Parse(seconds)),
+    ["postgresql-watch", var database] => await WatchScenario.RunAsync(database),
+    ["postgresql-writers", var database, var pairs, var seconds, var mode] =>
+        await WritersScenario.RunAsync(database, int.Parse(pairs), int.Parse(seconds), isWatched: mode == "watched"),
     _ => Usage(),
 };
 
@@ -41,6 +44,8 @@ static int Usage()
                ClusterActors.Benchmarks failover EVENT... [--postgresql CONNECTION_STRING] [--lease SECONDS] [--seconds N] [--timeline] [-- OPTION...]
                ClusterActors.Benchmarks rollout CLIENTS -- NODE
                ClusterActors.Benchmarks postgresql CONNECTION_STRING PAIRS SECONDS
+               ClusterActors.Benchmarks postgresql-watch CONNECTION_STRING
+               ClusterActors.Benchmarks postgresql-writers CONNECTION_STRING PAIRS SECONDS watched|unwatched
         The measurements of whole servers are run by run.sh; see docs/contribute/benchmarking.md.
         """);
     return 2;

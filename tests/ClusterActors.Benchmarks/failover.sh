@@ -26,6 +26,10 @@ failover_rows() { # DETAIL LEASE
       count=$(($(value leader_changed "$line") + $(value partitions_moved "$line") + $(value rooms_restarted "$line")))
       record failover "$1: changes of leader, primary or room in $(value seconds "$line") s" "$count" 0 "$(verdict "$count" 0 0)"
       ;;
+    large*)
+      record_without_goal failover "$1: longest put of 1 MB before a kill, after it, after the restart" \
+        "$(value before "$line") s, $(value away "$line") s, $(value restarted "$line") s" 0
+      ;;
     move*) failover_pauses "$1" its 0.05 ;;
     *)
       failover_pauses "$1" its $(($2 + 1))

@@ -23,7 +23,7 @@ internal sealed record FailoverOptions
     public bool ShowsTimeline { get; private init; }
 
     /// <summary>Further arguments for each instance.</summary>
-    public IReadOnlyList<string> Arguments { get; private init; } = [];
+    public IReadOnlyList<string> Arguments { get; init; } = [];
 
     /// <summary>Returns null for an unknown word or an invalid number.</summary>
     public static FailoverOptions? Parse(string[] words) => words switch
@@ -35,7 +35,7 @@ internal sealed record FailoverOptions
         ["--lease", var text, .. var rest] when Positive(text) is { } lease && Parse(rest) is { } options => options with { Lease = lease },
         ["--seconds", var text, .. var rest] when Positive(text) is { } seconds && Parse(rest) is { } options => options with { Seconds = seconds },
         ["faults", .. var rest] => Parse([.. Faults, .. rest]),
-        [var name, .. var rest] when (Faults.Contains(name) || name is "move" or "busy") && Parse(rest) is { } options =>
+        [var name, .. var rest] when (Faults.Contains(name) || name is "move" or "busy" or "large") && Parse(rest) is { } options =>
             options with { Events = [name, .. options.Events] },
         _ => null,
     };

@@ -24,7 +24,7 @@ internal sealed class FailoverScenario(FailoverOptions options, ProbingFleet fle
     {
         foreach (var name in options.Events)
         {
-            await using var fleet = new ProbingFleet(options);
+            await using var fleet = new ProbingFleet(name == "large" ? options with { Arguments = [.. options.Arguments, "--valueBytes=1000000"] } : options);
             var scenario = new FailoverScenario(options, fleet, name);
             try
             {
@@ -50,11 +50,16 @@ internal sealed class FailoverScenario(FailoverOptions options, ProbingFleet fle
     private async Task<string> MeasureAsync()
     {
         var leader = await fleet.StartAsync();
-        var victim = name.EndsWith("-other", StringComparison.Ordinal) ? (leader + 1) % 3 : leader;
+        var victim = name == "large" || name.EndsWith("-other", StringComparison.Ordinal) ? (leader + 1) % 3 : leader;
         _caller = (leader + 2) % 3;
         var (homes, primaries) = await SettleAsync();
         var (process, at) = (fleet.Instances[victim].Id, Stopwatch.GetTimestamp());
-        var result = name == "busy" ? await BesideBusyProcessesAsync(homes) : await InterruptAsync(process, homes, primaries, ProbingFleet.NameOf(victim));
+        var result = name switch
+        {
+            "busy" => await BesideBusyProcessesAsync(homes),
+            "large" => await CatchUpAsync(victim),
+            _ => await InterruptAsync(process, homes, primaries, ProbingFleet.NameOf(victim)),
+        };
         if (options.ShowsTimeline)
             ShowLog(at);
         return result;
@@ -103,6 +108,22 @@ internal sealed class FailoverScenario(FailoverOptions options, ProbingFleet fle
             + $"other_rooms={Longest(reports, report => report.RoomPauses, index => homes[index]!.Process != process)} "
             + $"other_keys={Longest(reports, report => report.KeyPauses, index => primaries[index] != node)} "
             + Invariant($"other_rooms_restarted={restarted}");
+    }
+
+    /// <summary>Returns the longest put before an instance is killed, while it is away, and after its restart.</summary>
+    private async Task<string> CatchUpAsync(int victim)
+    {
+        var before = await LongestPutAsync(10);
+        NodeUnderTest.Send(fleet.Instances[victim].Id, Signal.Kill);
+        var away = await LongestPutAsync(10);
+        fleet.Start(victim);
+        return $"before={before} away={away} restarted={await LongestPutAsync(30)}";
+
+        async Task<string> LongestPutAsync(int seconds)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(seconds));
+            return Longest([await fleet.ReportAsync(_caller, Interval)], report => report.KeyPauses, _ => true);
+        }
     }
 
     private async Task<string> BesideBusyProcessesAsync(RoomHome?[] homes)

@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text.Json;
 using ClusterActors.Rooms;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -71,12 +73,13 @@ internal static class ProbingApplication
             builder.Services.AddClusterActorsPostgreSql(database);
         await using var app = builder.Build();
         await app.StartAsync();
-        _ = Task.Run(() => ProbeAsync(app.Services.GetRequiredService<IRooms>(), app.Services.GetRequiredService<IFleetStore>()));
+        var value = RandomNumberGenerator.GetBytes(builder.Configuration.GetValue("valueBytes", 5));
+        _ = Task.Run(() => ProbeAsync(app.Services.GetRequiredService<IRooms>(), app.Services.GetRequiredService<IFleetStore>(), value));
         await app.WaitForShutdownAsync();
         return 0;
     }
 
-    private static async Task ProbeAsync(IRooms rooms, IFleetStore store)
+    private static async Task ProbeAsync(IRooms rooms, IFleetStore store, byte[] value)
     {
         // The reader of the console blocks, and would hold a thread of the pool.
         static Task<string?> ReadAsync() => Task.Factory.StartNew(Console.ReadLine, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
@@ -87,7 +90,7 @@ internal static class ProbingApplication
         foreach (var index in Enumerable.Range(0, Count))
         {
             _ = calls[index].RunAsync(async () => homes[index] = await rooms.Get<ProbeRoom>(KeyOf(index)).CallAsync(new Locate()), interval);
-            _ = puts[index].RunAsync(() => store.PutAsync(KeyOf(index), "value"), interval);
+            _ = puts[index].RunAsync(() => store.PutAsync(KeyOf(index), value, lifetime: null), interval);
         }
 
         do

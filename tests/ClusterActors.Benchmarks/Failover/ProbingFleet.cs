@@ -81,7 +81,8 @@ internal sealed class ProbingFleet(FailoverOptions options) : IAsyncDisposable
         await drop.ExecuteNonQueryAsync();
     }
 
-    private void Start(int index)
+    /// <summary>Starts a process with the settings and the data of an instance.</summary>
+    public void Start(int index)
     {
         string[] settings =
         [

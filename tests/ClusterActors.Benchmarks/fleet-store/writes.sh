@@ -4,7 +4,7 @@
 # The keys are REPLICAS:CLIENTS, after the peer if there is one.
 declare -A write_goals=(
   [redis:1:16]=1.2 [redis:1:128]=1.0
-  [redis:default:16]=1.0 [redis:default:128]=0.8
+  [redis:default:16]=1.0 [redis:default:128]=1.2
   [etcd:default:16]=3 [etcd:default:128]=3
 )
 declare -A sync_goals=([1:16]=0.8 [1:128]=0.2)
