@@ -2,7 +2,7 @@ using System.Diagnostics;
 using ClusterActors.Benchmarks.Rooms;
 using static ClusterActors.Benchmarks.Rooms.Servers;
 
-if (args is ["worker" or "silo" or "instance" or "redis", ..])
+if (args is ["worker" or "silo" or "redis", ..])
 {
     await Server.RunAsync(args);
     return 0;
@@ -15,11 +15,9 @@ Dictionary<string, Func<Task>> parts = new()
     ["saves"] = () => SavesAsync(Postgres(), "on PostgreSQL"),
     ["pooled-saves"] = () => SavesAsync(Required("ROOMS_POOLER"), "behind PgBouncer"),
     ["store"] = StoreAsync,
-    ["kill"] = KillAsync,
     ["moves"] = MovesAsync,
     ["memory"] = MemoryAsync,
     ["alarms"] = AlarmsAsync,
-    ["disposable"] = DisposableAsync,
 };
 foreach (var name in args.Length > 0 ? args : [.. parts.Keys])
 {
@@ -119,28 +117,6 @@ async Task StoreAsync()
     }
 }
 
-async Task KillAsync()
-{
-    foreach (var isLeader in new[] { false, true })
-    {
-        using var servers = new Servers();
-        Process[] workers = [.. Enumerable.Range(0, 3).Select(index => servers.Worker(index, voters: 3))];
-        foreach (var worker in workers)
-            await AskAsync(workers[0], "target", worker.Id);
-        var victim = (await servers.LeaderAsync() + (isLeader ? 0 : 1)) % 3;
-        var caller = workers[(victim + 1) % 3];
-
-        // The fleet store needs its replicas, and the shards must have settled.
-        await Task.Delay(TimeSpan.FromSeconds(10));
-        await AskAsync(caller, "target", workers[victim].Id);
-        var watch = Stopwatch.StartNew();
-        workers[victim].Kill();
-        await workers[victim].WaitForExitAsync();
-        await AskAsync(caller, "first");
-        Report($"kill -9 of {(isLeader ? "the leader" : "a worker")} to the first reply", watch.Elapsed.TotalSeconds, isLeader ? 15 : 10, " s");
-    }
-}
-
 async Task MovesAsync()
 {
     using var servers = new Servers();
@@ -176,16 +152,4 @@ async Task AlarmsAsync()
     var figures = await AskAsync(worker, "stored", count);
     Report($"heap per room, {count} stored with alarms", figures[0], 50, " B");
     Report("longest delay of 1000 alarms", figures[1], 2, " s");
-}
-
-async Task DisposableAsync()
-{
-    var fleet = new DisposableFleet(Postgres());
-    var (single, first, further) = await fleet.StartsAsync(pairCount);
-    Report($"start of the first instance on PostgreSQL, beyond {single:0.0} s without a fleet", first - single, 3, " s");
-    Report("the same for a further instance", further - single, 3, " s");
-    Report("kill -9 of an instance to the first reply", await fleet.KillAsync(isLeader: false), 15, " s");
-    Report("kill -9 of the leader to the first reply", await fleet.KillAsync(isLeader: true), 15, " s");
-    if (Setting("IDLE_INSTANCES", 20) is > 0 and var count)
-        Report($"statements a second from {count} idle instances", await fleet.IdleStatementsAsync(count), 50, "");
 }

@@ -3,7 +3,6 @@ using ClusterActors.Actors;
 using ClusterActors.Rooms;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using StackExchange.Redis;
@@ -31,13 +30,6 @@ internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IService
         else if (args[0] == "redis")
         {
             builder.Services.AddSingleton<IConnectionMultiplexer>(await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{number}"));
-        }
-        else if (args[0] == "instance")
-        {
-            builder.Services.AddClusterActors().AddRoom<CounterRoom>().AddHealthChecks().AddClusterActors();
-            builder.Logging.AddFilter("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None);
-            if (builder.Configuration["fleet"] is { } fleet)
-                builder.Services.AddClusterActorsPostgreSql(fleet);
         }
         else
         {
@@ -78,11 +70,8 @@ internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IService
         "sets" => Use(Puts.ToRedis(services, waits: false), number),
         "waiting-sets" => Use(Puts.ToRedis(services, waits: true), number),
         "load" => await LoadAsync(TimeSpan.FromSeconds(number)),
-        "first" => [await Task.WhenAny(_targets.Select(ping => ping().AsTask())).Unwrap()],
         "live" => [await HeapPerRoomAsync(number, index => pingOf($"live-{index}")().AsTask(), TimeSpan.Zero)],
         "stored" => await AlarmsAsync(number),
-        "healthy" => await HealthyAsync(),
-        "watch" => await WatchAsync(),
         _ => [],
     };
 
@@ -90,20 +79,6 @@ internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IService
     private double[] Use(Func<ValueTask<int>> call, int callers)
     {
         _targets = [.. Enumerable.Repeat(call, callers)];
-        return [];
-    }
-
-    private async Task<double[]> HealthyAsync()
-    {
-        while ((await services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status != HealthStatus.Healthy)
-            await Task.Delay(20);
-        return [];
-    }
-
-    /// <summary>Opens a watch that stays open until the process ends.</summary>
-    private async Task<double[]> WatchAsync()
-    {
-        await services.GetRequiredService<IFleetStore>().WatchAsync("").GetAsyncEnumerator().MoveNextAsync();
         return [];
     }
 

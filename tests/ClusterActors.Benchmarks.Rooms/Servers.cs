@@ -39,13 +39,6 @@ internal sealed class Servers(string? postgres = null) : IDisposable
         return Start(["worker", $"{idleSeconds}", .. settings.Select(setting => $"--ClusterActors:{setting}")]);
     }
 
-    /// <summary>Starts an application without a handler, alone or as an instance of a fleet in PostgreSQL.</summary>
-    public Process Instance(int index, string? fleet = null, string? schema = null) => Start(
-    [
-        "instance", "0", $"--ClusterActors:node=n{index}",
-        .. fleet is null ? new[] { $"--ClusterActors:dataDirectory={_folder}" } : [$"--fleet={fleet}", $"--ClusterActors:postgreSql:schema={schema}"],
-    ]);
-
     public Process RedisClient(int port) => Start(["redis", $"{port}"]);
 
     public async Task<Process> SiloAsync(int index)
@@ -53,13 +46,6 @@ internal sealed class Servers(string? postgres = null) : IDisposable
         var silo = Start(["silo", $"{_ports[index]}", $"--primary={_ports[0]}"]);
         await AskAsync(silo, "ready");
         return silo;
-    }
-
-    /// <summary>Returns the index of the leader.</summary>
-    public async Task<int> LeaderAsync()
-    {
-        await using var client = new Client.ManagerClient([new Client.ServerAddress("127.0.0.1", _ports[0])]);
-        return (await client.ViewAsync()).Authority![1] - '0';
     }
 
     public void Dispose()

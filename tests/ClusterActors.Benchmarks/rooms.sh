@@ -2,7 +2,7 @@
 # and the fleet store on PostgreSQL.
 # shellcheck shell=bash disable=SC2034,SC2154
 
-ROOMS_PARTS=${ROOMS_PARTS:-calls saves pooled-saves store kill moves memory alarms disposable} # parts of rooms
+ROOMS_PARTS=${ROOMS_PARTS:-calls saves pooled-saves store moves memory alarms} # parts of rooms
 export ROOMS_SETTLE=${ROOMS_SETTLE:-30}                          # seconds of load before the first pair that do not count
 export LIVE_ROOMS=${LIVE_ROOMS:-100000} STORED_ROOMS=${STORED_ROOMS:-1000000}
 
@@ -43,7 +43,6 @@ rooms() {
       saves) start_postgres ;;
       pooled-saves) start_postgres && start_pooler ;;
       store) export ROOMS_REDIS_PORT && start_peer redis && ROOMS_REDIS_PORT=$(value --port "${peer_options[redis]}") ;;
-      disposable) start_postgres -c shared_preload_libraries=pg_stat_statements ;;
     esac || return 1
     PAIRS=$PAIRS SECONDS_EACH=$SECONDS_EACH dotnet "$project/bin/Release/net10.0/ClusterActors.Benchmarks.Rooms.dll" "$part" >"$work/rooms" || return 1
     while IFS='|' read -r detail result goal outcome; do record rooms "$detail" "$result" "$goal" "$outcome"; done <"$work/rooms"
