@@ -146,7 +146,7 @@ internal static class AkkaClusterConfig
         }
         """;
 
-    // Heartbeats go to nine members, so they are most of a large fleet's idle traffic.
+    // Each heartbeat goes to up to nine members. With a long lease, half as many still find a lost one in time.
     private const string OfLongLeases = "akka.cluster.failure-detector.heartbeat-interval = 1s";
 
     private static readonly TimeSpan ShortLease = TimeSpan.FromSeconds(2);

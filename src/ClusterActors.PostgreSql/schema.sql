@@ -56,7 +56,7 @@ CREATE TABLE IF NOT EXISTS clusteractors_store_changes (
     value bytea);
 
 -- The function of version 0.8 locks only that row. The new one does the same until its last call has surely ended.
-UPDATE clusteractors_store_clock SET watched_until = greatest(watched_until, now()) WHERE version > 0;
+UPDATE clusteractors_store_clock SET watched_until = greatest(watched_until, now()) WHERE watched_until > 'epoch';
 
 -- Applies a batch of writes in order, and returns a row for each. It also removes expired entries and old changes.
 -- A kind is put, remove or add. An expected version is 0 for "no entry", and null for "any". Lifetimes are in milliseconds.

@@ -57,11 +57,12 @@ public sealed class ConcurrentBatchSpecs(PostgreSqlServer server) : IClassFixtur
     }
 
     [Theory]
-    [InlineData(Watch)]
-    [InlineData("")]
-    public async Task Batches_commit_in_order_while_an_instance_watches_and_after_an_upgrade(string change)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Batches_commit_in_order_while_an_instance_watches_and_after_an_upgrade(bool isUpgrade)
     {
-        await ExecuteAsync(_schema, change is "" ? PostgreSqlServices.SchemaSql : change);
+        const string CreatedLongAgo = "UPDATE clusteractors_store_clock SET watched_until = now() - interval '1 day'";
+        await ExecuteAsync(_schema, isUpgrade ? $"{CreatedLongAgo}; {PostgreSqlServices.SchemaSql}" : Watch);
         await using var first = await BeginAsync(Create("a"));
         var second = await BlockedAsync(Create("b"));
 
