@@ -76,6 +76,7 @@ DECLARE
     is_sweep boolean := cardinality(kinds) = 0 OR keys[1] = decode('ff', 'hex');
     is_logged boolean;
     is_concurrent boolean;
+    lane integer;
     op record;
     stored text;
     expiry timestamptz;
@@ -91,8 +92,18 @@ BEGIN
         LOCK TABLE clusteractors_store_clock IN SHARE MODE;
         PERFORM txid_current(), pg_advisory_xact_lock('clusteractors_store'::regclass::oid::integer, hash)
             FROM (SELECT DISTINCT hashtext(encode(key, 'escape')) AS hash FROM unnest(keys) AS key ORDER BY 1) AS sorted;
-        IF clock.watched_until <> (SELECT watched_until FROM clusteractors_store_clock WHERE id = 1) THEN
+        SELECT * INTO clock FROM clusteractors_store_clock WHERE id = 1 AND watched_until = clock.watched_until;
+        IF NOT FOUND THEN
             RAISE serialization_failure USING MESSAGE = 'a watch has just begun';
+        END IF;
+
+        -- A batch holds one of eight lanes until it commits, and its versions have that remainder, so no two batches use the same one.
+        -- With more lanes, versions could outrun the time.
+        SELECT free INTO lane FROM generate_series(0, 7) AS free
+            WHERE pg_try_advisory_xact_lock('clusteractors_store_clock'::regclass::oid::integer, free) LIMIT 1;
+        IF NOT FOUND THEN
+            lane := txid_current() % 8;
+            PERFORM pg_advisory_xact_lock('clusteractors_store_clock'::regclass::oid::integer, lane);
         END IF;
     ELSE
         LOCK TABLE clusteractors_store_clock IN ROW EXCLUSIVE MODE;
@@ -144,7 +155,7 @@ BEGIN
             END IF;
 
             -- Following the time keeps versions unique even after a failover or a restore has lost the last ones.
-            entry_version := greatest(latest + 1, micros);
+            entry_version := greatest(latest + 1, micros) + coalesce((lane - greatest(latest + 1, micros)) & 7, 0);
             IF op.kind IN ('put', 'add') THEN
                 INSERT INTO clusteractors_store VALUES (op.key, op.content, entry_version, expiry)
                     ON CONFLICT (key) DO UPDATE SET value = excluded.value, version = excluded.version, expires_at = excluded.expires_at;
@@ -169,7 +180,7 @@ BEGIN
         OR (NOT is_sweep AND kinds <@ '{remove}' AND NOT is_logged)) THEN
         UPDATE clusteractors_store_clock SET version = latest WHERE id = 1 AND version <> latest;
     ELSIF latest <> earlier AND NOT is_logged THEN
-        INSERT INTO clusteractors_store_changes VALUES (latest, -1, 'gap', '', NULL) ON CONFLICT DO NOTHING;
+        INSERT INTO clusteractors_store_changes VALUES (latest, -1, 'gap', '', NULL);
     END IF;
 
     -- These removals come last and wait for no lock, so concurrent batches cannot deadlock.

@@ -24,10 +24,35 @@ public sealed class ConcurrentBatchSpecs(PostgreSqlServer server) : IClassFixtur
     [Fact]
     public async Task A_batch_does_not_wait_for_the_commit_of_one_with_other_keys()
     {
-        // With the clock ahead, batches of one size would end at the same version, and wait for that row of the changes.
-        await using var first = await BeginAsync("SELECT clusteractors_store_write('{put,put}', '{a,b}', '{1,1}', '{0,0}', '{0,0}', '{0,0}')");
+        await using var first = await BeginAsync(Create("a"));
 
-        Assert.Equal("done", await ExecuteAsync(_schema, Create("c")));
+        Assert.Equal("done", await ExecuteAsync(_schema, Create("b")));
+    }
+
+    [Fact]
+    public async Task Eight_concurrent_batches_and_one_that_waits_for_them_use_different_versions()
+    {
+        var running = new List<OpenTransaction>();
+        try
+        {
+            for (var batch = 0; batch < 8; batch++)
+            {
+                running.Add(await BeginAsync(
+                    $"SELECT clusteractors_store_write('{{put,put}}', '{{a{batch},b{batch}}}', '{{1,1}}', '{{0,0}}', '{{0,0}}', '{{0,0}}')"));
+            }
+
+            var ninth = await BlockedAsync(Create("c"));
+
+            await Task.WhenAll(running.Select(batch => batch.CommitAsync()));
+
+            Assert.Equal("done", await ninth);
+            Assert.Equal(17L, await ExecuteAsync(_schema, "SELECT count(DISTINCT version) FROM clusteractors_store"));
+        }
+        finally
+        {
+            foreach (var batch in running)
+                await batch.DisposeAsync();
+        }
     }
 
     [Fact]
