@@ -4,6 +4,8 @@ using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Worker;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Turns;
 
 namespace ClusterActors.Testing;
 

@@ -10,6 +10,7 @@ using ClusterActors.Gateway;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Testing;

@@ -1,3 +1,4 @@
+using ClusterActors.Rooms.Alarms;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;

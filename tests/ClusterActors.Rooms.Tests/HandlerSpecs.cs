@@ -1,3 +1,4 @@
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,3 +1,5 @@
+using ClusterActors.Rooms.Hosting;
+
 namespace ClusterActors.Rooms.Tests;
 
 public class HostingStateSpecs

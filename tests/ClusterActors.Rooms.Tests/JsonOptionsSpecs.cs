@@ -3,6 +3,9 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

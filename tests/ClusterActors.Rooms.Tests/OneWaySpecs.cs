@@ -1,4 +1,5 @@
 using System.Text;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;

@@ -1,4 +1,5 @@
 using ClusterActors.Protocol.Data;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;

@@ -1,6 +1,9 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Akka.Actor;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using ClusterActors.Gateway;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;

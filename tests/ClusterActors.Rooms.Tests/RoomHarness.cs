@@ -3,7 +3,13 @@ using Akka.Actor;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Core.Worker;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Turns;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using ClusterActors.Rooms.Operations;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 

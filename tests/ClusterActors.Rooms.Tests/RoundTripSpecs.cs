@@ -5,6 +5,7 @@ using System.Numerics;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;

@@ -3,6 +3,8 @@ using System.Text;
 using System.Text.RegularExpressions;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;

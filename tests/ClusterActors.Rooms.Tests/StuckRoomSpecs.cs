@@ -1,5 +1,7 @@
 using System.Text;
 using ClusterActors.Protocol.Rooms;
+using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Turns;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.Time.Testing;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;

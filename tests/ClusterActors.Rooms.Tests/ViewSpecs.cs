@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Watching;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;

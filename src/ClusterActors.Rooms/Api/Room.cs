@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Rooms.Turns;
 
 namespace ClusterActors.Rooms;
 

@@ -1,4 +1,5 @@
 using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Jobs;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;

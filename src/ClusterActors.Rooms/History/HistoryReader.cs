@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Types;
 using ClusterActors.Rooms.Watching;
 
 namespace ClusterActors.Rooms.History;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.History;

@@ -1,5 +1,8 @@
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Turns;
 
 namespace ClusterActors.Rooms.History;
 

@@ -12,8 +12,12 @@ using ClusterActors.Gateway.Links;
 using ClusterActors.Membership.Hosting;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Sharding;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Turns;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Hosting;

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Jobs;

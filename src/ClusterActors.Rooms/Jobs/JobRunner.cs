@@ -3,8 +3,12 @@ using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Types;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Jobs;

@@ -1,5 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Lifecycle;
 
 namespace ClusterActors.Rooms.Jobs;
 

@@ -1,3 +1,4 @@
+using ClusterActors.Rooms.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Jobs;

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Turns;
 
 namespace ClusterActors.Rooms.Jobs;
 

@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Json;
 

@@ -1,8 +1,12 @@
 using System.Text.Json;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.OneWay;
+using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Types;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Sharding;

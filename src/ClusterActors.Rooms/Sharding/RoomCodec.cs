@@ -4,6 +4,7 @@ using System.Runtime.Serialization;
 using System.Text;
 using Akka.Actor;
 using Akka.Serialization;
+using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Sharding;
 

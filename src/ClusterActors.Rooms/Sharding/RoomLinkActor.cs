@@ -5,6 +5,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
 using ClusterActors.Core.Logs;
+using ClusterActors.Rooms.Requests;
 using Cluster = Akka.Cluster.Cluster;
 
 namespace ClusterActors.Rooms.Sharding;

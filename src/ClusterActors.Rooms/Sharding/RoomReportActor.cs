@@ -4,6 +4,7 @@ using Akka.Actor;
 using ClusterActors.Membership.Leases;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
+using ClusterActors.Rooms.Hosting;
 
 namespace ClusterActors.Rooms.Sharding;
 

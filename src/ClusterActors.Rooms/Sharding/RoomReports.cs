@@ -1,5 +1,8 @@
 using System.Text;
 using ClusterActors.Protocol.Rooms;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.OneWay;
+using ClusterActors.Rooms.Operations;
 
 namespace ClusterActors.Rooms.Sharding;
 

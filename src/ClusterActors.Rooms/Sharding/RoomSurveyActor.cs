@@ -5,6 +5,7 @@ using Akka.Cluster;
 using ClusterActors.Membership;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
+using ClusterActors.Rooms.Operations;
 using Cluster = Akka.Cluster.Cluster;
 
 namespace ClusterActors.Rooms.Sharding;

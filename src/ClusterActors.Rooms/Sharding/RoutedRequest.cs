@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Event;
+using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Sharding;
 

@@ -4,6 +4,10 @@ using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using ClusterActors.Membership;
 using ClusterActors.Membership.Leases;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Subscribers;
 
 namespace ClusterActors.Rooms.Sharding;
 

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
 using ClusterActors.Membership;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Storage;
 using Cluster = Akka.Cluster.Cluster;
 

@@ -1,3 +1,5 @@
+using ClusterActors.Rooms.Requests;
+
 namespace ClusterActors.Rooms.Storage;
 
 /// <summary>The stored outcome of a call.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Subscribers;
 
 namespace ClusterActors.Rooms.Storage;
 

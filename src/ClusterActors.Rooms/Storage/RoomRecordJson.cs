@@ -4,6 +4,7 @@ using System.Text.Json;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Storage;
 

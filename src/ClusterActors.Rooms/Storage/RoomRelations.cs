@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Storage;
 

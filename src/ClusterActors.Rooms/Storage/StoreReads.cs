@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ClusterActors.Protocol;
+using ClusterActors.Rooms.Hosting;
 
 namespace ClusterActors.Rooms.Storage;
 

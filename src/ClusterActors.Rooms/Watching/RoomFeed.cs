@@ -2,6 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Protocol;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Watching;
 

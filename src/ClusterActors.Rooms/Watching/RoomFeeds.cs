@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using ClusterActors.Rooms.Hosting;
 
 namespace ClusterActors.Rooms.Watching;
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Rooms.Hosting;
 
 namespace ClusterActors.Rooms.Watching;
 

@@ -1,6 +1,12 @@
 using System.Text.Json;
+using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Watching;
 

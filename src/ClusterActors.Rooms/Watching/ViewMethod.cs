@@ -1,5 +1,8 @@
 using System.Reflection;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Watching;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Watching;

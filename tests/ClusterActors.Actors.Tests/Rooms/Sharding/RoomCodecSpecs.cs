@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.Serialization;
 using Akka.Actor;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
 
 namespace ClusterActors.Actors.Tests.Rooms.Sharding;

@@ -5,6 +5,7 @@ using Akka.Event;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
 using Cluster = Akka.Cluster.Cluster;
 

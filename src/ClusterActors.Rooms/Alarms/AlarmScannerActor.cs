@@ -1,0 +1,173 @@
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
+
+namespace ClusterActors.Rooms.Alarms;
+
+/// <summary>
+/// Wakes the rooms whose entries in one shard of the alarm index are due, and then removes those entries. It holds one page
+/// of the index at a time. A live room fires its own alarms, so the scanner matters for rooms that have stopped or moved.
+/// </summary>
+/// <remarks>
+/// Most passes list only the last seconds. A full pass also finds what was missed while no scanner ran, and the entries
+/// whose room could not be woken. Two scanners of one shard do no harm.
+/// </remarks>
+internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent) : UntypedActor, IWithTimers
+{
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private sealed record Listed(IReadOnlyList<AlarmEntry> Entries, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private sealed record Woken(AlarmEntry Entry, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private const int PageSize = 256;
+    private const int MaxWaking = 64;
+    private const int MaxFailed = 10_000;
+
+    // In milliseconds. A live room gets a head start, in which it usually removes its entry itself.
+    private const long HeadStart = 250;
+    private const long Overlap = 2000;
+    private const long OverdueAfter = 2000;
+    private const long FullPassInterval = 10_000;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    private readonly Queue<AlarmEntry> _page = new();
+    private readonly HashSet<AlarmEntry> _waking = [];
+
+    // The entries whose room could not be woken, with the number of the last full pass that has seen each.
+    private readonly Dictionary<AlarmEntry, int> _failed = [];
+
+    private int _shard = -1;
+    private (long Due, long Token)? _position;
+    private long _until;
+    private long _nextFullPass;
+    private int _fullPasses;
+    private bool _isFullPass;
+    private bool _isListing;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(RoomRuntime runtime, IRoomParent parent) => Akka.Actor.Props.Create(() => new AlarmScannerActor(runtime, parent));
+
+    /// <summary>Wakes the room of an entry, and removes the entry once the room no longer relies on it.</summary>
+    public static async Task WakeAsync(RoomRuntime runtime, AlarmEntry entry)
+    {
+        await runtime.WakeAsync(entry.Room, entry.Token).ConfigureAwait(false);
+        using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
+        await runtime.Node.Store.RemoveAlarmAsync(entry, timeout.Token).ConfigureAwait(false);
+    }
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case RoomRequest request when _shard < 0 && AlarmIndex.ShardOf(request.Room) is { } shard:
+                _shard = shard;
+                Timers.StartPeriodicTimer(new Tick(), new Tick(), TimeSpan.Zero, Interval);
+                break;
+            case Tick:
+                OnTick();
+                break;
+            case Listed listed when _isListing:
+                OnListed(listed);
+                break;
+            case Woken woken when _waking.Remove(woken.Entry):
+                OnWoken(woken);
+                break;
+            case StopRoom:
+                Context.Stop(Self);
+                return;
+        }
+
+        Continue();
+    }
+
+    protected override void PostStop()
+    {
+        if (_shard >= 0)
+            runtime.ReportOverdue(_shard, 0);
+    }
+
+    private void OnTick()
+    {
+        var now = runtime.Node.Now;
+        var unfinished = _page.Concat(_waking).Where(entry => !_failed.ContainsKey(entry)).Concat(_failed.Keys);
+        runtime.ReportOverdue(_shard, unfinished.Count(entry => entry.Due < now - OverdueAfter));
+        if (_position is not null || _page.Count > 0)
+            return;
+        _isFullPass = Environment.TickCount64 >= _nextFullPass;
+        if (_isFullPass)
+            (_nextFullPass, _fullPasses) = (Environment.TickCount64 + FullPassInterval, _fullPasses + 1);
+        _position = (_isFullPass ? 0 : Math.Max(Math.Min(_until, now) - Overlap, 0), 0);
+        _until = now - HeadStart;
+    }
+
+    private void OnListed(Listed listed)
+    {
+        _isListing = false;
+        if (listed.Failure is { } failure)
+        {
+            runtime.Monitor!.IndexFailed("read the alarm index", failure);
+            (_position, _nextFullPass) = (null, 0);
+            return;
+        }
+
+        foreach (var entry in listed.Entries)
+        {
+            var hasFailed = _failed.ContainsKey(entry);
+            if (hasFailed)
+                _failed[entry] = _fullPasses;
+            if (!_waking.Contains(entry) && (_isFullPass || !hasFailed))
+                _page.Enqueue(entry);
+        }
+
+        _position = listed.Entries is [.., var last] && listed.Entries.Count == PageSize ? (last.Due, last.Token) : null;
+        if (_position is not null || !_isFullPass)
+            return;
+        foreach (var (entry, pass) in _failed)
+        {
+            if (pass != _fullPasses)
+                _failed.Remove(entry);
+        }
+    }
+
+    private void OnWoken(Woken woken)
+    {
+        if (woken.Failure is null)
+        {
+            _failed.Remove(woken.Entry);
+            return;
+        }
+
+        runtime.Monitor!.IndexFailed("wake a room for its alarm", woken.Failure);
+        if (_failed.Count < MaxFailed)
+            _failed[woken.Entry] = _fullPasses;
+    }
+
+    private void Continue()
+    {
+        if (!parent.MayAct)
+            return;
+        while (_waking.Count < MaxWaking && _page.TryDequeue(out var next))
+        {
+            var entry = next;
+            _waking.Add(entry);
+            WakeAsync(runtime, entry).PipeTo(Self, success: () => new Woken(entry, null), failure: failure => new Woken(entry, failure));
+        }
+
+        if (_page.Count > 0 || _isListing || _position is not { } position)
+            return;
+        _isListing = true;
+        ListAsync(position, _until).PipeTo(Self, success: entries => new Listed(entries, null), failure: failure => new Listed([], failure));
+    }
+
+    private async Task<IReadOnlyList<AlarmEntry>> ListAsync((long Due, long Token) after, long until)
+    {
+        using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
+        return await runtime.Node.Store.ListAlarmsAsync(_shard, after, until, PageSize, timeout.Token).ConfigureAwait(false);
+    }
+}

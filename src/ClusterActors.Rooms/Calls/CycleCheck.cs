@@ -1,0 +1,91 @@
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Turns;
+
+namespace ClusterActors.Rooms.Calls;
+
+/// <summary>A call that a turn has made to a room.</summary>
+/// <param name="Room">The target.</param>
+/// <param name="Reply">Completes with the reply.</param>
+/// <param name="SentAt">When it was made, in real time.</param>
+/// <param name="IsInFlow">Whether it was made in the <see cref="TurnFlow"/>, so that the turn probably awaits it.</param>
+internal sealed record NestedCall(RoomKey Room, Task Reply, long SentAt, bool IsInFlow);
+
+/// <summary>
+/// Marks the code that a room's method runs itself. An <c>await</c> keeps this context, and <c>Task.Run</c> leaves it, which an
+/// <see cref="AsyncLocal{T}"/> cannot show. Continuations run on the thread pool.
+/// </summary>
+internal sealed class TurnFlow : SynchronizationContext
+{
+    private static readonly TurnFlow Instance = new();
+
+    public static bool IsCurrent => Current == Instance;
+
+    /// <summary>Marks the current work item of the thread pool. The pool removes the mark afterwards.</summary>
+    public static void Enter() => SetSynchronizationContext(Instance);
+
+    public override SynchronizationContext CreateCopy() => this;
+
+    public override void Post(SendOrPostCallback d, object? state) => ThreadPool.QueueUserWorkItem(
+        static work =>
+        {
+            Enter();
+            work.Callback(work.State);
+        },
+        (Callback: d, State: state),
+        preferLocal: false);
+}
+
+/// <summary>Refuses the calls that a room's running turn waits for. It belongs to one <see cref="RoomActor"/>.</summary>
+/// <remarks>
+/// .NET cannot show whether a task is awaited. A call that the turn has made in its own flow counts as awaited if the turn does not end soon.
+/// A call from a background task counts as awaited only if the turn is about to reach its deadline.
+/// </remarks>
+internal sealed class CycleCheck
+{
+    private const long MaxGrace = 1000;
+
+    /// <summary>When <see cref="RefuseOverdue"/> is due, in real time.</summary>
+    public long NextDue { get; private set; } = CheckTimer.Never;
+
+    /// <summary>Notes a request that arrives while a turn may be running.</summary>
+    public void Note(RoomRequest request, RoomTurn? turn)
+    {
+        if (turn is not null && request.Callers.Contains(request.Room))
+            NextDue = Math.Min(NextDue, RoomRuntime.RealNow + GraceAfter(RoomRuntime.RealNow, turn));
+    }
+
+    /// <summary>Refuses the queued calls for which the running turn has waited too long.</summary>
+    public void RefuseOverdue(long now, RoomTurn? turn, RoomMailbox mailbox)
+    {
+        if (now < NextDue)
+            return;
+        NextDue = CheckTimer.Never;
+        if (turn is not null)
+            mailbox.AnswerOutOfOrder(request => TryRefuse(request, now, turn, mailbox.Recent));
+    }
+
+    private static long GraceAfter(long time, RoomTurn turn) => Math.Clamp((turn.Deadline - time) / 4, 0, MaxGrace);
+
+    private bool TryRefuse(RoomRequest request, long now, RoomTurn turn, RecentCalls recent)
+    {
+        if (Array.LastIndexOf(request.Callers, request.Room) is not (>= 0 and var start))
+            return false;
+        RoomKey[] path = [.. request.Callers[start..], request.Room];
+        var due = turn.PendingCallsTo(path[1])
+            .Select(call => call.IsInFlow ? call.SentAt + GraceAfter(call.SentAt, turn) : turn.Deadline - GraceAfter(call.SentAt, turn))
+            .Append(CheckTimer.Never)
+            .Min();
+        if (now < due)
+        {
+            NextDue = Math.Min(NextDue, due);
+            return false;
+        }
+
+        var problem = $"The call would wait for itself: {string.Join(" -> ", path)}. "
+            + "Use Send for a one-way call, or a reply. Start work that the room does not await with Task.Run.";
+        recent.Refuse(request, RoomReply.Of(request, RoomStatus.Failed, problem) with { ErrorType = RoomReply.CycleType });
+        return true;
+    }
+}

@@ -1,0 +1,318 @@
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Requests;
+
+namespace ClusterActors.Rooms.Calls;
+
+/// <summary>A call before it has an id. The members are those of <see cref="RoomRequest"/>.</summary>
+internal readonly record struct OutgoingCall(RoomKey Room, RoomRequestKind Kind, string Call, byte[] Json, long SentAt, long Deadline)
+{
+    public SharedValue? Shared { get; init; }
+
+    public RoomKey[] Callers { get; init; } = [];
+
+    public string? TraceParent { get; init; }
+
+    public (long Stream, long Sequence) OneWay { get; init; }
+}
+
+/// <summary>The reply type of a call without a result.</summary>
+internal readonly struct NoReply;
+
+/// <summary>A call in flight, with its attempts. Thread-safe.</summary>
+/// <remarks>
+/// It counts the attempts that are unaccounted for. While there is one, the call may have happened, and further attempts are
+/// marked as resends, whose outcome the room always stores. A reply is final if it is stored, or if it accounts for the last
+/// attempt. No other attempt can then contradict it.
+/// </remarks>
+internal abstract class PendingCall : IRoomReplyTarget
+{
+    private const int Ended = -1;
+    private const int FirstResendMilliseconds = 400;
+    private const int FirstRetryMilliseconds = 10;
+
+    // A room's next instance may have dropped a reply that is still on its way from the previous one.
+    private const int LateReplyMilliseconds = 5000;
+
+    // A poll that its room is holding is repeated only in case its reply gets lost. The loss of a worker repeats all calls.
+    private const int HeldPollMilliseconds = 5000;
+
+    // The sender of a one-way call waits beyond the deadline, to learn that the target has cancelled the call and is not just unreachable.
+    private const long OneWayLinger = RoomActor.GracePeriod + RoomActor.ClockTolerance;
+
+    private readonly string _name;
+    private readonly long _started = Environment.TickCount64;
+    private readonly long _timeout;
+    private readonly RoomRequestKind _kind;
+    private volatile RoomRequest? _request;
+    private volatile string? _lastProblem;
+    private volatile bool _isHeld;
+    private CancellationTokenRegistration _cancellation;
+    private long _nextAttempt = long.MaxValue;
+    private long _forgottenAt;
+    private int _unaccounted;
+    private int _attempts;
+
+    protected PendingCall(RoomRuntime runtime, in OutgoingCall call)
+    {
+        Runtime = runtime;
+        Room = call.Room;
+        Hash = call.Room.GetHashCode();
+        _name = call.Call.Length > 0 ? call.Call : call.Kind.ToString();
+        _timeout = call.Deadline - call.SentAt;
+        _kind = call.Kind;
+    }
+
+    public RoomKey Room { get; }
+
+    public int Hash { get; }
+
+    public int Slot { get; set; }
+
+    /// <summary>The first attempt; <see langword="null"/> until the call has begun.</summary>
+    public RoomRequest? Request => _request;
+
+    /// <summary>Whether this is a poll that its room is holding, so that <see cref="OnTick"/> may be a second late.</summary>
+    public bool IsHeld => _isHeld;
+
+    protected RoomRuntime Runtime { get; }
+
+    public void Begin(RoomCallId id, in OutgoingCall call, CancellationToken cancellation)
+    {
+        _request = new RoomRequest(call.Room, call.Kind, call.Call, id, call.Json, call.SentAt, call.Deadline)
+        {
+            Shared = call.Shared,
+            Callers = call.Callers,
+            TraceParent = call.TraceParent,
+            OneWay = call.OneWay,
+            ReplyTo = this,
+        };
+        _cancellation = cancellation.UnsafeRegister(static (pending, token) => ((PendingCall)pending!).Cancel(token), this);
+        Attempt(_started);
+    }
+
+    /// <summary>Ends the call at its deadline, or makes the next attempt when that is due.</summary>
+    /// <param name="now">The value of <see cref="Environment.TickCount64"/>.</param>
+    public void OnTick(long now)
+    {
+        var late = now - _started - _timeout;
+        if (late >= (_kind == RoomRequestKind.OneWay ? OneWayLinger : 0))
+            Fail(
+                RoomError.Timeout,
+                FormattableString.Invariant($"There was no result within {Math.Max(_timeout, 0) / 1000.0:0.###} s. {_lastProblem}").TrimEnd());
+        else if (late < 0 && now >= Volatile.Read(ref _nextAttempt))
+            Attempt(now);
+    }
+
+    /// <summary>Makes the next attempt due, and starts the pauses between attempts anew.</summary>
+    public void MakeAttemptDue()
+    {
+        _attempts = 0;
+        if (Volatile.Read(ref _nextAttempt) != long.MaxValue)
+            Volatile.Write(ref _nextAttempt, 0);
+    }
+
+    /// <inheritdoc/>
+    public void OnReply(RoomReply reply)
+    {
+        if (reply.Status is RoomStatus.Retry or RoomStatus.InProgress or RoomStatus.Interrupted || MayBeOvertaking(reply))
+        {
+            KeepTrying(reply);
+        }
+        else if (reply.IsRecorded || reply.Status == RoomStatus.Forgotten)
+        {
+            if (Interlocked.Exchange(ref _unaccounted, Ended) is not Ended and var unaccounted)
+                Finish(reply, mayHaveHappened: !reply.IsRecorded && unaccounted > 1);
+        }
+        else if (Interlocked.CompareExchange(ref _unaccounted, Ended, 1) == 1)
+        {
+            Finish(reply, mayHaveHappened: false);
+        }
+        else
+        {
+            KeepTrying(reply);
+        }
+    }
+
+    /// <summary>Ends the call without a final reply.</summary>
+    public void Fail(RoomError error, string problem)
+    {
+        var unaccounted = Interlocked.Exchange(ref _unaccounted, Ended);
+        if (unaccounted == Ended)
+            return;
+        Release();
+        Throw(error, problem, mayHaveHappened: unaccounted > 0, exceptionType: null);
+    }
+
+    protected abstract void SetResult(RoomReply reply);
+
+    protected abstract void SetException(RoomException failure);
+
+    protected abstract void SetCanceled(CancellationToken token);
+
+    private static RoomError ErrorOf(RoomStatus status) => status switch
+    {
+        RoomStatus.Failed => RoomError.Failed,
+        RoomStatus.Forgotten => RoomError.Timeout,
+        RoomStatus.Overloaded => RoomError.Overloaded,
+        RoomStatus.Unknown => RoomError.Unknown,
+        RoomStatus.Unreadable => RoomError.UnreadableState,
+        RoomStatus.TooLarge => RoomError.TooLarge,
+        _ => RoomError.Unavailable,
+    };
+
+    private bool MayBeOvertaking(RoomReply reply)
+    {
+        if (reply.Status != RoomStatus.Forgotten || Volatile.Read(ref _unaccounted) <= 1)
+            return false;
+        var now = Environment.TickCount64;
+        Interlocked.CompareExchange(ref _forgottenAt, now, 0);
+        return now - Volatile.Read(ref _forgottenAt) < LateReplyMilliseconds;
+    }
+
+    private void Attempt(long now)
+    {
+        var earlier = Count(+1);
+        if (earlier == Ended)
+            return;
+        Volatile.Write(ref _nextAttempt, now + (FirstResendMilliseconds << Math.Min(Math.Min(earlier, _attempts), 2)));
+        _attempts++;
+        _isHeld = false;
+        Runtime.Send(earlier == 0 ? _request! : _request! with { IsResend = true });
+    }
+
+    private void KeepTrying(RoomReply reply)
+    {
+        if (reply.Status != RoomStatus.Interrupted)
+            Count(-1);
+        _isHeld = reply.Status == RoomStatus.InProgress && _kind == RoomRequestKind.Watch;
+        if (_isHeld)
+            Volatile.Write(ref _nextAttempt, Environment.TickCount64 + HeldPollMilliseconds);
+        if (reply.Status == RoomStatus.InProgress)
+            return;
+        _lastProblem = reply.Error;
+        Volatile.Write(ref _nextAttempt, Environment.TickCount64 + (FirstRetryMilliseconds << Math.Min(_attempts, 5)));
+        Runtime.Caller.ScheduleSweep();
+    }
+
+    /// <summary>Changes the number of attempts that are unaccounted for, unless the call has ended. Returns the number before.</summary>
+    private int Count(int change)
+    {
+        while (true)
+        {
+            var before = Volatile.Read(ref _unaccounted);
+            if (before == Ended || Interlocked.CompareExchange(ref _unaccounted, Math.Max(before + change, 0), before) == before)
+                return before;
+        }
+    }
+
+    private void Cancel(CancellationToken token)
+    {
+        if (Interlocked.Exchange(ref _unaccounted, Ended) == Ended)
+            return;
+        Runtime.Caller.Release(this);
+        SetCanceled(token);
+    }
+
+    private void Finish(RoomReply reply, bool mayHaveHappened)
+    {
+        Release();
+        if (reply.ErrorType?.StartsWith(RoomReply.RefusalType, StringComparison.Ordinal) == true)
+        {
+            var code = reply.ErrorType[RoomReply.RefusalType.Length..];
+            SetException(new RoomException(RoomError.Refused, reply.Error ?? "") { Code = RoomClass.IsName(code) ? code : null });
+            return;
+        }
+
+        if (reply.Status != RoomStatus.Done)
+        {
+            var (error, type) = reply.ErrorType == RoomReply.CycleType ? (RoomError.Cycle, null) : (ErrorOf(reply.Status), reply.ErrorType);
+            Throw(error, reply.Error ?? $"The room replied with status {reply.Status}.", mayHaveHappened, type);
+            return;
+        }
+
+        try
+        {
+            SetResult(reply);
+        }
+        catch (Exception failure)
+        {
+            Throw(
+                RoomError.Failed,
+                $"The call has completed, but its reply cannot be read: {failure.Message}",
+                mayHaveHappened: true,
+                failure.GetType().FullName);
+        }
+    }
+
+    private void Release()
+    {
+        Runtime.Caller.Release(this);
+        _cancellation.Unregister();
+    }
+
+    private void Throw(RoomError error, string problem, bool mayHaveHappened, string? exceptionType)
+    {
+        // No caller waits for a start, and version 0.8 refuses it.
+        if (_kind != RoomRequestKind.Start)
+            Runtime.Monitor?.CallFailed(Room.Type, error);
+        var outcome = mayHaveHappened ? "It may have taken effect." : "It has saved nothing.";
+        SetException(new RoomException(error, $"The call {_name} to {Room} failed. {problem}{(problem.EndsWith('.') ? "" : ".")} {outcome}")
+        {
+            MayHaveHappened = mayHaveHappened,
+            ExceptionType = exceptionType,
+        });
+    }
+}
+
+/// <summary>A call in flight whose reply is a <typeparamref name="TReply"/>.</summary>
+/// <remarks>
+/// The caller continues through the thread pool's shared queue. A thread prefers the work that it has queued itself, so a loop of
+/// calls to a local room would otherwise keep it for ever, and starve the node's heartbeats and leases.
+/// </remarks>
+internal sealed class PendingCall<TReply>(RoomRuntime runtime, in OutgoingCall call) : PendingCall(runtime, call), IThreadPoolWorkItem
+{
+    private readonly TaskCompletionSource<TReply> _task = new();
+    private TReply _reply = default!;
+    private RoomException? _failure;
+    private CancellationToken _cancelledBy;
+
+    public Task<TReply> Task => _task.Task;
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        if (_failure is not null)
+            _task.SetException(_failure);
+        else if (_cancelledBy.IsCancellationRequested)
+            _task.SetCanceled(_cancelledBy);
+        else
+            _task.SetResult(_reply);
+    }
+
+    protected override void SetResult(RoomReply reply)
+    {
+        if (reply.Shared is { } shared && shared.Type == typeof(TReply))
+            _reply = (TReply)shared.Value!;
+        else if (typeof(TReply) == typeof(RoomReply))
+            _reply = (TReply)(object)reply;
+        else if (typeof(TReply) != typeof(NoReply))
+            _reply = (TReply)Runtime.Json.Dialects.Read(reply.Json, typeof(TReply)).Value!;
+        Continue();
+    }
+
+    protected override void SetException(RoomException failure)
+    {
+        _failure = failure;
+        Continue();
+    }
+
+    protected override void SetCanceled(CancellationToken token)
+    {
+        _cancelledBy = token;
+        Continue();
+    }
+
+    private void Continue() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+}

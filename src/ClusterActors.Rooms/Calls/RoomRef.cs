@@ -1,0 +1,227 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Text;
+using System.Text.Json;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol;
+using ClusterActors.Rooms;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Types;
+
+namespace ClusterActors.Actors.Rooms;
+
+/// <summary>Checks and serializes the calls to one room.</summary>
+/// <remarks>The way of a call is in docs/contribute/source-map.md, "Three paths through the code".</remarks>
+internal sealed class RoomRef : IRoomRef
+{
+    public const int MaxIdBytes = 256;
+
+    /// <summary>The maximum number of rooms that wait for each other in one chain of calls.</summary>
+    public const int MaxCallers = 16;
+
+    private readonly RoomRuntime _runtime;
+    private readonly RoomType _type;
+
+    public RoomRef(RoomRuntime runtime, RoomType type, string id)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        if (!IsId(id))
+            throw new ArgumentException($"The room id {Wording.Quote(id)} must have 1-{MaxIdBytes} bytes of UTF-8 without control characters.", nameof(id));
+        (_runtime, _type, Id) = (runtime, type, id);
+    }
+
+    public string Id { get; }
+
+    public string Group => RoomAudience.GroupOf(Key);
+
+    /// <inheritdoc cref="RoomType.KnowsSubscribers"/>
+    public bool KnowsSubscribers => _type.KnowsSubscribers;
+
+    /// <summary>The attempt of the job that has this reference; the default for any other caller.</summary>
+    public (long Run, long Number) Attempt { get; init; }
+
+    private RoomKey Key => new(_type.Name, Id);
+
+    /// <summary>Whether a text is a valid id. Half a surrogate pair is not, because two such ids would be stored as one.</summary>
+    public static bool IsId(ReadOnlySpan<char> id)
+    {
+        if (!id.ContainsAnyExceptInRange(' ', '~'))
+            return id.Length is > 0 and <= MaxIdBytes;
+        var bytes = 0;
+        for (int used; !id.IsEmpty; id = id[used..])
+        {
+            if (Rune.DecodeFromUtf16(id, out var letter, out used) != OperationStatus.Done || Rune.IsControl(letter))
+                return false;
+            bytes += letter.Utf8SequenceLength;
+        }
+
+        return bytes <= MaxIdBytes;
+    }
+
+    public Task<TReply> CallAsync<TReply>(IRoomCall<TReply> call, CancellationToken cancellation = default) => Call<TReply>(call, cancellation);
+
+    public Task CallAsync(IRoomCall call, CancellationToken cancellation = default) => Call<NoReply>(call, cancellation);
+
+    public Task DeleteAsync(CancellationToken cancellation = default) => Send<NoReply>(RoomRequestKind.Delete, "", [], shared: null, cancellation);
+
+    public Task SubscribeAsync(IClient client) => SubscribeAsync(client, client?.Admission.User);
+
+    /// <summary>Subscribes a client under the name of a user. That of a hub's connection can differ from the admitted one.</summary>
+    public Task SubscribeAsync(IClient? client, string? user)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return KnowsSubscribers
+            ? _runtime.Subscriptions.SubscribeAsync(Key, client, user)
+            : StartAfterAsync(_runtime.Node.Audience.SubscribeAsync(Key, client));
+    }
+
+    /// <summary>Waits until a client has joined the room's group, and then starts the room if it has timers. It does not wait for that.</summary>
+    public async Task StartAfterAsync(Task joined)
+    {
+        await joined.ConfigureAwait(false);
+        if (_type.IsStartedBySubscribers)
+            _ = SubscribedRooms.StartAsync(_runtime, Key);
+    }
+
+    public void Unsubscribe(IClient client)
+    {
+        _runtime.Node.Audience.Unsubscribe(Key, client);
+        _ = _runtime.Subscriptions.UnsubscribeAsync(Key, client);
+    }
+
+    public IAsyncEnumerable<TView> WatchAsync<TView>(string? viewer = null, CancellationToken cancellation = default)
+    {
+        CheckView(viewer, typeof(TView));
+        return _runtime.Feeds.WatchViewsAsync<TView>(Key, viewer, cancellation);
+    }
+
+    public IAsyncEnumerable<RoomChange> WatchChangesAsync(string? viewer = null, CancellationToken cancellation = default)
+    {
+        CheckView(viewer, typeof(JsonElement));
+        return _runtime.Feeds.WatchChangesAsync(Key, viewer, cancellation);
+    }
+
+    public Task<IReadOnlyList<HistoryEntry<T>>> ReadHistoryAsync<T>(long? before = null, int limit = 50, CancellationToken cancellation = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(before ?? 0, nameof(before));
+        ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, HistoryReader.MaxLimit);
+        return new HistoryReader(_runtime, _type, Key).ReadAsync<T>(before, limit, cancellation);
+    }
+
+    public IAsyncEnumerable<HistoryEntry<T>> WatchHistoryAsync<T>(long after = 0, CancellationToken cancellation = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(after);
+        return new HistoryReader(_runtime, _type, Key).FollowAsync<T>(after, cancellation);
+    }
+
+    /// <summary>Checks that the room has a view that can be read as a type, and that the viewer is valid.</summary>
+    public void CheckView(string? viewer, Type view)
+    {
+        if (_type.View is not { Type: var own })
+            throw new InvalidOperationException($"The room {_type.Class.Name} has no view. Implement IRoomView<T> in it.");
+        if (view != own && view != typeof(JsonElement))
+            throw new InvalidOperationException($"The view of the room {_type.Class.Name} is {own.Name}, not {view.Name}.");
+        if (!string.IsNullOrEmpty(viewer) && !IsId(viewer))
+            throw new ArgumentException(
+                $"The viewer {Wording.Quote(viewer)} must have at most {MaxIdBytes} bytes of UTF-8 without control characters.", nameof(viewer));
+    }
+
+    /// <summary>Returns the name and the JSON of a call.</summary>
+    /// <exception cref="RoomException">The room does not handle the call, or it cannot be sent.</exception>
+    public (string Name, byte[] Json) Serialize(object call)
+    {
+        var method = MethodOf(call);
+        return (method.Name, Serialize(method, call));
+    }
+
+    private RoomMethod MethodOf(object call)
+    {
+        ArgumentNullException.ThrowIfNull(call);
+        return _type.MethodsByCall.TryGetValue(call.GetType(), out var method)
+            ? method
+            : throw Failure(
+                RoomError.Unknown,
+                $"The room {_type.Class.Name} does not handle {call.GetType().Name}. Add a public method Handle that takes that call and returns its reply.");
+    }
+
+    private byte[] Serialize(RoomMethod method, object call)
+    {
+        try
+        {
+            var json = method.Call.Write(call);
+            return json.Length > _runtime.Options.MaxCallBytes
+                ? throw Failure(
+                    RoomError.TooLarge,
+                    $"The call {method.Name} to {Key} has {json.Length} bytes; RoomOptions.MaxCallBytes is {_runtime.Options.MaxCallBytes}.")
+                : json;
+        }
+        catch (RefusedException refusal)
+        {
+            throw Failure(RoomError.Failed, $"The call {method.Name} to {Key} was not sent. {refusal.Message}");
+        }
+    }
+
+    private Task<TReply> Call<TReply>(object call, CancellationToken cancellation)
+    {
+        try
+        {
+            var method = MethodOf(call);
+            var shared = method.Call.TryShare(call, _runtime.Options.MaxCallBytes);
+            var kind = Attempt == default ? RoomRequestKind.Call : RoomRequestKind.JobCall;
+            return Send<TReply>(kind, method.Name, shared is null ? Serialize(method, call) : [], shared, cancellation);
+        }
+        catch (RoomException failure)
+        {
+            return Task.FromException<TReply>(failure);
+        }
+    }
+
+    private Task<TReply> Send<TReply>(RoomRequestKind kind, string name, byte[] json, SharedValue? shared, CancellationToken cancellation)
+    {
+        var now = RoomRuntime.RealNow;
+        var call = new OutgoingCall(Key, kind, name, json, now, _runtime.DeadlineAfter(now))
+        {
+            Shared = shared,
+            TraceParent = Activity.Current?.Id,
+            OneWay = Attempt,
+        };
+        if (RoomTurn.Current is not { IsOver: false } turn)
+            return _runtime.Caller.Start<TReply>(call, cancellation);
+
+        // Only a call in the turn's own flow keeps the turn's callers waiting. If they include this room, that earlier turn has ended.
+        var isInFlow = TurnFlow.IsCurrent;
+        RoomKey[] callers = isInFlow ? [.. turn.Callers.AsSpan(Array.LastIndexOf(turn.Callers, turn.Key) + 1), turn.Key] : [turn.Key];
+        if (callers.Length > MaxCallers)
+            return Refuse<TReply>(RoomError.Cycle, $"More than {MaxCallers} rooms would wait for each other: {string.Join(" -> ", callers)} -> {Key}.");
+        call = call with { Callers = callers, Deadline = isInFlow ? Math.Min(call.Deadline, turn.Deadline) : call.Deadline };
+        var reply = turn.EarlierSaves.IsCompletedSuccessfully
+            ? _runtime.Caller.Start<TReply>(call, cancellation)
+            : SendAfterAsync<TReply>(turn, call, cancellation);
+
+        // The call may come back to this room, which then decides. See CycleCheck.
+        turn.NoteCall(new NestedCall(Key, reply, now, isInFlow));
+        return reply;
+    }
+
+    /// <summary>Waits for the saves of the calling room's earlier calls, so that no other room sees a state that is then lost.</summary>
+    private async Task<TReply> SendAfterAsync<TReply>(RoomTurn turn, OutgoingCall call, CancellationToken cancellation)
+    {
+        await turn.EarlierSaves.WaitAsync(cancellation).ConfigureAwait(false);
+        return await _runtime.Caller.Start<TReply>(call, cancellation).ConfigureAwait(false);
+    }
+
+    private Task<TReply> Refuse<TReply>(RoomError error, string message) => Task.FromException<TReply>(Failure(error, message));
+
+    private RoomException Failure(RoomError error, string message)
+    {
+        _runtime.Monitor?.CallFailed(_type.Name, error);
+        return new RoomException(error, message);
+    }
+}

@@ -1,0 +1,201 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using Akka.Event;
+using ClusterActors.Core.Logs;
+using ClusterActors.Protocol;
+using ClusterActors.Protocol.Rooms;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Types;
+
+namespace ClusterActors.Rooms.Hosting;
+
+/// <summary>The metrics, traces and log of a worker's rooms. Thread-safe.</summary>
+internal sealed class RoomMonitor : IDisposable
+{
+    private const string TypeTag = "clusteractors.room.type";
+
+    private static readonly ActivitySource Activities = new("ClusterActors.Rooms");
+    private static readonly double[] Buckets = [0.0001, 0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30];
+
+    private readonly ILoggingAdapter _log;
+    private readonly LogThrottle _throttle;
+
+    // It has a kind for each room, and many of those would push the node's other lines out of the shared throttle.
+    private readonly LogThrottle _byRoom = new(TimeProvider.System);
+    private readonly Counter<long> _failures;
+    private readonly Counter<long> _callErrors;
+    private readonly Counter<long> _appended;
+    private readonly Histogram<double> _duration;
+
+    public RoomMonitor(RoomRuntime runtime, Meter meter, ILoggingAdapter log, LogThrottle throttle)
+    {
+        (_log, _throttle) = (log, throttle);
+        meter.CreateObservableUpDownCounter("clusteractors.rooms.live", () => ByType(counts => counts.Live), "{room}", "Rooms in this worker's memory.");
+        meter.CreateObservableCounter("clusteractors.rooms.calls", () => ByType(counts => counts.Calls), "{call}", "Calls that rooms on this worker have run.");
+        meter.CreateObservableGauge("clusteractors.rooms.alarms.overdue", () => runtime.OverdueAlarms, "{alarm}", "Rooms whose alarm is more than 2 s late.");
+        meter.CreateObservableGauge(
+            "clusteractors.rooms.store.unusable",
+            () => runtime.Hosting.State.Problem is null ? 0 : 1,
+            unit: null,
+            "1 while this worker cannot use the store of its rooms, or has another one than the fleet.");
+        meter.CreateObservableUpDownCounter(
+            "clusteractors.rooms.watchers",
+            () => ByType(counts => runtime.Feeds.Watchers.Where(room => room.Key.Type == counts.Type).Sum(room => room.Value)),
+            "{watcher}",
+            "Watchers of views and histories on this worker.");
+        meter.CreateObservableUpDownCounter("clusteractors.rooms.jobs.running", () => runtime.Jobs.Running, "{job}", "Jobs that are running on this worker.");
+        meter.CreateObservableUpDownCounter("clusteractors.rooms.jobs.waiting", () => runtime.Jobs.Waiting, "{job}", "Jobs that wait for others to end.");
+        _appended = meter.CreateCounter<long>("clusteractors.rooms.history.entries", "{entry}", "Entries that rooms on this worker have appended.");
+        runtime.Hosting.Changed += LogHosting;
+        _failures = meter.CreateCounter<long>("clusteractors.rooms.failures", "{failure}", "Failures in the rooms on this worker, by what failed.");
+        _callErrors = meter.CreateCounter<long>("clusteractors.rooms.call.errors", "{call}", "Calls from this worker that ended with an exception, by error.");
+        _duration = meter.CreateHistogram(
+            "clusteractors.rooms.call.duration",
+            "s",
+            "Time from the start of a call in its room to its reply, including the save.",
+            tags: null,
+            new InstrumentAdvice<double> { HistogramBucketBoundaries = Buckets });
+
+        IEnumerable<Measurement<long>> ByType(Func<RoomTypeCounts, long> value) =>
+            runtime.Counts().Select(counts => new Measurement<long>(value(counts), Tag(TypeTag, counts.Type)));
+    }
+
+    /// <summary>Receives the arguments of <see cref="Failed"/>, so that a user's test sees a failure that no caller does.</summary>
+    public Action<RoomKey, string, object>? OnFailure { get; set; }
+
+    /// <summary>Starts the span of a call, if anything listens.</summary>
+    public static Activity? StartActivity(RoomRequest request) => Activities.HasListeners()
+        ? Activities.StartActivity($"{request.Room.Type} {request.Name}", ActivityKind.Server, request.TraceParent)?.SetTag(
+            "clusteractors.room.id", request.Room.Id)
+        : null;
+
+    /// <summary>Starts the span of a job's attempt under the call that has started the job, if anything listens.</summary>
+    public static Activity? StartActivity(string type, RoomJobContext job, string? parent) => Activities
+        .StartActivity($"{type} job", ActivityKind.Consumer, parent)
+        ?.SetTag("clusteractors.room.id", job.Room.Id)
+        .SetTag("clusteractors.job.name", job.Name)
+        .SetTag("clusteractors.job.attempt", job.Attempt);
+
+    /// <summary>Records a write that has ended as a span under each call that shares it.</summary>
+    /// <param name="type">The room type.</param>
+    /// <param name="calls">The spans of the calls.</param>
+    /// <param name="started">The <see cref="Stopwatch"/> timestamp of the write's start.</param>
+    /// <param name="problem">Why the write was not committed; null if it was.</param>
+    public static void TraceSave(string type, List<ActivityContext> calls, long started, string? problem)
+    {
+        var start = TimeProvider.System.GetUtcNow() - Stopwatch.GetElapsedTime(started);
+        foreach (var call in calls)
+        {
+            using var save = Activities.StartActivity($"{type} save", ActivityKind.Internal, call, startTime: start);
+            if (problem is not null)
+                save?.SetStatus(ActivityStatusCode.Error, problem);
+        }
+    }
+
+    /// <summary>Counts a call that has run.</summary>
+    /// <param name="type">The room type.</param>
+    /// <param name="started">The <see cref="Stopwatch"/> timestamp of its start.</param>
+    public void CallEnded(RoomType type, long started)
+    {
+        var duration = Stopwatch.GetElapsedTime(started);
+        type.CountCall(duration);
+        if (_duration.Enabled)
+            _duration.Record(duration.TotalSeconds, Tag(TypeTag, type.Name));
+    }
+
+    public void Appended(RoomType type, int entries) => _appended.Add(entries, Tag(TypeTag, type.Name));
+
+    /// <summary>Counts an exception that a caller gets.</summary>
+    public void CallFailed(string type, RoomError error) => _callErrors.Add(1, Tag(TypeTag, type), Tag("error.type", error.ToString()));
+
+    /// <summary>Counts and logs a failure in a room.</summary>
+    /// <param name="type">The room type.</param>
+    /// <param name="id">The room's id.</param>
+    /// <param name="operation">What failed: one of a few constant words, which become a tag of the metric.</param>
+    /// <param name="problem">A description or an exception.</param>
+    public void Failed(RoomType type, string id, string operation, object problem) =>
+        Report(type, id, operation, problem, _throttle, $"room {type.Name} {operation} {problem.GetType().Name}");
+
+    /// <summary>Like <see cref="Failed"/>, for code that does not end. Each room gets a line of its own.</summary>
+    public void Stuck(RoomType type, string id, string operation, string problem) =>
+        Report(type, id, operation, problem, _byRoom, $"{type.Name}/{id} {problem}");
+
+    /// <summary>Like <see cref="Failed"/>, for an attempt of a one-way call. Each target gets a line of its own.</summary>
+    public void SendFailed(RoomType type, string id, OneWayCall call, string problem) => Report(type, id, "send", problem, _byRoom, $"send {call.Target}");
+
+    /// <summary>Counts and logs a one-way call that now waits for an operator. Each call gets a line of its own.</summary>
+    public void SetAside(RoomType type, string id, OneWayCall call, string problem) => Report(
+        type,
+        id,
+        "deliver",
+        $"{problem} After {call.Failures} attempts it is set aside as {call.Key}, and later calls go on. Use 'clusteractors rooms retry' or 'rooms drop'.",
+        _byRoom,
+        call.Key);
+
+    /// <summary>Counts and logs an attempt of a job that has thrown. Each job that is given up gets a line of its own.</summary>
+    public void JobFailed(RoomType type, string id, string name, Exception failure, bool isLast)
+    {
+        Failed(type, id, "job", failure);
+        if (isLast)
+            Report(type, id, "finish", $"The job {name} has thrown too often, and is given up: {failure.Message}", _byRoom, $"{type.Name}/{id} {name}");
+    }
+
+    /// <summary>Logs that a state has a member that this code does not know. After a rename, it explains the missing value.</summary>
+    public void KeepsUnknown(RoomKey room, string member) => _throttle.Log(
+        _log,
+        LogLevel.InfoLevel,
+        $"room {room.Type} unknown member",
+        "Room {RoomType}/{RoomId}: its state has the member {Member}, which this release does not know. The member is kept",
+        room.Type, room.Id, Wording.WithoutControls(member));
+
+    /// <summary>Logs the refusal of a one-way call, which no caller sees.</summary>
+    public void OneWayRefused(RoomKey sender, OneWayCall call, string reason) => _throttle.Log(
+        _log,
+        LogLevel.InfoLevel,
+        $"room {call.Type} refused {call.Call}",
+        "Room {RoomType}/{RoomId} has refused the one-way call {Call} from {Sender}: {Reason}",
+        call.Type, call.Id, call.Call, sender.ToString(), Wording.WithoutControls(reason));
+
+    public void ThreadsBlocked(int threads) => _throttle.Log(
+        _log, LogLevel.WarningLevel, "rooms block threads", "All {Threads} threads of the pool are blocked. In rooms, await instead of blocking", threads);
+
+    /// <summary>Writes the audit line of an operator's deletion.</summary>
+    public void Deleted(RoomsRequest request, int count) => _log.Info(
+        "audit: rooms delete {RoomType} {RoomId} by {By}: {Count} deleted", request.Type, request.Id ?? "--all", Wording.Name(request.By ?? "unknown"), count);
+
+    /// <summary>Writes the audit line of an operator's decision about calls that were set aside.</summary>
+    public void Resolved(RoomsRequest request, int count) => _log.Info(
+        "audit: rooms {Action} {RoomType} {RoomId} {Key} by {By}: {Count} calls",
+        request.Resolve, request.Type, request.Id, request.Key ?? "--all", Wording.Name(request.By ?? "unknown"), count);
+
+    /// <summary>Logs a failure of the alarm index, which is tried again later.</summary>
+    public void IndexFailed(string operation, Exception failure) => _throttle.Log(
+        _log, LogLevel.WarningLevel, $"room alarms {operation}", "Cannot {Operation}, so alarms may be late: {Problem}", operation, failure.Message);
+
+    public void Dispose() => _byRoom.Dispose();
+
+    private void Report(RoomType type, string id, string operation, object problem, LogThrottle throttle, string kind)
+    {
+        type.CountFailure();
+        OnFailure?.Invoke(new RoomKey(type.Name, id), operation, problem);
+        _failures.Add(1, Tag(TypeTag, type.Name), Tag("clusteractors.room.operation", operation));
+        throttle.Log(
+            _log,
+            operation is "read" or "deliver" or "finish" ? LogLevel.ErrorLevel : LogLevel.WarningLevel,
+            kind,
+            "Room {RoomType}/{RoomId}: {Operation} failed: {Problem}",
+            type.Name, id, operation, (problem as RefusedException)?.Message ?? problem);
+    }
+
+    private void LogHosting(HostingState before, HostingState after)
+    {
+        if (after.Problem is { } problem && (before.Problem is null || (before.Outage is null) != (after.Outage is null)))
+            _log.Error("Rooms cannot run here, and move to any worker where they can: {Problem}", problem);
+        else if (after.Problem is null && before.Problem is not null)
+            _log.Info("This worker can use the store of its rooms again");
+    }
+
+    private static KeyValuePair<string, object?> Tag(string name, string value) => new(name, value);
+}

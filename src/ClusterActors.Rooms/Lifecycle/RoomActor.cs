@@ -1,0 +1,204 @@
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Types;
+
+namespace ClusterActors.Rooms.Lifecycle;
+
+/// <summary>
+/// Hosts one instance of a room from its load to its stop. The first request names the room and starts the load. Requests wait in a
+/// <see cref="RoomMailbox"/>, and a <see cref="RoomDispatcher"/> serves them once the room is loaded.
+/// </summary>
+/// <remarks>
+/// The actor never loads twice. When it is idle or its instance can no longer be trusted, it closes: it tells all callers
+/// to retry and asks its parent to stop it. The next request starts a new actor.
+/// </remarks>
+internal sealed class RoomActor : UntypedActor, IDisposable
+{
+    /// <summary>Asks the room to stop if it has been idle for <see cref="RoomOptions.IdleTimeout"/>.</summary>
+    public sealed record StopIfIdle : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private sealed record LoadEnded(RoomActor Owner, LoadedRoom? Room, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private sealed record CheckDue : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>How many milliseconds the clocks of workers may differ. A request still runs this long after its deadline.</summary>
+    public const long ClockTolerance = 2000;
+
+    /// <summary>In milliseconds: how long a stopping room waits for its turn and its writes, and how long a cancelled turn may take to end.</summary>
+    public const long GracePeriod = 5000;
+
+    // In milliseconds: how long a stopping room waits for its cancelled jobs. All rooms of its shard wait too.
+    private const long JobGracePeriod = 1000;
+
+    private static readonly CheckDue Check = new();
+
+    private readonly RoomRuntime _runtime;
+    private readonly IRoomParent _parent;
+    private readonly RoomMailbox _mailbox;
+    private readonly CheckTimer _checks = new(Context.Self, Check);
+    private RoomType? _type;
+    private string _id = "";
+    private LiveRoom? _live;
+    private RoomDispatcher? _room;
+    private long _stopAt = CheckTimer.Never;
+    private long _jobsEndAt = CheckTimer.Never;
+
+    public RoomActor(RoomRuntime runtime, IRoomParent parent) => (_runtime, _parent, _mailbox) = (runtime, parent, new RoomMailbox(runtime, parent, OnClosed));
+
+    private bool IsStopping => _stopAt != CheckTimer.Never;
+
+    private bool IsIdle => _mailbox.Next is null && _live?.IdleFor >= _runtime.Options.IdleTimeout && _room?.HasWork != true;
+
+    public static Props Props(RoomRuntime runtime, IRoomParent parent) => Akka.Actor.Props.CreateBy(new RoomActorProducer(runtime, parent));
+
+    /// <summary>Whether a request with this deadline is refused.</summary>
+    public static bool HasExpired(long deadline, long now) => now - ClockTolerance > deadline;
+
+    public void Dispose()
+    {
+        _checks.Dispose();
+        _room?.Dispose();
+        _room = null;
+    }
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case RoomRequest request:
+                Accept(request.ReplyTo is null ? request with { ReplyTo = new ActorReplyTarget(Sender) } : request);
+                break;
+            case LoadEnded load when load.Owner == this && _mailbox.Closed is null:
+                EndLoad(load);
+                break;
+            case CheckDue:
+                CheckTimes(RoomRuntime.RealNow);
+                break;
+            case StopIfIdle when IsIdle:
+                _mailbox.Close(RoomStatus.Retry, "The room is stopping because it was idle.");
+                break;
+            case StopRoom when !IsStopping:
+                BeginStop();
+                break;
+            default:
+                _room?.Receive(message);
+                break;
+        }
+
+        _room?.Continue();
+        var waitsForJobs = IsStopping && _room?.RunsJobs == true && RoomRuntime.RealNow < _jobsEndAt;
+        if (IsStopping && !waitsForJobs && _room?.IsQuiet != false && TryEndObject())
+            Context.Stop(Self);
+        else
+            _checks.NoLaterThan(Math.Min(waitsForJobs ? Math.Min(_jobsEndAt, _stopAt) : _stopAt, _room?.NextCheck ?? CheckTimer.Never));
+    }
+
+    protected override void PostStop()
+    {
+        const string Problem = "The room has stopped.";
+        _stopAt = 0;
+        _mailbox.Close(RoomStatus.Retry, Problem);
+        _room?.Interrupt(Problem);
+        Dispose();
+    }
+
+    private void Accept(RoomRequest request)
+    {
+        if (_type is null && _mailbox.Closed is null)
+            Load(request);
+        _live?.NoteUse();
+        if (_mailbox.TryAdmit(request, _type, _room?.Outbox) && _room?.TryAnswerAhead(request) != true)
+            _mailbox.Enqueue(request, _type!);
+        _room?.Note(request);
+    }
+
+    private void Load(RoomRequest first)
+    {
+        _id = first.Room.Id;
+        _type = _runtime.FindType(first.Room.Type) ?? (first.Kind == RoomRequestKind.Call ? null : new RoomType(first.Room.Type));
+        if (_type is null)
+        {
+            _mailbox.Close(RoomStatus.Unknown, RoomMailbox.NotRegistered);
+        }
+        else if (_mailbox.MayAct())
+        {
+            _type.Live[_id] = _live = new LiveRoom(Self);
+            LoadAsync(_type, first.Room).PipeTo(Self);
+        }
+    }
+
+    private async Task<LoadEnded> LoadAsync(RoomType type, RoomKey key)
+    {
+        try
+        {
+            using var timeout = new CancellationTokenSource(_runtime.Options.CurrentCallTimeout);
+            var room = await RoomStorage.LoadAsync(_runtime.Node.Store, key, type.State, MayFence, timeout.Token).ConfigureAwait(false);
+            if (room is { Problem: null, Record.PublishedAt: not 0 })
+                await LostMessages.ReportAsync(_runtime, key, room.Record.PublishedAt).ConfigureAwait(false);
+            if (room.State?.Unknown is { } member)
+                _runtime.Monitor!.KeepsUnknown(key, member);
+            return new LoadEnded(this, room, null);
+        }
+        catch (Exception failure)
+        {
+            return new LoadEnded(this, null, failure);
+        }
+
+        bool MayFence() => _mailbox.Closed is null && _parent.MayAct;
+    }
+
+    private void EndLoad(LoadEnded load)
+    {
+        if (load.Room is { } room)
+        {
+            _room = new RoomDispatcher(_runtime, new RoomInstance(_runtime, _type!, new RoomKey(_type!.Name, _id), room), _live!, _mailbox, _parent);
+            return;
+        }
+
+        _runtime.Monitor!.Failed(_type!, _id, "load", load.Failure!.Message);
+        _mailbox.Close(RoomStatus.Retry, $"The room cannot load its state: {load.Failure.Message}");
+    }
+
+    private void CheckTimes(long now)
+    {
+        _checks.Reset();
+        if (now >= _stopAt)
+            Context.Stop(Self);
+        _room?.Check(now);
+    }
+
+    private void BeginStop()
+    {
+        // All rooms of a shard wait for this one, and a write to a store that cannot be reached does not end.
+        _stopAt = RoomRuntime.RealNow + (_runtime.Hosting.State.Outage is null ? GracePeriod : 0);
+        _jobsEndAt = RoomRuntime.RealNow + JobGracePeriod;
+        if (_mailbox.Closed is null && _parent.MayAct)
+            _room?.PrepareMove();
+        _mailbox.Close(RoomStatus.Retry, "The room is stopping or moving to another worker.");
+    }
+
+    /// <summary>Ends the user's object before the actor, so that the next one does not overlap with it.</summary>
+    /// <returns>Whether it has ended. Otherwise the actor gets a message when it has.</returns>
+    private bool TryEndObject()
+    {
+        _room?.Instance.Dispose();
+        if (_room?.Instance.ObjectEnded is not { IsCompleted: false } ended)
+            return true;
+        ended.PipeTo(Self, success: () => Check);
+        return false;
+    }
+
+    private void OnClosed()
+    {
+        if (_live is not null)
+            _type!.Live.TryRemove(KeyValuePair.Create(_id, _live));
+        if (!IsStopping)
+            Context.Parent.Tell(_parent.Passivate);
+    }
+}

@@ -1,0 +1,405 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Types;
+
+namespace ClusterActors.Rooms.Lifecycle;
+
+/// <summary>
+/// A loaded room: the user's object, its timers, and its record with the changes of all completed turns, whether or not they
+/// are written yet. It belongs to one <see cref="RoomActor"/>.
+/// </summary>
+internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey key, LoadedRoom loaded) : IDisposable
+{
+    // The system's timers are a few milliseconds late, so a short period needs to catch up. Ticks that are later than this are skipped.
+    private const long MaxCatchUp = 100 * TimeSpan.TicksPerMillisecond;
+
+    // Receipts outlive their calls by this much, which allows for clocks that differ.
+    private const long ReceiptMargin = 10_000;
+
+    // How long the index waits for a room that is busy with an alarm. After a crash, that alarm is late by up to this much.
+    private const long RecheckDelay = 15_000;
+
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
+    private static readonly ImmutableDictionary<string, RoomTimer> NoTimers = ImmutableDictionary.Create<string, RoomTimer>(StringComparer.Ordinal);
+
+    private readonly RoomStorage _storage = loaded.Storage;
+    private RoomRecord _record = loaded.Record;
+    private object? _loadedState = loaded.State?.Value;
+    private StateLayout? _layout = loaded.State?.Layout;
+    private ImmutableDictionary<string, RoomTimer> _timers = NoTimers;
+    private RoomObject? _object;
+    private long _recheckAt;
+
+    public RoomKey Key => key;
+
+    public RoomType Type => type;
+
+    /// <summary>Why the stored room cannot be read. Until it is deleted, nothing else may run or be written.</summary>
+    public string? Problem { get; private set; } = loaded.Problem;
+
+    /// <summary>Completes when the user's last object has been disposed of. It never fails.</summary>
+    public Task ObjectEnded { get; private set; } = Task.CompletedTask;
+
+    /// <inheritdoc cref="RoomRecord.NeedsWake"/>
+    public bool NeedsWake => _record.NeedsWake;
+
+    /// <summary>The one-way calls and subscribers, whether or not they are written yet.</summary>
+    public RoomRelations Relations
+    {
+        get => _record.Relations;
+        set => _record = _record with { Relations = value };
+    }
+
+    /// <summary>The history, whether or not it is written yet.</summary>
+    public HistoryLog History
+    {
+        get => _record.History;
+        set => _record = _record with { History = value };
+    }
+
+    /// <summary>The jobs, whether or not they are written yet.</summary>
+    public ImmutableDictionary<string, Job> Jobs
+    {
+        get => _record.Jobs;
+        set => _record = _record with { Jobs = value };
+    }
+
+    /// <inheritdoc cref="RoomRecord.MustContinue"/>
+    public bool MustContinue => _record.MustContinue;
+
+    /// <summary>Whether the room was deleted, and the segments of its history are yet to be removed. That needs none of its code.</summary>
+    public bool HasOnlyGarbage => _record is { IsEmpty: true, MustContinue: false, History.IsInUse: true };
+
+    /// <summary>The record of the last write whose messages have been sent.</summary>
+    public RoomRecord Committed { get; set; } = loaded.Record;
+
+    /// <summary>Whether the next write makes the alarm index wake the room's next instance immediately.</summary>
+    public bool IsMoving { get; set; }
+
+    /// <summary>Whether the room was loaded with subscribers, and its object has yet to start, so that its timers run for them.</summary>
+    public bool MustStart { get; private set; } = !loaded.Record.Relations.Subscriptions.IsEmpty && loaded.Problem is null && type.State is not null;
+
+    /// <summary>When <see cref="ConfirmMessages"/> is due, in real time; <see cref="long.MaxValue"/> if it is not needed.</summary>
+    public long ConfirmMessagesAt => _record.PublishedAt == 0 || Problem is not null ? long.MaxValue : _record.PublishedAt + LostMessages.Quiet;
+
+    public CallReceipts Receipts { get; } = loaded.Receipts;
+
+    /// <summary>Whether the user's object exists and has started.</summary>
+    public bool IsStarted { get; private set; }
+
+    /// <summary>Whether the room was deleted and not called since. Its subscribers alone must not bring it back.</summary>
+    public bool IsDeleted { get; private set; }
+
+    /// <summary>When the next alarm or timer is due, in the ticks of <see cref="RoomNode.NowTicks"/>; <see cref="long.MaxValue"/> if there is none.</summary>
+    public long NextDue { get; private set; } = FirstAlarmOf(loaded.Record);
+
+    private RoomMonitor Monitor => runtime.Monitor!;
+
+    /// <summary>Creates the turn of a call or, for <see langword="null"/>, the turn that creates and starts the user's object.</summary>
+    public RoomTurn NewTurn(RoomRequest? request, RoomKey[] callers, Task earlierSaves) =>
+        NewTurn(request is null ? TurnKind.Start : TurnKind.Call, request?.Name ?? "", request, callers, earlierSaves);
+
+    public RoomTurn NewViewTurn(string[] topics, Task earlierSaves)
+    {
+        var turn = NewTurn(TurnKind.View, "", null, [], earlierSaves);
+        turn.Topics = topics;
+        return turn;
+    }
+
+    /// <summary>Creates the turn of the alarm or timer that is due first.</summary>
+    public RoomTurn NewDueTurn(Task earlierSaves)
+    {
+        if (FirstAlarmOf(_record) == NextDue)
+        {
+            var first = _record.FirstDue;
+            var turn = NewTurn(TurnKind.Alarm, FirstOf(_record.Alarms.Where(alarm => alarm.Value.Due == first)), null, [], earlierSaves);
+            turn.Alarms = turn.Alarms.Remove(turn.Name);
+            return turn;
+        }
+
+        var name = FirstOf(_timers.Where(timer => timer.Value.Due == NextDue));
+        var (due, period) = _timers[name];
+        var late = runtime.Node.NowTicks - due;
+        _timers = period == 0
+            ? _timers.Remove(name)
+            : _timers.SetItem(name, new RoomTimer(due + (period * (late > MaxCatchUp ? 1 + (late / period) : 1)), period));
+        return NewTurn(TurnKind.Timer, name, null, [], earlierSaves);
+
+        static string FirstOf<T>(IEnumerable<KeyValuePair<string, T>> items) => items.Select(item => item.Key).Min(StringComparer.Ordinal)!;
+    }
+
+    /// <summary>Applies the changes of a turn that has completed.</summary>
+    /// <returns>Whether the record has changed.</returns>
+    public bool Apply(RoomTurn turn)
+    {
+        var relations = turn.Change(Relations);
+        var changesRelations = !ReferenceEquals(relations, Relations);
+        if (changesRelations)
+            Relations = relations;
+        if (turn.Deletes)
+        {
+            Delete();
+            return true;
+        }
+
+        (IsStarted, MustStart, IsDeleted) = (true, false, false);
+        var changesAlarms = turn.Alarms != _record.Alarms;
+        var changesRecord = changesAlarms || turn.State is not null;
+        if (changesAlarms)
+            _record = _record with { Alarms = turn.Alarms };
+        changesRecord |= ApplyHistoryAndJobs(turn);
+        if (turn.State is { } state)
+        {
+            _record = _record with { State = state, StateVersion = type.State!.Version, Naming = type.State.NamingOf(_layout) };
+            _layout = _layout?.After(state);
+        }
+
+        if (turn.Kind == TurnKind.Alarm)
+            _recheckAt = 0;
+        if (changesAlarms || turn.Timers != _timers || turn.Kind == TurnKind.Timer)
+        {
+            _timers = turn.Timers;
+            FindNextDue();
+        }
+
+        return changesRecord || changesRelations;
+    }
+
+    /// <summary>Drops the changes of a turn that has thrown. Its alarm, if it has one, is set again.</summary>
+    /// <param name="turn">The turn.</param>
+    /// <param name="wasLate">Whether it was still running at its deadline.</param>
+    /// <returns>Whether the record has changed.</returns>
+    public bool Revert(RoomTurn turn, bool wasLate)
+    {
+        if (turn.RestoreFailure is { } failure)
+        {
+            Monitor.Failed(type, key.Id, "read", failure);
+            Dispose();
+        }
+
+        if (turn.Kind == TurnKind.Alarm)
+        {
+            var failures = Math.Min(_record.Alarms[turn.Name].Failures, 16);
+            var retry = new Alarm(runtime.Node.Now + RoomRecord.RetryDelay(failures), failures + 1);
+            _record = _record with { Alarms = _record.Alarms.SetItem(turn.Name, retry) };
+        }
+
+        // A periodic timer that hangs would leave no time for calls.
+        if (wasLate && turn.Kind == TurnKind.Timer && _timers.TryGetValue(turn.Name, out var timer))
+            _timers = _timers.SetItem(turn.Name, timer with { Due = Math.Max(timer.Due, runtime.Node.NowTicks + runtime.Options.CurrentCallTimeout.Ticks) });
+        FindNextDue();
+        return turn.Kind == TurnKind.Alarm;
+    }
+
+    /// <summary>Leaves the user's object to a turn that does not end. The next turn starts a new one.</summary>
+    public void Abandon(RoomTurn turn)
+    {
+        turn.Abandon();
+        _object = null;
+        Dispose();
+    }
+
+    /// <summary>Removes the state, alarms, history and jobs, and the user's object. The receipts and the relations remain.</summary>
+    /// <param name="isForced">Whether an operator asks for it. That also drops the undelivered one-way calls, which may be stuck.</param>
+    public void Delete(bool isForced = false)
+    {
+        if (isForced)
+            Relations = Relations with { Outgoing = [], Subscriptions = type.State is null ? [] : Relations.Subscriptions };
+        _record = RoomRecord.Empty with { Indexed = _record.Indexed, PublishedAt = _record.PublishedAt, Relations = Relations, History = History.Deleted() };
+        (_loadedState, _layout, Problem, MustStart, IsDeleted) = (null, null, null, false, true);
+        Dispose();
+        FindNextDue();
+    }
+
+    /// <summary>Returns the reply to a one-way call or a change of a subscription if the room's code is not needed for it.</summary>
+    public RoomReply? AnswerFromRelations(RoomRequest request)
+    {
+        switch (request.Kind)
+        {
+            case RoomRequestKind.OneWay or RoomRequestKind.EndOfStream when request.OneWay == default:
+                return RoomReply.Of(request, RoomStatus.Retry, "A worker of version 0.7 has forwarded the call, and has dropped its position.");
+            case RoomRequestKind.OneWay when Relations.HasReceived(request) is not false and var hasReceived:
+                return hasReceived is null
+                    ? RoomReply.Of(request, RoomStatus.Failed, "The attempt is too old to tell whether it is a repetition.")
+                    : RoomReply.Of(request, RoomStatus.Done);
+            case RoomRequestKind.EndOfStream:
+                Relations = Relations.After(request);
+                return RoomReply.Of(request, RoomStatus.Done);
+            case RoomRequestKind.Subscribe when Subscription.Of(request) is var wanted && Relations.FindSubscription(wanted.ConnectionId) is { } existing:
+                if (existing.Ticket >= wanted.Ticket)
+                    return RoomReply.Of(request, RoomStatus.Done);
+                _ = runtime.Subscriptions.EndAsync(key, existing);
+                return RoomReply.Of(request, RoomStatus.Retry, "The client's previous subscription has not ended yet.");
+            case RoomRequestKind.Unsubscribe when !Relations.Subscriptions.Contains(Subscription.Of(request)):
+                return RoomReply.Of(request, RoomStatus.Done);
+            default:
+                return null;
+        }
+    }
+
+    /// <summary>Stops relying on an index entry that a scanner is about to remove.</summary>
+    /// <param name="token">The entry.</param>
+    /// <param name="isBusy">Whether alarms that are due have to wait. The next entry then lets the room finish first.</param>
+    public void ForgetIndexEntry(long token, bool isBusy)
+    {
+        if (isBusy)
+            _recheckAt = runtime.Node.Now + RecheckDelay;
+        if (_record.Indexed?.Token == token)
+            _record = _record with { Indexed = null };
+    }
+
+    /// <summary>Makes the next write show that the messages of all earlier writes have been sent.</summary>
+    public void ConfirmMessages() => _record = _record with { PublishedAt = 0 };
+
+    /// <summary>Writes the record as it is now, and then publishes the batch's messages. It never throws.</summary>
+    /// <remarks>Further turns may run meanwhile, so no field that they change is used after the first await.</remarks>
+    public async ValueTask CommitAsync(RoomBatch batch)
+    {
+        var handsOver = IsMoving && !Relations.Subscriptions.IsEmpty;
+        if (batch.NeedsWrite)
+        {
+            var before = _record.Indexed;
+            Relations = Relations.Trimmed(RoomRuntime.RealNow);
+            _record = _record.Reindexed(runtime.Node.Now, _recheckAt, IsMoving);
+            if (batch.Publications.Exists(publication => publication.Joins is null))
+                _record = _record with { PublishedAt = RoomRuntime.RealNow };
+            Receipts.Trim(RoomRuntime.RealNow - (long)runtime.Options.CurrentCallTimeout.TotalMilliseconds - ReceiptMargin);
+            batch.Record = _record;
+            var started = Stopwatch.GetTimestamp();
+            var isWritten = await TryWriteAsync(batch, _record, RoomRecordJson.Write(_record, Receipts), before).ConfigureAwait(false);
+            if (batch.Traces is { } calls)
+                RoomMonitor.TraceSave(key.Type, calls, started, batch.Problem);
+            if (!isWritten)
+                return;
+        }
+
+        batch.Commit();
+        try
+        {
+            List<Task>? joins = null;
+            foreach (var publication in batch.Publications)
+            {
+                if (publication.Joins == true)
+                    (joins ??= []).Add(runtime.Node.Audience.AddAsync(key, publication.Recipient!));
+                else if (publication.Joins == false)
+                    runtime.Node.Audience.Remove(key, publication.Recipient!);
+                else if (!await runtime.Node.Audience.PublishAsync(key, publication).ConfigureAwait(false))
+                    throw new InvalidOperationException("The node has stopped.");
+            }
+
+            // The worker of a client that could not be added notices that from the reply, and reports it.
+            if (joins is not null)
+                await Task.WhenAll(joins).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // The messages of the next instance take another route, and must not overtake these.
+            if (handsOver)
+                await runtime.Node.Audience.FlushAsync().WaitAsync(FlushTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        catch (Exception failure)
+        {
+            batch.HasLostMessages = true;
+            Monitor.Failed(type, key.Id, "publish", failure.Message);
+        }
+    }
+
+    /// <summary>Ends the user's object with its timers and services.</summary>
+    public void Dispose()
+    {
+        if (_object is { NeedsEnd: true })
+            ObjectEnded = _object.EndAsync();
+        (_object, _timers, IsStarted) = (null, NoTimers, false);
+    }
+
+    private static long FirstAlarmOf(RoomRecord record) => record.Alarms.IsEmpty ? long.MaxValue : record.FirstDue * TimeSpan.TicksPerMillisecond;
+
+    private RoomTurn NewTurn(TurnKind kind, string name, RoomRequest? request, RoomKey[] callers, Task earlierSaves) => new(runtime, type, key, kind, name)
+    {
+        Object = _object ??= new RoomObject(runtime, type, key.Id),
+        Record = _record,
+        LoadedState = TakeLoadedState(),
+        PreviousEnded = ObjectEnded,
+        Layout = _layout,
+        Request = request,
+        Callers = callers,
+        Deadline = request?.Deadline ?? runtime.DeadlineAfter(RoomRuntime.RealNow),
+        EarlierSaves = earlierSaves,
+        Alarms = _record.Alarms,
+        Timers = _timers,
+        Jobs = _record.Jobs,
+    };
+
+    private bool ApplyHistoryAndJobs(RoomTurn turn)
+    {
+        var (history, changesJobs) = (turn.Change(History), turn.Jobs != Jobs);
+        if (ReferenceEquals(history, History) && !changesJobs)
+            return false;
+        _record = _record with { History = history, Jobs = turn.Jobs };
+        if (turn.Appended > 0)
+            Monitor.Appended(type, turn.Appended);
+
+        // The limits of an empty history need no write of their own, if each start sets them.
+        return changesJobs || history.IsInUse || turn.Kind != TurnKind.Start;
+    }
+
+    // Only the first object gets it, because that object may change it in place.
+    private object? TakeLoadedState()
+    {
+        var state = _loadedState;
+        _loadedState = null;
+        return state;
+    }
+
+    private void FindNextDue() => NextDue = Math.Min(FirstAlarmOf(_record), _timers.IsEmpty ? long.MaxValue : _timers.Min(timer => timer.Value.Due));
+
+    private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, ReadOnlyMemory<byte> json, IndexPosition? before)
+    {
+        using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
+        var outcome = BatchOutcome.Rejected;
+        string problem;
+        try
+        {
+            // The store cannot write two keys at once. An entry without its alarm is harmless, so the entry comes first.
+            if (record.Indexed is { } added && added != before)
+                await runtime.Node.Store.AddAlarmAsync(AlarmIndex.EntryOf(key, added), timeout.Token).ConfigureAwait(false);
+            outcome = BatchOutcome.Unknown;
+            if (await _storage.TryWriteAsync(key, record, json, timeout.Token).ConfigureAwait(false))
+            {
+                if (before is not null && before != record.Indexed)
+                    _ = RemoveIndexEntryAsync(before);
+                return true;
+            }
+
+            (outcome, problem) = (BatchOutcome.Rejected, "Another instance of the room has started.");
+        }
+        catch (Exception failure)
+        {
+            problem = $"The room cannot save: {failure.Message}";
+        }
+
+        Monitor.Failed(type, key.Id, "save", problem);
+        batch.Fail(outcome, problem);
+        return false;
+    }
+
+    private async Task RemoveIndexEntryAsync(IndexPosition position)
+    {
+        try
+        {
+            using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
+            await runtime.Node.Store.RemoveAlarmAsync(AlarmIndex.EntryOf(key, position), timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            // The scanner removes the entry when it is due.
+            Monitor.IndexFailed("remove an entry from the alarm index", failure);
+        }
+    }
+}

@@ -1,0 +1,57 @@
+using System.Text;
+using ClusterActors.Protocol.Rooms;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
+
+namespace ClusterActors.Rooms.OneWay;
+
+/// <summary>Lets an operator see a room's one-way calls, and retry or drop those that are set aside.</summary>
+internal static class SetAsideCalls
+{
+    private const int MaxJsonLength = 256;
+
+    /// <summary>Returns as much of a value's JSON as operators see in a list.</summary>
+    public static string StartOf(string json) => string.Concat(json.EnumerateRunes().Take(MaxJsonLength));
+
+    public static RoomCalls Describe(RoomRelations relations)
+    {
+        var calls = relations.Outgoing.Where(call => !call.IsEnd).ToLookup(call => call.IsSetAside);
+        return new RoomCalls(calls[false].Count(), List(calls[false].OrderBy(call => call.RetryAt == 0)), calls[true].Count(), List(calls[true]));
+
+        static RoomCall[] List(IEnumerable<OneWayCall> calls) =>
+        [
+            .. calls.Take(RoomsView.MaxItems).Select(call => new RoomCall(
+                call.Type,
+                call.Id,
+                call.Call,
+                StartOf(Encoding.UTF8.GetString(call.Json)),
+                call.Failures,
+                call.IsSetAside ? call.Key : null,
+                call.RetryAt == 0 ? null : call.RetryAt,
+                call.Problem)),
+        ];
+    }
+
+    /// <summary>Has the room's own actor carry out an operator's decision. None of the room's code runs. It never throws.</summary>
+    public static async Task<ResolvedCalls> ResolveAsync(RoomRuntime runtime, RoomsRequest request)
+    {
+        using var timeout = new CancellationTokenSource(RoomDeletion.Timeout);
+        var (now, resolution) = (RoomRuntime.RealNow, new Resolution(request.Resolve == RoomsRequest.Drop, request.Key));
+        try
+        {
+            var room = new RoomKey(request.Type!, request.Id!);
+            var call = new OutgoingCall(room, RoomRequestKind.Resolve, "", resolution.ToJson(), now, runtime.DeadlineAfter(now));
+            var count = await runtime.Caller.Start<int>(call, timeout.Token).ConfigureAwait(false);
+            runtime.Monitor!.Resolved(request, count);
+            return new ResolvedCalls(count);
+        }
+        catch (Exception failure)
+        {
+            var late = $"The room did not reply within {RoomDeletion.Timeout.TotalSeconds} s. It may still do it.";
+            return new ResolvedCalls(0, timeout.IsCancellationRequested ? late : failure.Message);
+        }
+    }
+}

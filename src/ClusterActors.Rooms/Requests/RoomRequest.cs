@@ -1,0 +1,184 @@
+using ClusterActors.Rooms.Json;
+
+namespace ClusterActors.Rooms.Requests;
+
+/// <summary>Identifies a call. Every attempt of the call has the same id.</summary>
+/// <remarks>
+/// A caller has one call at a time in each slot, as in NFS 4.1 sessions (RFC 8881 section 2.10.6). A room therefore needs to
+/// remember only the last call of each slot.
+/// </remarks>
+/// <param name="Caller">A random number that a worker chooses when it starts.</param>
+/// <param name="Slot">The call's position in the caller's table of calls in flight.</param>
+/// <param name="Sequence">Greater than that of every earlier call in the slot.</param>
+internal readonly record struct RoomCallId(long Caller, int Slot, long Sequence);
+
+/// <summary>What a <see cref="RoomRequest"/> asks for. The numbers are part of the wire format.</summary>
+internal enum RoomRequestKind : byte
+{
+    /// <summary>Runs the handler of a call.</summary>
+    Call = 0,
+
+    /// <summary>Deletes the room. With any JSON, it does so ahead of the running and the queued calls.</summary>
+    Delete = 1,
+
+    /// <summary>Runs the alarms that are due. The JSON is the token of the index entry that is about to be removed.</summary>
+    Wake = 2,
+
+    /// <summary>Starts an alarm scanner if it is not running. It has no reply.</summary>
+    KeepAlive = 3,
+
+    /// <summary>Runs the handler of a one-way call, unless it has run. Version 0.7 does not know this and the later kinds.</summary>
+    OneWay = 4,
+
+    /// <summary>Lets the room forget a stream of one-way calls.</summary>
+    EndOfStream = 5,
+
+    /// <summary>Begins the subscription in the JSON.</summary>
+    Subscribe = 6,
+
+    /// <summary>Ends the subscription in the JSON.</summary>
+    Unsubscribe = 7,
+
+    /// <summary>Starts the user's object for its subscribers. Version 0.8 does not know this and the later kinds.</summary>
+    Start = 8,
+
+    /// <summary>Retries or drops one-way calls that are set aside, as the JSON says. The reply is their number.</summary>
+    Resolve = 9,
+
+    /// <summary>Waits for changes of what a worker watches. The JSON is a <see cref="Watching.WatchPoll"/>.</summary>
+    Watch = 10,
+
+    /// <summary>Begins the next attempt of a job. The reply is its number.</summary>
+    BeginJob = 11,
+
+    /// <summary>Ends an attempt of a job. In place of JSON it has the text of the error, or nothing if the job has completed.</summary>
+    EndJob = 12,
+
+    /// <summary>Runs the handler of a call that a job makes, unless its attempt has ended.</summary>
+    JobCall = 13,
+}
+
+/// <summary>One attempt to call a room.</summary>
+/// <param name="Room">The room.</param>
+/// <param name="Kind">What is asked for.</param>
+/// <param name="Call">The stable name of the call; empty for other kinds.</param>
+/// <param name="Id">The id of the call.</param>
+/// <param name="Json">The call as JSON.</param>
+/// <param name="SentAt">The time of the first attempt, in Unix milliseconds.</param>
+/// <param name="Deadline">When the caller stops waiting, in Unix milliseconds.</param>
+internal sealed record RoomRequest(RoomKey Room, RoomRequestKind Kind, string Call, RoomCallId Id, byte[] Json, long SentAt, long Deadline)
+{
+    /// <summary>The call as JSON.</summary>
+    public byte[] Json { get => Shared?.Json ?? field; init => (field, Shared) = (value, null); } = Json;
+
+    /// <summary>The call itself, if a room in this process can use it in place of <see cref="Json"/>.</summary>
+    public SharedValue? Shared { get; init; }
+
+    /// <summary>Whether an earlier attempt may have reached the room, or still may.</summary>
+    public bool IsResend { get; init; }
+
+    /// <summary>The rooms that wait for this call, outermost first.</summary>
+    public RoomKey[] Callers { get; init; } = [];
+
+    /// <summary>The W3C <c>traceparent</c> of the caller.</summary>
+    public string? TraceParent { get; init; }
+
+    /// <summary>The position of a one-way call, or of the end of its stream. In a request of a job, it is the <see cref="Attempt"/>.</summary>
+    public (long Stream, long Sequence) OneWay { get; init; }
+
+    /// <summary>The job that sends the request, and its attempt.</summary>
+    public (long Run, long Number) Attempt => OneWay;
+
+    public bool IsFromJob => Kind >= RoomRequestKind.BeginJob || (Kind == RoomRequestKind.Delete && OneWay != default);
+
+    /// <summary>Whether it runs the handler that <see cref="Call"/> names.</summary>
+    public bool IsCall => Kind is RoomRequestKind.Call or RoomRequestKind.OneWay or RoomRequestKind.JobCall;
+
+    /// <summary>The name for logs and traces.</summary>
+    public string Name => IsCall ? Call : Kind.ToString();
+
+    /// <summary>Receives the reply in this process. It is not serialized. Without it, the reply goes to the message's sender.</summary>
+    public IRoomReplyTarget? ReplyTo { get; init; }
+}
+
+/// <summary>The outcome of one attempt. The numbers are part of the wire format and of the stored record.</summary>
+internal enum RoomStatus : byte
+{
+    /// <summary>The call has completed.</summary>
+    Done = 0,
+
+    /// <summary>The call has thrown and saved nothing.</summary>
+    Failed = 1,
+
+    /// <summary>This attempt did not run. The caller tries again until its deadline.</summary>
+    Retry = 2,
+
+    /// <summary>This attempt ran, and it is unknown whether its save was committed. The caller tries again to find out.</summary>
+    Interrupted = 3,
+
+    /// <summary>This attempt was dropped, because an earlier one is queued or running.</summary>
+    InProgress = 4,
+
+    /// <summary>The room no longer knows whether an earlier attempt ran.</summary>
+    Forgotten = 5,
+
+    /// <summary>The room's mailbox is full.</summary>
+    Overloaded = 6,
+
+    /// <summary>The room's worker does not know the room type, the call or one of its arguments.</summary>
+    Unknown = 7,
+
+    /// <summary>The stored state cannot be read.</summary>
+    Unreadable = 8,
+
+    /// <summary>The call ran and saved nothing, because its reply or the state is too large.</summary>
+    TooLarge = 9,
+
+    /// <summary>This node cannot use rooms, and trying again will not help.</summary>
+    Refused = 10,
+}
+
+/// <summary>The reply to one attempt.</summary>
+/// <param name="Id">The id of the call.</param>
+/// <param name="Status">The outcome.</param>
+/// <param name="Json">The result as JSON; empty if there is none.</param>
+internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
+{
+    /// <summary>The <see cref="ErrorType"/> of a call that would wait for itself.</summary>
+    public const string CycleType = "cycle:";
+
+    /// <summary>Begins the <see cref="ErrorType"/> of a refusal, and is followed by its code. Version 0.7 takes that reply for a failure.</summary>
+    public const string RefusalType = "refusal:";
+
+    private const int MaxErrorLength = 2000;
+
+    /// <summary>The result as JSON; empty if there is none.</summary>
+    public byte[] Json { get => Shared?.Json ?? field; init => (field, Shared) = (value, null); } = Json;
+
+    /// <summary>The result itself, if a caller in this process can use it in place of <see cref="Json"/>.</summary>
+    public SharedValue? Shared { get; init; }
+
+    /// <summary>Whether the outcome is stored with the room's state, so that no other attempt can have another.</summary>
+    public bool IsRecorded { get; init; }
+
+    /// <summary>Why the call failed.</summary>
+    public string? Error { get; init; }
+
+    /// <summary>The full name of the exception that the room threw. It is only ever used as text.</summary>
+    public string? ErrorType { get; init; }
+
+    /// <summary>Creates a reply without a result.</summary>
+    public static RoomReply Of(RoomRequest request, RoomStatus status, string? error = null) => Of(request.Id, status, error);
+
+    /// <inheritdoc cref="Of(RoomRequest, RoomStatus, string?)"/>
+    /// <remarks>It limits the error text, and replaces halves of surrogate pairs, which JSON and UTF-8 cannot hold.</remarks>
+    public static RoomReply Of(RoomCallId id, RoomStatus status, string? error) =>
+        new(id, status, []) { Error = error is null ? null : string.Concat(error[..Math.Min(error.Length, MaxErrorLength)].EnumerateRunes()) };
+}
+
+/// <summary>Receives replies.</summary>
+internal interface IRoomReplyTarget
+{
+    /// <summary>Called on any thread, at most once for each attempt. Must not block or throw.</summary>
+    void OnReply(RoomReply reply);
+}

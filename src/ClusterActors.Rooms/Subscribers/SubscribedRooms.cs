@@ -1,0 +1,53 @@
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Requests;
+
+namespace ClusterActors.Rooms.Subscribers;
+
+/// <summary>Keeps rooms running while they have subscribers. No method throws.</summary>
+/// <remarks>
+/// An idle room stops only if its group is empty. A room with timers must also start without a call: when a client subscribes, after a
+/// move, and after a failure. For the last, each worker asks the rooms of its subscribers to start at intervals, which costs no write.
+/// </remarks>
+internal static class SubscribedRooms
+{
+    public static readonly TimeSpan StartInterval = TimeSpan.FromSeconds(5);
+
+    private static readonly ParallelOptions Limit = new() { MaxDegreeOfParallelism = 64 };
+
+    /// <summary>Starts a room's object unless it is running or was deleted. The room itself reports a failure.</summary>
+    public static async Task StartAsync(RoomRuntime runtime, RoomKey room) =>
+        await runtime.SendAsync(room, RoomRequestKind.Start, []).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    /// <summary>Starts a room that is moving on its next worker, if it has subscribers.</summary>
+    public static async Task RestartAsync(RoomRuntime runtime, RoomKey room)
+    {
+        if (await HasSubscribersAsync(runtime, room).ConfigureAwait(false))
+            await StartAsync(runtime, room).ConfigureAwait(false);
+    }
+
+    /// <summary>Starts the rooms with timers that have subscribers on this worker.</summary>
+    public static async Task StartAllAsync(RoomRuntime runtime)
+    {
+        var subscribed = await runtime.Node.Audience.ListSubscribedAsync().ConfigureAwait(false);
+        var rooms = subscribed.Where(room => runtime.FindType(room.Type) is { IsStartedBySubscribers: true });
+        await Parallel.ForEachAsync(rooms, Limit, (room, _) => new(StartAsync(runtime, room))).ConfigureAwait(false);
+    }
+
+    /// <summary>Asks this worker's idle rooms to stop, except for those that have subscribers.</summary>
+    public static Task StopIdleAsync(RoomRuntime runtime) => Parallel.ForEachAsync(
+        runtime.Types
+            .SelectMany(type => type.Live, (type, room) => (Type: type, Id: room.Key, Live: room.Value))
+            .Where(room => room.Live.IdleFor >= runtime.Options.IdleTimeout),
+        Limit,
+        async (room, _) =>
+        {
+            if (!room.Type.KnowsSubscribers && await HasSubscribersAsync(runtime, new RoomKey(room.Type.Name, room.Id)).ConfigureAwait(false))
+                room.Live.NoteUse();
+            else
+                room.Live.Actor.Tell(new RoomActor.StopIfIdle(), Akka.Actor.ActorRefs.NoSender);
+        });
+
+    private static async Task<bool> HasSubscribersAsync(RoomRuntime runtime, RoomKey room) =>
+        (await runtime.Node.Audience.MembersAsync(room, isCountOnly: true).ConfigureAwait(false)).Count > 0;
+}

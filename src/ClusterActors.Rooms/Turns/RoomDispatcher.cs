@@ -1,0 +1,382 @@
+using System.Buffers.Text;
+using System.Collections.Immutable;
+using System.Text.Json;
+using Akka.Actor;
+using ClusterActors.Rooms.Alarms;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Types;
+using ClusterActors.Rooms.Watching;
+
+namespace ClusterActors.Rooms.Turns;
+
+/// <summary>
+/// Decides what a loaded room does next. It runs one turn at a time. While a write is in flight it runs further turns, which share the
+/// next write. Replies and published messages wait for the write of their turn and of all earlier ones. It belongs to one <see cref="RoomActor"/>.
+/// </summary>
+internal sealed class RoomDispatcher : IDisposable
+{
+    // A scanner wakes only a few rooms at a time, so it waits no longer than this for a room's code.
+    private const long WakeTimeout = 250;
+
+    // How soon a room that nothing calls cancels its jobs, when its worker has lost the right to run it.
+    private const long JobCheckInterval = 500;
+
+    private readonly RoomRuntime _runtime;
+    private readonly RoomMailbox _mailbox;
+    private readonly IRoomParent _parent;
+    private readonly IActorRef _actor;
+    private readonly TurnRunner _turns;
+    private readonly DueTimer _due;
+    private readonly CycleCheck _cycles = new();
+    private RoomChores? _chores;
+    private RoomWatchers? _watchers;
+    private long _answerWakesAt = CheckTimer.Never;
+    private bool _lastTurnWasDue;
+
+    public RoomDispatcher(RoomRuntime runtime, RoomInstance instance, LiveRoom live, RoomMailbox mailbox, IRoomParent parent)
+    {
+        (_runtime, Instance, _mailbox, _parent, _actor) = (runtime, instance, mailbox, parent, live.Actor);
+        Outbox = new RoomOutbox(runtime, instance.Type, instance, mailbox.Recent);
+        _turns = new TurnRunner(runtime, instance, live, mailbox, Outbox);
+        _due = new DueTimer(runtime.Node, live);
+        if (mailbox.Waiting.Any(request => request.Kind == RoomRequestKind.Wake))
+            _answerWakesAt = RoomRuntime.RealNow + WakeTimeout;
+        if (instance.Problem is null && instance.Type.State is not null)
+            mailbox.AnswerOutOfOrder(request => request.Kind == RoomRequestKind.Watch && TryAnswerWithoutTurn(request));
+        WatchNextDue(force: true);
+    }
+
+    public RoomInstance Instance { get; }
+
+    public RoomOutbox Outbox { get; }
+
+    /// <summary>Whether no turn is running and nothing waits for a write.</summary>
+    public bool IsQuiet => _turns.Current is null && Outbox.IsEmpty;
+
+    /// <summary>Whether the room must stay in memory although no call arrives.</summary>
+    public bool HasWork => !IsQuiet || Instance.Relations.NeedsWake || _chores is { IsRunning: true } || _watchers is { IsEmpty: false };
+
+    /// <summary>Whether the code of a job is running beside the room.</summary>
+    public bool RunsJobs => _chores is { Jobs.IsRunning: true };
+
+    /// <summary>When <see cref="Check"/> is due, in real time.</summary>
+    public long NextCheck => Math.Min(Math.Min(_turns.NextCheck, _cycles.NextDue), _mailbox.Closed is null ? NextCheckWhileOpen : CheckTimer.Never);
+
+    private long NextCheckWhileOpen => Math.Min(
+        Math.Min(_answerWakesAt, Instance.ConfirmMessagesAt),
+        Math.Min(_watchers?.NextCheck ?? CheckTimer.Never, RunsJobs ? RoomRuntime.RealNow + JobCheckInterval : CheckTimer.Never));
+
+    private bool CanBeginTurn =>
+        _turns.Current is null && (_due.IsDue || _mailbox.Next is not null || WatchersNeedTurn) && !Outbox.IsFull && !Instance.History.IsLagging;
+
+    /// <summary>Whether there are views to compute, or timers to start for the watchers.</summary>
+    private bool WatchersNeedTurn => _watchers is { IsEmpty: false }
+        && (_watchers.HasStaleViews || Instance is { IsStarted: false, IsDeleted: false, Type.IsStartedBySubscribers: true });
+
+    /// <summary>Handles a message that one of the room's parts has sent to its actor.</summary>
+    public void Receive(object message)
+    {
+        switch (message)
+        {
+            case RoomTurn turn when turn == _turns.Current:
+                EndTurn(turn, isAbandoned: false);
+                break;
+            case RoomBatch batch when batch == Outbox.Writing:
+                EndWrite();
+                break;
+            case DueTimer.Elapsed:
+                WatchNextDue(force: true);
+                break;
+            default:
+                if (_chores?.Receive(message, isOpen: _mailbox.Closed is null) == true)
+                    Outbox.RequestWrite();
+                break;
+        }
+    }
+
+    /// <summary>Answers an admitted request if it must not wait for the running and the queued calls.</summary>
+    public bool TryAnswerAhead(RoomRequest request) =>
+        (request is { Kind: RoomRequestKind.Watch } or { Kind: RoomRequestKind.Delete, Json.Length: > 0 }
+            || (request.Kind == RoomRequestKind.Start && !NeedsObject(request)))
+        && _mailbox.MayAct()
+        && TryAnswerWithoutTurn(request);
+
+    /// <summary>Notes any request that has arrived.</summary>
+    public void Note(RoomRequest request)
+    {
+        _cycles.Note(request, _turns.Current);
+        if (request.Kind != RoomRequestKind.Wake)
+            return;
+
+        // An alarm that is due runs before the request that the scanner has sent for it.
+        _answerWakesAt = Math.Min(_answerWakesAt, RoomRuntime.RealNow + WakeTimeout);
+        WatchNextDue(force: true);
+        _chores?.Subscribers.Request();
+    }
+
+    /// <summary>Runs turns and starts writes until the room has to wait.</summary>
+    public void Continue()
+    {
+        if (_mailbox.Closed is null && (Instance.Problem is not null || Instance.Type.State is null))
+            ServeWithoutCode();
+        do
+        {
+            while (CanBeginTurn && _mailbox.MayAct())
+                RunNext();
+            if (_mailbox.Closed is not null && IsQuiet)
+                ConfirmMessages();
+            ServeChores();
+        }
+        while (TryWriteImmediately());
+        if (_watchers is { IsEmpty: false } && _mailbox.MayAct())
+            _watchers.Continue(Instance.Committed.History);
+        if (_mailbox.Closed is not null)
+            LetGo();
+    }
+
+    /// <summary>Does what was waiting for a time.</summary>
+    public void Check(long now)
+    {
+        if (_turns.CancelIfLate(now) is { } stuck)
+            EndTurn(stuck, isAbandoned: true);
+        _cycles.RefuseOverdue(now, _turns.Current, _mailbox);
+        if (!_mailbox.MayAct())
+            return;
+        _watchers?.Check(now);
+        if (now >= _answerWakesAt)
+        {
+            _answerWakesAt = CheckTimer.Never;
+            _mailbox.AnswerOutOfOrder(request => request.Kind == RoomRequestKind.Wake && TokenOf(request) != 0 && TryAnswerWithoutTurn(request));
+        }
+
+        if (now >= Instance.ConfirmMessagesAt)
+            ConfirmMessages();
+    }
+
+    /// <summary>Has the next instance start without a call, if there are jobs to run, one-way calls to deliver or subscribers to serve.</summary>
+    public void PrepareMove()
+    {
+        Instance.IsMoving = true;
+        if (Instance.MustContinue)
+            Outbox.RequestWrite();
+        if (_parent.MovesRooms && Instance is { IsStarted: true, Type.IsStartedBySubscribers: true })
+            _ = SubscribedRooms.RestartAsync(_runtime, Instance.Key);
+    }
+
+    /// <summary>Replies to all requests that are in progress when the actor stops.</summary>
+    public void Interrupt(string problem)
+    {
+        Discard(problem);
+        if (_turns.Current?.Request is { } request)
+            _mailbox.Recent.Refuse(request, _mailbox.Closed!);
+        Outbox.Interrupt();
+        LetGo();
+    }
+
+    public void Dispose()
+    {
+        _due.Dispose();
+        _chores?.Dispose();
+        if (_turns.Current is { } turn)
+            Instance.Abandon(turn);
+        Instance.Dispose();
+    }
+
+    private static long TokenOf(RoomRequest wake) => Utf8Parser.TryParse(wake.Json, out long token, out _) ? token : 0;
+
+    /// <summary>Answers what needs neither the state nor the room's code, because one of them is missing. It refuses the rest.</summary>
+    private void ServeWithoutCode()
+    {
+        _mailbox.AnswerOutOfOrder(request => request.Kind == RoomRequestKind.Delete && TryAnswerWithoutTurn(request));
+        if (Instance.Problem is { } cause)
+        {
+            var problem = $"The stored state cannot be read, and is left unchanged: {cause}";
+            _runtime.Monitor!.Failed(Instance.Type, Instance.Key.Id, "read", problem);
+            _mailbox.Close(RoomStatus.Unreadable, problem);
+        }
+        else if (Instance.Type.State is null && Instance.HasOnlyGarbage)
+        {
+            _mailbox.AnswerOutOfOrder(request => request.Kind == RoomRequestKind.Wake && TryAnswerWithoutTurn(request));
+            while (_mailbox.Next is not null)
+                _mailbox.Recent.Refuse(_mailbox.Dequeue(), RoomStatus.Unknown, RoomMailbox.NotRegistered);
+        }
+        else if (Instance.Type.State is null)
+        {
+            _mailbox.AnswerOutOfOrder(request => request.Kind == RoomRequestKind.Wake && !Instance.NeedsWake && TryAnswerWithoutTurn(request));
+            _mailbox.Close(RoomStatus.Unknown, RoomMailbox.NotRegistered);
+        }
+    }
+
+    private void ServeChores()
+    {
+        if ((_chores is not null || Instance.MustContinue || Instance.History.IsInUse) && _mailbox.MayAct())
+            (_chores ??= new RoomChores(_runtime, Instance, _actor)).Continue();
+    }
+
+    /// <summary>Leaves the watchers and the jobs of a room that has closed to its next instance.</summary>
+    private void LetGo()
+    {
+        _watchers?.Close(_mailbox.Closed!);
+        _chores?.Jobs.Cancel();
+    }
+
+    private void RunNext()
+    {
+        // Alarms and timers take turns with calls, so that neither can starve the other. A deletion makes them pointless.
+        var next = _mailbox.Next;
+        var request = _due.IsDue && !_lastTurnWasDue && next?.Kind != RoomRequestKind.Delete ? null : next;
+        if (Instance.IsStarted && _watchers is { HasStaleViews: true })
+        {
+            _turns.Start(Instance.NewViewTurn(_watchers.TakeStale(), Outbox.Durable));
+        }
+        else if (request is not null && !NeedsObject(request) && TryAnswerWithoutTurn(request))
+        {
+            _mailbox.Dequeue();
+            _lastTurnWasDue = false;
+        }
+        else if (!Instance.IsStarted)
+        {
+            _turns.Start(Instance.NewTurn(null, next?.Callers ?? [], Outbox.Durable));
+        }
+        else if (request is null)
+        {
+            (_due.IsDue, _lastTurnWasDue) = (false, true);
+            _turns.Start(Instance.NewDueTurn(Outbox.Durable));
+        }
+        else
+        {
+            _lastTurnWasDue = false;
+            _turns.Start(Instance.NewTurn(_mailbox.Dequeue(), request.Callers, Outbox.Durable));
+        }
+    }
+
+    /// <summary>Whether a request that runs no code itself is there to start the user's object. A job is useless if that fails.</summary>
+    private bool NeedsObject(RoomRequest request) => request.Kind switch
+    {
+        RoomRequestKind.Wake => Instance.MustStart,
+        RoomRequestKind.Start or RoomRequestKind.BeginJob => Instance is { IsStarted: false, IsDeleted: false },
+        _ => false,
+    };
+
+    private bool TryAnswerWithoutTurn(RoomRequest request)
+    {
+        if (request.Kind == RoomRequestKind.Watch)
+        {
+            (_watchers ??= new RoomWatchers(Instance.Type, _mailbox.Recent)).Accept(request);
+        }
+        else if (request.Kind is RoomRequestKind.Wake or RoomRequestKind.Start)
+        {
+            if (request.Kind == RoomRequestKind.Wake)
+            {
+                // The write proves that this is the current instance, so the scanner may remove the entry afterwards.
+                Instance.ForgetIndexEntry(TokenOf(request), isBusy: _turns.Current is not null || _due.IsDue);
+                Outbox.RequestWrite();
+            }
+
+            Outbox.Hold(new HeldReply(request, RoomReply.Of(request, RoomStatus.Done) with { IsRecorded = true }));
+        }
+        else if (Instance.Receipts.Find(request) is { } known)
+        {
+            Outbox.Hold(new HeldReply(request, known));
+        }
+        else if (RoomActor.HasExpired(request.Deadline, RoomRuntime.RealNow))
+        {
+            _mailbox.Recent.Refuse(request, RoomStatus.Retry, "The deadline had passed on the clock of the room's worker. If this repeats, check the clocks.");
+        }
+        else if (request.IsFromJob && Job.Decide(Instance.Jobs, request, _runtime.Node.Now, _runtime.Options.MaxJobFailures) is (var jobs, { } decided))
+        {
+            AnswerJob(request, decided, jobs);
+        }
+        else if (request.Kind == RoomRequestKind.Delete)
+        {
+            _turns.AbandonForDeletion();
+            Instance.Delete(isForced: request.Json.Length > 0);
+            WatchNextDue(force: false);
+            _watchers?.MarkStale();
+            Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);
+        }
+        else if (request.Kind == RoomRequestKind.Resolve)
+        {
+            (Instance.Relations, var count) = Instance.Relations.Resolved(Resolution.Of(request));
+            Outbox.Answer(request, new RoomReply(request.Id, RoomStatus.Done, JsonSerializer.SerializeToUtf8Bytes(count)), changesRecord: count > 0);
+        }
+        else if (Instance.AnswerFromRelations(request) is { } reply)
+        {
+            if (reply.Status == RoomStatus.Retry)
+                _mailbox.Recent.Refuse(request, reply);
+            else
+                Outbox.Answer(request, reply, changesRecord: request.Kind == RoomRequestKind.EndOfStream);
+        }
+        else
+        {
+            return false;
+        }
+
+        return true;
+    }
+
+    private void AnswerJob(RoomRequest request, RoomReply reply, ImmutableDictionary<string, Job> jobs)
+    {
+        var before = Instance.Jobs;
+        Instance.Jobs = jobs;
+        if (jobs.Count != before.Count)
+            _watchers?.MarkStale();
+        if (reply.Status == RoomStatus.Retry)
+            _mailbox.Recent.Refuse(request, reply);
+        else
+            Outbox.Answer(request, reply, changesRecord: jobs != before);
+    }
+
+    private void EndTurn(RoomTurn turn, bool isAbandoned)
+    {
+        _turns.End(turn, isAbandoned);
+        if (turn.Kind != TurnKind.View)
+            _watchers?.MarkStale();
+        else if (_mailbox.Closed is null)
+            _watchers!.Hold(isAbandoned ? ViewMethod.Abandoned(turn) : turn.Views!, Outbox.Durable);
+        WatchNextDue(force: turn.Kind is TurnKind.Alarm or TurnKind.Timer);
+    }
+
+    private void WatchNextDue(bool force)
+    {
+        if (_mailbox.Closed is null)
+            _due.Watch(Instance.NextDue, force);
+    }
+
+    private void ConfirmMessages()
+    {
+        if (Instance.ConfirmMessagesAt == CheckTimer.Never || _turns.IsDiscarded || !_parent.MayAct)
+            return;
+        Instance.ConfirmMessages();
+        Outbox.RequestWrite();
+    }
+
+    private bool TryWriteImmediately()
+    {
+        if (!Outbox.TryWriteImmediately(_actor))
+            return false;
+        EndWrite();
+        return true;
+    }
+
+    private void EndWrite()
+    {
+        if (Outbox.Writing is { Outcome: not BatchOutcome.Committed } or { HasLostMessages: true })
+            Discard(Outbox.Writing.Problem ?? "The room cannot save or publish.");
+        Outbox.EndWrite();
+    }
+
+    /// <summary>Closes, and drops the running turn and all changes whose write has not begun.</summary>
+    private void Discard(string problem)
+    {
+        _mailbox.Close(RoomStatus.Retry, problem);
+        _turns.Discard();
+        Outbox.DropOpen(problem);
+    }
+}

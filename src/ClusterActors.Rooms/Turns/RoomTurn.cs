@@ -1,0 +1,424 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Text;
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Types;
+using ClusterActors.Rooms.Watching;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.Rooms.Turns;
+
+/// <summary>What a turn runs.</summary>
+internal enum TurnKind
+{
+    Start,
+    Call,
+    Alarm,
+    Timer,
+    View,
+}
+
+/// <summary>An in-memory timer. Times are in the ticks of <see cref="RoomNode.NowTicks"/>, and a period of 0 means that it fires once.</summary>
+internal readonly record struct RoomTimer(long Due, long Period);
+
+/// <summary>A message for a room's subscribers, or a change of its group that must keep its place among them.</summary>
+/// <param name="Kind">Text or binary.</param>
+/// <param name="Payload">The message.</param>
+/// <param name="Recipient">The connection of the one subscriber that it is for; <see langword="null"/> for all.</param>
+/// <param name="Joins">Whether the recipient joins the group or leaves it; <see langword="null"/> for a message.</param>
+internal readonly record struct Publication(MessageKind Kind, byte[] Payload, string? Recipient = null, bool? Joins = null);
+
+/// <summary>
+/// One run of a room's code. It collects what that code changes. The room's actor applies the changes when the run has
+/// completed, or drops them if it has thrown. The turn is also the message that tells the actor of the completion.
+/// </summary>
+/// <remarks>It runs outside the actor, so that the actor can cancel and abandon code that blocks its thread.</remarks>
+internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, TurnKind kind, string name)
+    : IRoomAlarms, IRoomTimers, IThreadPoolWorkItem, INoSerializationVerificationNeeded, IDeadLetterSuppression
+{
+    private const int MaxNameLength = 64;
+    private const int MaxNames = 100;
+    private const string KeepTimes = "Keep further times in the state, and use one for the earliest.";
+
+    private static readonly AsyncLocal<RoomTurn?> Running = new();
+    private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+    private static readonly long MaxTicks = MaxTime * TimeSpan.TicksPerMillisecond;
+
+    private IActorRef? _actor;
+    private CancellationToken _cancel;
+    private IServiceScope? _scope;
+    private ImmutableStack<NestedCall> _calls = [];
+    private TurnHistory? _history;
+    private List<string>? _removed;
+    private IReadOnlyList<Subscriber>? _subscribers;
+    private volatile bool _isOver;
+    private volatile bool _isAbandoned;
+
+    /// <summary>The turn that the calling code belongs to.</summary>
+    public static RoomTurn? Current => Running.Value;
+
+    public RoomKey Key => key;
+
+    public TurnKind Kind => kind;
+
+    /// <summary>The name of the call, alarm or timer.</summary>
+    public string Name => name;
+
+    /// <summary>The request of a call.</summary>
+    public RoomRequest? Request { get; init; }
+
+    /// <summary>The rooms that wait for this turn.</summary>
+    public RoomKey[] Callers { get; init; } = [];
+
+    /// <summary>When the turn is cancelled, in Unix milliseconds of real time.</summary>
+    public long Deadline { get; init; }
+
+    /// <summary>Completes when the changes of all earlier turns are durable. It is cancelled if they are not.</summary>
+    public Task EarlierSaves { get; init; } = Task.CompletedTask;
+
+    /// <summary>The <see cref="Stopwatch"/> timestamp of the start.</summary>
+    public long Started { get; } = Stopwatch.GetTimestamp();
+
+    public required RoomObject Object { get; init; }
+
+    /// <summary>The record as it is before the turn.</summary>
+    public required RoomRecord Record { get; init; }
+
+    /// <summary>The state of that record for the object that this turn creates, if it has been read already.</summary>
+    public object? LoadedState { get; init; }
+
+    /// <summary>Completes when the room's previous object has been disposed of.</summary>
+    public required Task PreviousEnded { get; init; }
+
+    /// <summary>Why the object of a failed turn could not return to the state of <see cref="Record"/>.</summary>
+    public Exception? RestoreFailure { get; private set; }
+
+    /// <summary>What a save must keep of the stored state; <see langword="null"/> if nothing.</summary>
+    public StateLayout? Layout { get; init; }
+
+    public Room? Room { get; private set; }
+
+    public required ImmutableDictionary<string, Alarm> Alarms { get; set; }
+
+    public required ImmutableDictionary<string, RoomTimer> Timers { get; set; }
+
+    public required ImmutableDictionary<string, Job> Jobs { get; set; }
+
+    public IRoomJobs JobsApi => field ??= new TurnJobs(runtime, this);
+
+    public TurnHistory History => _history ??= new TurnHistory(runtime, this);
+
+    /// <summary>The number of entries that the turn has appended.</summary>
+    public int Appended => _history?.Count ?? 0;
+
+    /// <summary>The views that a turn of that kind computes.</summary>
+    public string[] Topics { get; set; } = [];
+
+    /// <summary>Their values.</summary>
+    public Dictionary<string, TopicValue>? Views { get; private set; }
+
+    public bool Saves { get; set; }
+
+    public bool Deletes { get; set; }
+
+    public List<Publication>? Publications { get; private set; }
+
+    /// <summary>The one-way calls that the turn has sent.</summary>
+    public List<OneWayCall>? Sent { get; private set; }
+
+    public IReadOnlyList<Subscriber> Subscribers => _subscribers ??= type.KnowsSubscribers && Change(Record.Relations) is var relations
+        ? [.. relations.Subscriptions.Where(each => !relations.IsRemoved(each)).Select(each => each.Subscriber)]
+        : throw new InvalidOperationException($"{type.Class.Name} does not know its subscribers. Override OnSubscribedAsync or OnUnsubscribedAsync.");
+
+    /// <summary>The reply of a call's handler; <see langword="null"/> if the turn has run other code.</summary>
+    public RoomReply? Reply { get; private set; }
+
+    /// <summary>The saved state as JSON; <see langword="null"/> if the turn has not saved.</summary>
+    public byte[]? State { get; private set; }
+
+    public Exception? Failure { get; private set; }
+
+    /// <summary>The <see cref="Failure"/>, if it is a refusal that has a recipient.</summary>
+    public RoomException? Refusal =>
+        Request is { Kind: not (RoomRequestKind.Unsubscribe or RoomRequestKind.EndJob) } && Failure is RoomException { Error: RoomError.Refused } refusal
+            ? refusal
+            : null;
+
+    /// <summary>The span of the call, if anything listens.</summary>
+    public Activity? Activity { get; private set; }
+
+    public bool IsOver => _isOver;
+
+    /// <summary>The services of a scope that is created on first use, and ends with the turn.</summary>
+    public IServiceProvider Services => LazyInitializer.EnsureInitialized(ref _scope, runtime.Services.CreateScope).ServiceProvider;
+
+    public DateTimeOffset Now => runtime.Node.Clock.GetUtcNow();
+
+    /// <summary>Names the turn in the log and in errors.</summary>
+    public override string ToString() => $"The {kind.ToString().ToLowerInvariant()} {name}".TrimEnd();
+
+    /// <summary>Begins to run the room's code, and sends the turn to an actor when that has ended.</summary>
+    public void Start(IActorRef actor, CancellationToken cancel)
+    {
+        (_actor, _cancel, Room) = (actor, cancel, Object.Room);
+        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: true);
+    }
+
+    /// <summary>Gives the object up while its code is still running.</summary>
+    public void Abandon()
+    {
+        _isAbandoned = true;
+        _ = Object.EndAsync();
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        TurnFlow.Enter();
+        _ = RunAsync();
+    }
+
+    /// <summary>Remembers a call that the turn may be waiting for. Thread-safe.</summary>
+    public void NoteCall(NestedCall call) => ImmutableInterlocked.Update(
+        ref _calls, static (calls, added) => (!calls.IsEmpty && calls.Peek().Reply.IsCompleted ? calls.Pop() : calls).Push(added), call);
+
+    /// <summary>Lists the turn's calls to a room that have no reply yet. Thread-safe.</summary>
+    public IEnumerable<NestedCall> PendingCallsTo(RoomKey room) => Volatile.Read(ref _calls).Where(call => call.Room == room && !call.Reply.IsCompleted);
+
+    /// <summary>Returns relations with the changes of this turn.</summary>
+    public RoomRelations Change(RoomRelations relations)
+    {
+        relations = relations.After(Request);
+        relations = Sent?.Aggregate(relations, (all, call) => all.WithOutgoing(call)) ?? relations;
+        return _removed?.Aggregate(relations, (all, connection) => all.WithRemoved(connection)) ?? relations;
+    }
+
+    /// <summary>Returns a history with the changes of this turn.</summary>
+    public HistoryLog Change(HistoryLog history) => _history?.Change(history) ?? history;
+
+    /// <summary>Throws if the room's code may not change anything now.</summary>
+    public void CheckMayChange()
+    {
+        if (_isOver)
+            throw new InvalidOperationException("The call in which Alarms, Timers, History or Jobs was read has completed. Do not keep them in a field.");
+        if (kind == TurnKind.View)
+            throw new InvalidOperationException("A view cannot change its room or publish. Do that in a call.");
+    }
+
+    /// <summary>Sets an alarm, a timer or a job by its name.</summary>
+    /// <param name="items">Those that the room has.</param>
+    /// <param name="name">The name.</param>
+    /// <param name="item">The new one.</param>
+    /// <param name="whenFull">Continues "A room can have 100".</param>
+    public ImmutableDictionary<string, T> With<T>(ImmutableDictionary<string, T> items, string name, T item, string whenFull)
+    {
+        CheckMayChange();
+        ArgumentNullException.ThrowIfNull(name);
+        if (name.Length > MaxNameLength || !RoomRef.IsId(name))
+            throw new ArgumentException($"The name {Wording.Quote(name)} must have 1-{MaxNameLength} characters, and no control characters.", nameof(name));
+        return items.Count < MaxNames || items.ContainsKey(name)
+            ? items.SetItem(name, item)
+            : throw new InvalidOperationException($"A room can have {MaxNames} {whenFull}");
+    }
+
+    public void RemoveSubscriber(string connectionId)
+    {
+        CheckMayChange();
+        (_removed ??= []).Add(connectionId);
+        (Publications ??= []).Add(new Publication(default, [], connectionId, Joins: false));
+        _subscribers = null;
+    }
+
+    public void Send(Type room, string id, IRoomCall call)
+    {
+        CheckMayChange();
+        var target = runtime.TypeOf(room);
+        var (callName, json) = new RoomRef(runtime, target, id).Serialize(call);
+        var added = new OneWayCall(target.Name, id, callName, json);
+        if (Record.Relations.WhyFull(Sent ?? [], added) is { } problem)
+            throw new RoomException(RoomError.Overloaded, $"The room {key} {problem}");
+        (Sent ??= []).Add(added);
+    }
+
+    public void PublishValue<T>(T value, string? recipient)
+    {
+        var bytes = value switch
+        {
+            byte[] array => [.. array],
+            ReadOnlyMemory<byte> memory => memory.ToArray(),
+            Memory<byte> memory => memory.ToArray(),
+            _ => null,
+        };
+        Publish(bytes is null ? MessageKind.Text : MessageKind.Binary, bytes ?? runtime.Published.Write(value), recipient);
+    }
+
+    public void Publish(MessageKind messageKind, byte[] payload, string? recipient = null)
+    {
+        CheckMayChange();
+        if (payload.Length > runtime.Node.Audience.MaxBytes)
+            throw new ArgumentException(
+                $"The message has {payload.Length} bytes; the limit is {runtime.Node.Audience.MaxBytes} (connection.maxMessageBytes less the header).");
+        (Publications ??= []).Add(new Publication(messageKind, payload, recipient));
+    }
+
+    void IRoomAlarms.Set(string name, TimeSpan delay) => SetAlarm(name, RoundUp(After(delay)));
+
+    void IRoomAlarms.Set(string name, DateTimeOffset due) => SetAlarm(name, RoundUp(due.UtcTicks - DateTime.UnixEpoch.Ticks));
+
+    bool IRoomAlarms.Cancel(string name)
+    {
+        CheckMayChange();
+        return Alarms != (Alarms = Alarms.Remove(name));
+    }
+
+    DateTimeOffset? IRoomAlarms.Get(string name) => Alarms.TryGetValue(name, out var alarm) ? DateTimeOffset.FromUnixTimeMilliseconds(alarm.Due) : null;
+
+    void IRoomTimers.Start(string name, TimeSpan delay, TimeSpan? period)
+    {
+        if (period < TimeSpan.FromMilliseconds(1))
+            throw new ArgumentOutOfRangeException(nameof(period), period, "The period must be at least 1 ms, or null for one tick.");
+        Timers = With(Timers, name, new RoomTimer(After(delay), Math.Min(period?.Ticks ?? 0, MaxTicks)), $"timers. {KeepTimes}");
+    }
+
+    bool IRoomTimers.Stop(string name)
+    {
+        CheckMayChange();
+        return Timers != (Timers = Timers.Remove(name));
+    }
+
+    /// <summary>Converts ticks since the Unix epoch to milliseconds. It rounds up, so that nothing fires early.</summary>
+    private static long RoundUp(long ticks) => Math.Clamp((ticks + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond, 0, MaxTime);
+
+    private async Task RunAsync()
+    {
+        Running.Value = this;
+        using (Activity = Request is null ? null : RoomMonitor.StartActivity(Request))
+        {
+            try
+            {
+                if (Request is { IsCall: true })
+                    Reply = await type.MethodsByName[name].InvokeAsync(Room!, Request, runtime.Options.MaxCallBytes, _cancel).ConfigureAwait(false);
+                else if (Request is { Kind: RoomRequestKind.EndJob })
+                    await GiveUpJobAsync(Job.Find(Jobs, Request).Key, Encoding.UTF8.GetString(Request.Json)).ConfigureAwait(false);
+                else if (Request is not null)
+                    await ChangeSubscriptionAsync(Subscription.Of(Request), begins: Request.Kind == RoomRequestKind.Subscribe).ConfigureAwait(false);
+                else if (kind == TurnKind.Start)
+                    await StartObjectAsync().ConfigureAwait(false);
+                else if (kind == TurnKind.View)
+                    Views = Topics.ToDictionary(topic => topic, topic => type.View!.Compute(runtime, type, this, topic), StringComparer.Ordinal);
+                else if (kind == TurnKind.Alarm)
+                    await Room!.RunAlarmAsync(name, _cancel).ConfigureAwait(false);
+                else
+                    await Room!.RunTimerAsync(name, _cancel).ConfigureAwait(false);
+                if (Saves && !Deletes)
+                    State = type.State!.Write(Room!.BoxedState, Layout);
+                CheckSizes();
+            }
+            catch (Exception failure)
+            {
+                Failure = failure;
+                if (Refusal is null)
+                    Activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
+                Restore();
+            }
+        }
+
+        _isOver = true;
+        if (_scope is { } scope)
+            await EndScopeAsync(scope).ConfigureAwait(false);
+
+        // A constructor that has blocked returns its object only now.
+        if (_isAbandoned)
+            await Object.EndAsync().ConfigureAwait(false);
+        else
+            _actor!.Tell(this, ActorRefs.NoSender);
+    }
+
+    private async ValueTask EndScopeAsync(IServiceScope scope)
+    {
+        try
+        {
+            await new AsyncServiceScope(scope).DisposeAsync().ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            runtime.Monitor!.Failed(type, key.Id, "dispose", failure);
+        }
+    }
+
+    private async ValueTask StartObjectAsync()
+    {
+        // The room's code must begin in the turn's flow.
+        await PreviousEnded.WaitAsync(_cancel).ConfigureAwait(true);
+        Room = Object.Create();
+        Room.Restore(LoadedState ?? type.State!.Read(Record)?.Value);
+        await Room.RunStartAsync(_cancel).ConfigureAwait(false);
+    }
+
+    private ValueTask GiveUpJobAsync(string job, string error)
+    {
+        Jobs = Jobs.Remove(job);
+        return Room!.RunJobFailedAsync(job, error, _cancel);
+    }
+
+    private ValueTask ChangeSubscriptionAsync(Subscription subscription, bool begins)
+    {
+        if (begins && Record.Relations.Subscriptions.Count >= RoomRelations.MaxSubscriptions)
+            throw new RefusedException(
+                RoomStatus.Overloaded, $"The room has {RoomRelations.MaxSubscriptions} subscribers, which is the limit for a room that knows them.");
+        Publications = [new Publication(default, [], subscription.ConnectionId, begins)];
+        return Room!.RunSubscriptionAsync(subscription.Subscriber, begins, _cancel);
+    }
+
+    // The turn may have changed a mutable state in place, so the object from before the turn will not do.
+    private void Restore()
+    {
+        try
+        {
+            if (kind != TurnKind.Start)
+                Room!.Restore(type.State!.Read(Record)?.Value);
+        }
+        catch (Exception failure)
+        {
+            RestoreFailure = failure;
+        }
+    }
+
+    private long After(TimeSpan delay) => delay == Timeout.InfiniteTimeSpan
+        ? throw new ArgumentOutOfRangeException(nameof(delay), "The delay must not be infinite. Cancel the alarm or stop the timer instead.")
+        : Math.Min(runtime.Node.NowTicks + Math.Clamp(delay.Ticks, 0, MaxTicks), MaxTicks);
+
+    private void SetAlarm(string alarm, long due) => Alarms = With(Alarms, alarm, new Alarm(due), $"alarms. {KeepTimes}");
+
+    private void CheckSizes()
+    {
+        var options = runtime.Options;
+        if (State?.Length > options.MaxStateBytes)
+            throw new RefusedException(RoomStatus.TooLarge, $"The state has {State.Length} bytes; RoomOptions.MaxStateBytes is {options.MaxStateBytes}.");
+        if (Reply is { Shared: null } && Reply.Json.Length > options.MaxCallBytes)
+            throw new RefusedException(RoomStatus.TooLarge, $"The reply has {Reply.Json.Length} bytes; RoomOptions.MaxCallBytes is {options.MaxCallBytes}.");
+        var grows = State is not null || Sent is not null || Appended > 0 || Jobs != Record.Jobs
+            || Request?.Kind is RoomRequestKind.OneWay or RoomRequestKind.Subscribe;
+        if (!grows)
+            return;
+        var bytes = (State ?? Record.State ?? []).Length
+            + (Change(Record.Relations) is { IsInUse: true } relations ? relations.ToJson().Length : 0)
+            + (Jobs.IsEmpty ? 0 : Jobs.Sum(job => job.Value.Bytes))
+            + Record.History.RecentBytes + (_history?.Bytes ?? 0);
+        if (bytes > RoomRelations.MaxBytesWithState)
+            throw new RefusedException(
+                RoomStatus.TooLarge,
+                $"The state, one-way calls, subscribers, jobs and new history have {bytes} bytes together; the limit is {RoomRelations.MaxBytesWithState}.");
+    }
+}

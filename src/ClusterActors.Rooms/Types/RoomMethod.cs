@@ -1,0 +1,62 @@
+using System.Reflection;
+using System.Text.Json;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Requests;
+
+namespace ClusterActors.Rooms.Types;
+
+/// <summary>Serializes one type of call and runs its handler.</summary>
+internal abstract class RoomMethod(string name, JsonCarrier call)
+{
+    private sealed class WithReply<TReply>(string name, RoomHandler handler, RoomJson json) : RoomMethod(name, new JsonCarrier(json, handler.Call, "call"))
+    {
+        private readonly JsonCarrier _reply = new(json, typeof(TReply), "reply");
+        private readonly Func<Room, object, CancellationToken, ValueTask<TReply>> _handle = handler.Compile<ValueTask<TReply>>();
+
+        public override async ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, int maxBytes, CancellationToken cancel)
+        {
+            object? result = await _handle(room, CallOf(request), cancel).ConfigureAwait(false);
+            var shared = request.ReplyTo is PendingCall ? _reply.TryShare(result, maxBytes) : null;
+            return new RoomReply(request.Id, RoomStatus.Done, shared is null ? _reply.Write(result) : []) { Shared = shared };
+        }
+    }
+
+    private sealed class WithoutReply(string name, RoomHandler handler, RoomJson json) : RoomMethod(name, new JsonCarrier(json, handler.Call, "call"))
+    {
+        private readonly Func<Room, object, CancellationToken, ValueTask> _handle = handler.Compile<ValueTask>();
+
+        public override async ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, int maxBytes, CancellationToken cancel)
+        {
+            await _handle(room, CallOf(request), cancel).ConfigureAwait(false);
+            return RoomReply.Of(request, RoomStatus.Done);
+        }
+    }
+
+    public string Name => name;
+
+    public JsonCarrier Call => call;
+
+    public static RoomMethod Create(string name, RoomHandler handler, RoomJson json)
+    {
+        var method = handler.Reply is null ? typeof(WithoutReply) : typeof(WithReply<>).MakeGenericType(handler.Reply);
+        return (RoomMethod)Activator.CreateInstance(
+            method, BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions, null, [name, handler, json], null)!;
+    }
+
+    /// <summary>Runs the handler and returns its reply. One that may exceed <paramref name="maxBytes"/> is always JSON.</summary>
+    public abstract ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, int maxBytes, CancellationToken cancel);
+
+    private object CallOf(RoomRequest request) => request.Shared?.Value ?? Parse(request.Json);
+
+    // An unknown argument that is null has no value to lose, so an optional argument can be deployed in one step.
+    private object Parse(byte[] bytes)
+    {
+        var value = call.Read(bytes, out var unknown) ?? throw new JsonException($"The call {name} is null.");
+        return unknown.FirstOrDefault(member => member.Value is not null).Path is { } path
+            ? throw new RefusedException(
+                RoomStatus.Unknown,
+                $"The call has the argument {path}, which the room's worker does not know. Deploy the new argument to all workers before you set it.")
+            : value;
+    }
+}

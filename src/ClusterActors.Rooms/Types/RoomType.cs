@@ -1,0 +1,105 @@
+using System.Collections.Concurrent;
+using System.Collections.Frozen;
+using Akka.Actor;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Watching;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.Rooms.Types;
+
+/// <summary>What a worker has done with one room type since it started.</summary>
+/// <param name="Type">The room type.</param>
+/// <param name="Live">The rooms that are in memory now.</param>
+/// <param name="Calls">The calls that have run here.</param>
+/// <param name="Failures">The calls, alarms, timers, starts, saves and published messages that have failed here.</param>
+/// <param name="Duration">The total time of the calls, from their start to their reply.</param>
+internal sealed record RoomTypeCounts(string Type, int Live, long Calls, long Failures, TimeSpan Duration);
+
+/// <summary>A room in this worker's memory. Its actor writes the fields, and any thread reads them.</summary>
+internal sealed class LiveRoom(IActorRef actor)
+{
+    private long _lastUsed = Environment.TickCount64;
+    private long _nextDue = long.MaxValue;
+
+    public IActorRef Actor => actor;
+
+    /// <summary>The time since the last call or alarm.</summary>
+    public TimeSpan IdleFor => TimeSpan.FromMilliseconds(Environment.TickCount64 - Volatile.Read(ref _lastUsed));
+
+    /// <summary>When the next alarm or timer is due, as in <see cref="RoomInstance.NextDue"/>.</summary>
+    public long NextDue
+    {
+        get => Volatile.Read(ref _nextDue);
+        set => Volatile.Write(ref _nextDue, value);
+    }
+
+    public void NoteUse() => Volatile.Write(ref _lastUsed, Environment.TickCount64);
+}
+
+/// <summary>A room type on one worker: how to create and call its rooms, which of them are live, and their counters. Thread-safe.</summary>
+internal sealed class RoomType
+{
+    private readonly ObjectFactory? _factory;
+    private long _calls;
+    private long _failures;
+    private long _ticks;
+
+    public RoomType(RoomClass room, RoomJson json)
+    {
+        Name = room.Name;
+        Class = room.Type;
+        NeedsServices = room.Type.GetConstructors().Any(constructor => constructor.GetParameters().Length > 0);
+        KnowsSubscribers = Room.KnowsSubscribers(room.Type);
+        IsStartedBySubscribers = Room.HasTimers(room.Type);
+        MethodsByName = room.Calls.ToFrozenDictionary(call => call.Key, call => RoomMethod.Create(call.Key, call.Value, json), StringComparer.Ordinal);
+        MethodsByCall = MethodsByName.Values.ToFrozenDictionary(method => method.Call.Contract.Type);
+        _factory = ActivatorUtilities.CreateFactory(room.Type, []);
+        State = new StateFormat(room, json);
+        View = room.View is null ? null : new ViewMethod(room.View);
+    }
+
+    /// <summary>Stands for a type whose code this worker does not have. Its rooms can only be deleted.</summary>
+    public RoomType(string name) => Name = name;
+
+    public string Name { get; }
+
+    public Type Class { get; } = typeof(Room);
+
+    /// <summary>Reads and writes the states; <see langword="null"/> if the type is not registered.</summary>
+    public StateFormat? State { get; }
+
+    /// <summary>Computes the views; <see langword="null"/> if its rooms have none.</summary>
+    public ViewMethod? View { get; }
+
+    /// <summary>Whether the constructor has parameters, so that an object needs a scope.</summary>
+    public bool NeedsServices { get; }
+
+    /// <summary>Whether its rooms are told of their subscribers, and save them.</summary>
+    public bool KnowsSubscribers { get; }
+
+    /// <summary>Whether its rooms have timers, and so must run while they have subscribers. See <see cref="SubscribedRooms"/>.</summary>
+    public bool IsStartedBySubscribers { get; }
+
+    public FrozenDictionary<string, RoomMethod> MethodsByName { get; } = FrozenDictionary<string, RoomMethod>.Empty;
+
+    public FrozenDictionary<Type, RoomMethod> MethodsByCall { get; } = FrozenDictionary<Type, RoomMethod>.Empty;
+
+    /// <summary>The live rooms by id.</summary>
+    public ConcurrentDictionary<string, LiveRoom> Live { get; } = new(StringComparer.Ordinal);
+
+    public RoomTypeCounts Counts =>
+        new(Name, Live.Count, Volatile.Read(ref _calls), Volatile.Read(ref _failures), TimeSpan.FromTicks(Volatile.Read(ref _ticks)));
+
+    public Room Create(IServiceProvider services) => (Room)_factory!(services, null);
+
+    public void CountCall(TimeSpan duration)
+    {
+        Interlocked.Increment(ref _calls);
+        Interlocked.Add(ref _ticks, duration.Ticks);
+    }
+
+    public void CountFailure() => Interlocked.Increment(ref _failures);
+}
