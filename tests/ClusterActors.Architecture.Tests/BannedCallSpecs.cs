@@ -18,7 +18,7 @@ public class BannedCallSpecs
     ];
 
     [Fact]
-    public void The_product_neither_locks_nor_blocks_nor_reads_the_time_of_day()
+    public void The_product_makes_no_banned_call()
     {
         Assert.NotEmpty(Assemblies.Product.SelectMany(type => type.Bodies()));
         Assert.Empty(BannedCallRule.Violations(Assemblies.Product, Allowances));
@@ -33,12 +33,11 @@ public class BannedCallSpecs
     }
 
     [Theory]
-    [InlineData("LockOnObject", "System.Threading.Monitor::Enter")]
-    [InlineData("LockOnLock", "System.Threading.Lock::EnterScope")]
-    [InlineData("Run", "System.Threading.Tasks.Task::Run")]
+    [InlineData("WaitOnMonitor", "System.Threading.Monitor::Wait")]
+    [InlineData("ReadLock", "System.Threading.ReaderWriterLockSlim::EnterReadLock")]
     [InlineData("StartNew", "System.Threading.Tasks.TaskFactory::StartNew")]
     [InlineData("Sleep", "System.Threading.Thread::Sleep")]
-    [InlineData("<SleepInLambda>b__8_0", "System.Threading.Thread::Sleep")]
+    [InlineData("<SleepInLambda>b__4_0", "System.Threading.Thread::Sleep")]
     [InlineData("MoveNext", "System.Threading.Thread::Sleep")] // in an async method
     [InlineData("Now", "System.DateTime::get_Now")]
     [InlineData("UtcNow", "System.DateTime::get_UtcNow")]
@@ -52,8 +51,21 @@ public class BannedCallSpecs
             $"{SampleName} calls {call} (in {method})",
             BannedCallRule.Violations([Assemblies.Sample("CallerOfBannedThings")], []));
 
+    [Theory]
+    [InlineData("LockingActor", "LockOnObject", "System.Threading.Monitor::Enter")]
+    [InlineData("LockingActor", "LockOnLock", "System.Threading.Lock::EnterScope")]
+    [InlineData("LockingActor", "Run", "System.Threading.Tasks.Task::Run")]
+    [InlineData("LockingActor", "MoveNext", "System.Threading.Tasks.Task::Run")] // in an async method
+    [InlineData("LockingRoundEnd", "RoundEnded", "System.Threading.Lock::EnterScope")]
+    public void The_rule_reports_a_lock_or_Task_Run_in_an_actor_or_an_event_loop(string type, string method, string call)
+    {
+        var sample = Assemblies.Sample(type);
+
+        Assert.Contains($"{sample.FullName} calls {call} (in {method})", BannedCallRule.Violations([sample], []));
+    }
+
     [Fact]
-    public void The_rule_accepts_a_type_without_banned_calls() =>
+    public void The_rule_accepts_await_and_in_other_classes_a_lock_and_Task_Run() =>
         Assert.Empty(BannedCallRule.Violations([Assemblies.Sample("CallerOfNothingBanned")], []));
 
     [Fact]

@@ -3,25 +3,28 @@ using Mono.Cecil;
 namespace ClusterActors.Architecture.Tests.Rules;
 
 /// <summary>
-/// No locks, no thread taken from the pool or put to sleep, no waiting on a task, no time of day: state belongs to actors,
-/// time comes from a <see cref="TimeProvider"/>, and asynchronous results come as messages (style, points 10 and 12).
+/// No blocking, no time of day, and no <c>lock</c> or <c>Task.Run</c> in an actor or an event loop. The section "Banned calls" of
+/// CONTRIBUTING.md gives the reasons.
 /// </summary>
 internal static class BannedCallRule
 {
-    private static readonly HashSet<string> LockTypes =
+    private const string TaskRun = "System.Threading.Tasks.Task::Run";
+
+    // What the compiler makes of a lock statement.
+    private static readonly HashSet<string> LockTypes = ["System.Threading.Monitor", "System.Threading.Lock"];
+
+    private static readonly HashSet<string> BannedTypes =
     [
-        "System.Threading.Monitor",
-        "System.Threading.Lock",
         "System.Threading.SpinLock",
         "System.Threading.Mutex",
         "System.Threading.ReaderWriterLockSlim",
     ];
 
-    private static readonly HashSet<string> Calls =
+    private static readonly HashSet<string> BannedCalls =
     [
-        "System.Threading.Tasks.Task::Run",
         "System.Threading.Tasks.TaskFactory::StartNew",
         "System.Threading.Thread::Sleep",
+        "System.Threading.Monitor::Wait",
         "System.DateTime::get_Now",
         "System.DateTime::get_UtcNow",
         "System.DateTimeOffset::get_Now",
@@ -54,8 +57,18 @@ internal static class BannedCallRule
         where called is not null
         let type = called.DeclaringType.GetElementType().FullName
         let call = $"{type}::{called.Name}"
-        where LockTypes.Contains(type) || Calls.Contains(call) || BlocksOnAwaiter(type, called, method)
+        where BannedTypes.Contains(type)
+            || BannedCalls.Contains(call)
+            || BlocksOnAwaiter(type, called, method)
+            || ((LockTypes.Contains(type) || call == TaskRun) && IsInActorOrEventLoop(method.DeclaringType))
         select call;
+
+    /// <summary>A nested type counts as part of its outer type, because the compiler nests lambdas and async methods.</summary>
+    private static bool IsInActorOrEventLoop(TypeDefinition type) =>
+        type.IsActor()
+        || type.Module.Assembly.Name.Name == "ClusterActors.Transport"
+        || type.Interfaces.Any(each => each.InterfaceType.Name == "IRoundEnd")
+        || (type.IsNested && IsInActorOrEventLoop(type.DeclaringType));
 
     /// <summary>
     /// <c>GetAwaiter().GetResult()</c> waits, unless the compiler wrote it: after an await, or around an asynchronous Main.

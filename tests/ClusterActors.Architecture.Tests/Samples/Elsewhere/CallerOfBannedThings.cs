@@ -3,26 +3,11 @@ using Akka.Actor;
 namespace ClusterActors.Architecture.Tests.Samples.Elsewhere;
 
 /// <summary>One method per banned call, named after it. Never run.</summary>
-internal sealed class CallerOfBannedThings
+internal static class CallerOfBannedThings
 {
-    private readonly object _monitor = new();
-    private readonly Lock _lock = new();
+    public static bool WaitOnMonitor(object monitor) => Monitor.Wait(monitor);
 
-    private int _count;
-
-    public void LockOnObject()
-    {
-        lock (_monitor)
-            _count++;
-    }
-
-    public void LockOnLock()
-    {
-        lock (_lock)
-            _count++;
-    }
-
-    public static Task Run() => Task.Run(() => { });
+    public static void ReadLock(ReaderWriterLockSlim gate) => gate.EnterReadLock();
 
     public static Task StartNew() =>
         Task.Factory.StartNew(() => { }, CancellationToken.None, TaskCreationOptions.None, TaskScheduler.Default);

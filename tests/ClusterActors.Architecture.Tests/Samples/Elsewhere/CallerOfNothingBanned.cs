@@ -11,6 +11,14 @@ internal static class CallerOfNothingBanned
         return await task.ConfigureAwait(false);
     }
 
+    public static void Add(Lock gate, List<int> numbers)
+    {
+        lock (gate)
+            numbers.Add(1);
+    }
+
+    public static Task Run() => Task.Run(() => { });
+
     public static long Time(TimeProvider time) => time.GetTimestamp();
 
     public static Task Pipe(Task<string> task, IActorRef self) => task.PipeTo(self);
