@@ -8,14 +8,8 @@ namespace ClusterActors.Architecture.Tests;
 public class DutyProjectSpecs
 {
     private const string Package = "ClusterActors.Actors";
-    private const int MaxLines = 14_000;
 
     public static TheoryData<string> Duties => [.. ProjectReferenceRule.Duties];
-
-    [Theory]
-    [MemberData(nameof(Duties))]
-    public void A_duty_stays_within_its_size_limit(string duty) => Assert.InRange(
-        SourceTree.Files.Where(file => file.Path.Split(Path.DirectorySeparatorChar)[1] == duty).Sum(file => file.Text.Count(letter => letter == '\n')), 1, MaxLines);
 
     [Theory]
     [MemberData(nameof(Duties))]

@@ -45,9 +45,6 @@ internal sealed class ManualPage(string path, string text)
 
     public string Path => path;
 
-    /// <summary>The number of its words as <c>wc -w</c> counts them, including code and markup.</summary>
-    public int Words => text.Split(default(char[]), StringSplitOptions.RemoveEmptyEntries).Length;
-
     /// <summary>The targets of its links and images.</summary>
     public IEnumerable<string> Links => _document.Descendants<LinkInline>().Select(link => link.Url ?? "");
 
