@@ -47,7 +47,8 @@ public sealed class TestRoom : IAsyncDisposable
 
     private TestRoom(ServiceProvider services, FakeTimeProvider clock, Type room, string id)
     {
-        (_services, _clock) = (services, clock);
+        _services = services;
+        _clock = clock;
         _runtime = services.GetRequiredService<RoomRuntime>();
         _room = new RoomRef(_runtime, _runtime.TypeOf(room), id);
         _key = new RoomKey(_runtime.TypeOf(room).Name, id);
@@ -113,7 +114,7 @@ public sealed class TestRoom : IAsyncDisposable
     {
         var subscriber = new Subscriber(FormattableString.Invariant($"test~{Interlocked.Increment(ref _subscribers)}"), user);
         await (_room.KnowsSubscribers
-            ? NotifyAsync(RoomRequestKind.Subscribe, subscriber)
+            ? NotifyAsync(new SubscribeRequest(SubscriptionOf(subscriber)))
             : _recorder.AddAsync(_key, subscriber.ConnectionId)).ConfigureAwait(false);
         await StartForSubscribersAsync().ConfigureAwait(false);
         return subscriber;
@@ -125,7 +126,7 @@ public sealed class TestRoom : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(subscriber);
         _recorder.Remove(_key, subscriber.ConnectionId);
-        return _room.KnowsSubscribers ? NotifyAsync(RoomRequestKind.Unsubscribe, subscriber) : Task.CompletedTask;
+        return _room.KnowsSubscribers ? NotifyAsync(new UnsubscribeRequest(SubscriptionOf(subscriber))) : Task.CompletedTask;
     }
 
     /// <summary>Returns the messages that a subscriber has received, in order. A binary message is in Base64.</summary>
@@ -255,8 +256,9 @@ public sealed class TestRoom : IAsyncDisposable
     private Task StartForSubscribersAsync() =>
         _recorder.HasSubscribers && _runtime.FindType(_key.Type)!.IsStartedBySubscribers ? SubscribedRooms.StartAsync(_runtime, _key) : Task.CompletedTask;
 
-    private Task NotifyAsync(RoomRequestKind kind, Subscriber subscriber) =>
-        DeliverAfterAsync(_runtime.SendAsync(_key, kind, new Subscription(subscriber.ConnectionId, subscriber.User, Ticket: 0).ToJson()));
+    private static Subscription SubscriptionOf(Subscriber subscriber) => new(subscriber.ConnectionId, subscriber.User, Ticket: 0);
+
+    private Task NotifyAsync(RequestBody body) => DeliverAfterAsync(_runtime.SendAsync(_key, body));
 
     /// <summary>Waits for a request, and then until each one-way call is delivered or has failed, and the history is stored.</summary>
     private async Task DeliverAfterAsync(Task request)

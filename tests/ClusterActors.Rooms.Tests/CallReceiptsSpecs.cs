@@ -92,7 +92,7 @@ public class CallReceiptsSpecs
     }
 
     private static RoomRequest Request(int slot, long sequence, long sentAt, bool isResend = false) =>
-        new(RoomHarness.Key, RoomRequestKind.Call, "call", new RoomCallId(9, slot, sequence), [], sentAt, sentAt + 1000) { IsResend = isResend };
+        new(RoomHarness.Key, new CallRequest(new("call", [])), new RoomCallId(9, slot, sequence), sentAt, sentAt + 1000) { IsResend = isResend };
 
     private void Record(RoomRequest request, int bytes = 1) =>
         _receipts.Record(request, new RoomReply(request.Id, RoomStatus.Done, Encoding.UTF8.GetBytes(new string('1', bytes))));

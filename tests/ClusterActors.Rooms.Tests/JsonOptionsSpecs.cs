@@ -96,7 +96,8 @@ public class JsonOptionsSpecs
         await using var room = TestRoom.Start<PlayerRoom>(services: services => services.Configure<RoomOptions>(options => options.Json = SnakeCase()));
         var runtime = (RoomRuntime)room.Rooms;
         var now = RoomRuntime.RealNow;
-        var call = new OutgoingCall(new RoomKey("player", "test"), RoomRequestKind.Call, nameof(Score), """{"extraPoints":7}"""u8.ToArray(), now, now + 60_000);
+        var score = new SerializedCall(nameof(Score), """{"extraPoints":7}"""u8.ToArray());
+        var call = new OutgoingCall(new RoomKey("player", "test"), new CallRequest(score), now, now + 60_000);
         await using var older = new RoomHarness();
 
         var reply = await runtime.Caller.Start<JsonElement>(call, default);

@@ -155,7 +155,9 @@ public sealed class OneWaySpecs : IAsyncLifetime
     {
         var attempts = 0;
         await using var rooms = new RoomHarness(script: _script, route: router => new Relay(request =>
-            router.Send(request.Kind == RoomRequestKind.OneWay && Interlocked.Increment(ref attempts) == 1 ? request with { OneWay = default } : request)));
+            router.Send(request.Body is OneWayRequest && Interlocked.Increment(ref attempts) == 1
+                ? request with { Body = RequestBody.Decode(request.Body.Wire with { Numbers = default }) }
+                : request)));
 
         await rooms.RunAsync(room => room.Send("b", Append("once")));
 
@@ -167,15 +169,15 @@ public sealed class OneWaySpecs : IAsyncLifetime
     [Fact]
     public void A_late_attempt_is_recognized_while_its_stream_is_known_and_refused_afterwards()
     {
-        var call = new RoomRequest(RoomHarness.Key, RoomRequestKind.OneWay, "call", default, [], SentAt: 1000, Deadline: 31_000) { OneWay = (7, 1) };
-        var ended = RoomRelations.None.After(call).After(call with { Kind = RoomRequestKind.EndOfStream, SentAt = 2000 });
+        var call = new CallPosition(Stream: 7, Sequence: 1);
+        var ended = RoomRelations.None.WithReceived(call).WithEnded(call.Stream, time: 2000);
 
         var forgotten = ended.Trimmed(now: 20_000);
 
-        Assert.True(ended.Trimmed(now: 3000).HasReceived(call));
+        Assert.True(ended.Trimmed(now: 3000).HasReceived(call, sentAt: 1000));
         Assert.Empty(forgotten.Incoming);
-        Assert.Null(forgotten.HasReceived(call));
-        Assert.False(forgotten.HasReceived(call with { SentAt = 2001, OneWay = (8, 1) }));
+        Assert.Null(forgotten.HasReceived(call, sentAt: 1000));
+        Assert.False(forgotten.HasReceived(call with { Stream = 8 }, sentAt: 2001));
     }
 
     [Fact]

@@ -289,8 +289,8 @@ public class RoomCallSpecs
     {
         await using var rooms = new RoomHarness();
         await using var newerType = new RoomHarness(route: _ => new Relay(request => rooms.Router.Send(request with { Room = new RoomKey("newer", "a") })));
-        await using var newerCall = new RoomHarness(route: _ => new Relay(request => rooms.Router.Send(request with { Call = "System.Diagnostics.Process" })));
-        await using var badJson = new RoomHarness(route: _ => new Relay(request => rooms.Router.Send(request with { Json = "null"u8.ToArray() })));
+        await using var newerCall = new RoomHarness(route: _ => Relay.Changing(rooms.Router, wire => wire with { Call = "System.Diagnostics.Process" }));
+        await using var badJson = new RoomHarness(route: _ => Relay.Changing(rooms.Router, wire => wire with { Payload = "null"u8.ToArray() }));
 
         Assert.Contains("AddRoom<UnregisteredRoom>()", Assert.Throws<RoomException>(() => rooms.Runtime.Get<UnregisteredRoom>("a")).Message, StringComparison.Ordinal);
         await RefusedAsync(RoomError.Unknown, "does not handle Unhandled", rooms.Room.CallAsync(new Unhandled()));

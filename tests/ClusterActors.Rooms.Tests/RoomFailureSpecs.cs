@@ -333,8 +333,8 @@ public class RoomFailureSpecs
     }
 
     private static RoomRequest Request(long sequence, Run call, Action<RoomReply> reply, long timeLeft = 120_000) => new(
-        RoomHarness.Key, RoomRequestKind.Call, nameof(Run), new RoomCallId(1, 0, sequence),
-        System.Text.Json.JsonSerializer.SerializeToUtf8Bytes(call), RoomRuntime.RealNow, RoomRuntime.RealNow + timeLeft)
+        RoomHarness.Key, new CallRequest(new(nameof(Run), System.Text.Json.JsonSerializer.SerializeToUtf8Bytes(call))),
+        new RoomCallId(1, 0, sequence), RoomRuntime.RealNow, RoomRuntime.RealNow + timeLeft)
     {
         ReplyTo = new Relay(reply: reply),
     };

@@ -190,6 +190,10 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
 /// <summary>A router or a reply target that is a function.</summary>
 internal sealed class Relay(Action<RoomRequest>? send = null, Action<RoomReply>? reply = null) : IRoomRouter, IRoomReplyTarget
 {
+    /// <summary>Creates a relay that changes each request on the wire, as a worker of another version would.</summary>
+    public static Relay Changing(IRoomRouter router, Func<WireBody, WireBody> change) =>
+        new(request => router.Send(request with { Body = RequestBody.Decode(change(request.Body.Wire)) }));
+
     public void Send(RoomRequest request) => send!(request);
 
     public void OnReply(RoomReply message) => reply!(message);

@@ -107,7 +107,7 @@ public sealed class SetAsideSpecs : IAsyncLifetime
     {
         await using var rooms = new RoomHarness(script: _script, options: options => options.MaxSendAttempts = 1, route: router => new Relay(request =>
         {
-            if (request.Kind == RoomRequestKind.OneWay)
+            if (request.Body is OneWayRequest)
                 request.ReplyTo!.OnReply(RoomReply.Of(request, RoomStatus.Refused, "This node is stopping."));
             else
                 router.Send(request);

@@ -132,7 +132,8 @@ public class TwoReleasesSpecs
     public async Task A_call_with_an_unknown_argument_runs_only_if_that_is_null(string value, bool runs)
     {
         await using var rooms = new RoomHarness();
-        await using var newer = new RoomHarness(route: _ => new Relay(request => rooms.Router.Send(request with { Json = Encoding.UTF8.GetBytes($$"""{"currency":{{value}}}""") })));
+        var json = Encoding.UTF8.GetBytes($$"""{"currency":{{value}}}""");
+        await using var newer = new RoomHarness(route: _ => Relay.Changing(rooms.Router, wire => wire with { Payload = json }));
 
         var failure = (RoomException?)await Record.ExceptionAsync(() => newer.Room.CallAsync(new Increment()));
 

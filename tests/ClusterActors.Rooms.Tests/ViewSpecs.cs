@@ -203,7 +203,7 @@ public class ViewSpecs
         await using var rooms = new RoomHarness(route: _ => new Relay(request =>
         {
             // The first poll never arrives, however often it is sent.
-            var poll = WatchPoll.Of(request);
+            var poll = request.Body.Wire.ReadJson<WatchPoll>();
             Interlocked.CompareExchange(ref firstFeed, poll.Feed, 0);
             if (poll.Sequence > 1 || poll.Feed != firstFeed)
                 host.Router.Send(request);

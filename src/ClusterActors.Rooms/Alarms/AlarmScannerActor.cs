@@ -101,7 +101,11 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
             return;
         _isFullPass = Environment.TickCount64 >= _nextFullPass;
         if (_isFullPass)
-            (_nextFullPass, _fullPasses) = (Environment.TickCount64 + FullPassInterval, _fullPasses + 1);
+        {
+            _nextFullPass = Environment.TickCount64 + FullPassInterval;
+            _fullPasses = _fullPasses + 1;
+        }
+
         _position = (_isFullPass ? 0 : Math.Max(Math.Min(_until, now) - Overlap, 0), 0);
         _until = now - HeadStart;
     }
@@ -112,7 +116,8 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
         if (listed.Failure is { } failure)
         {
             runtime.Monitor!.IndexFailed("read the alarm index", failure);
-            (_position, _nextFullPass) = (null, 0);
+            _position = null;
+            _nextFullPass = 0;
             return;
         }
 

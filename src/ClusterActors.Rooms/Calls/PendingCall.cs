@@ -1,21 +1,16 @@
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Calls;
 
 /// <summary>A call before it has an id. The members are those of <see cref="RoomRequest"/>.</summary>
-internal readonly record struct OutgoingCall(RoomKey Room, RoomRequestKind Kind, string Call, byte[] Json, long SentAt, long Deadline)
+internal readonly record struct OutgoingCall(RoomKey Room, RequestBody Body, long SentAt, long Deadline)
 {
-    public SharedValue? Shared { get; init; }
-
     public RoomKey[] Callers { get; init; } = [];
 
     public string? TraceParent { get; init; }
-
-    public (long Stream, long Sequence) OneWay { get; init; }
 }
 
 /// <summary>The reply type of a call without a result.</summary>
@@ -42,10 +37,9 @@ internal abstract class PendingCall : IRoomReplyTarget
     // The sender of a one-way call waits beyond the deadline, to learn that the target has cancelled the call and is not just unreachable.
     private const long OneWayLinger = RoomActor.GracePeriod + RoomActor.ClockTolerance;
 
-    private readonly string _name;
+    private readonly RequestBody _body;
     private readonly long _started = Environment.TickCount64;
     private readonly long _timeout;
-    private readonly RoomRequestKind _kind;
     private volatile RoomRequest? _request;
     private volatile string? _lastProblem;
     private volatile bool _isHeld;
@@ -60,9 +54,8 @@ internal abstract class PendingCall : IRoomReplyTarget
         Runtime = runtime;
         Room = call.Room;
         Hash = call.Room.GetHashCode();
-        _name = call.Call.Length > 0 ? call.Call : call.Kind.ToString();
+        _body = call.Body;
         _timeout = call.Deadline - call.SentAt;
-        _kind = call.Kind;
     }
 
     public RoomKey Room { get; }
@@ -81,12 +74,10 @@ internal abstract class PendingCall : IRoomReplyTarget
 
     public void Begin(RoomCallId id, in OutgoingCall call, CancellationToken cancellation)
     {
-        _request = new RoomRequest(call.Room, call.Kind, call.Call, id, call.Json, call.SentAt, call.Deadline)
+        _request = new RoomRequest(call.Room, call.Body, id, call.SentAt, call.Deadline)
         {
-            Shared = call.Shared,
             Callers = call.Callers,
             TraceParent = call.TraceParent,
-            OneWay = call.OneWay,
             ReplyTo = this,
         };
         _cancellation = cancellation.UnsafeRegister(static (pending, token) => ((PendingCall)pending!).Cancel(token), this);
@@ -98,7 +89,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     public void OnTick(long now)
     {
         var late = now - _started - _timeout;
-        if (late >= (_kind == RoomRequestKind.OneWay ? OneWayLinger : 0))
+        if (late >= (_body is OneWayRequest ? OneWayLinger : 0))
             Fail(
                 RoomError.Timeout,
                 FormattableString.Invariant($"There was no result within {Math.Max(_timeout, 0) / 1000.0:0.###} s. {_lastProblem}").TrimEnd());
@@ -187,7 +178,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     {
         if (reply.Status != RoomStatus.Interrupted)
             Count(-1);
-        _isHeld = reply.Status == RoomStatus.InProgress && _kind == RoomRequestKind.Watch;
+        _isHeld = reply.Status == RoomStatus.InProgress && _body is WatchRequest;
         if (_isHeld)
             Volatile.Write(ref _nextAttempt, Environment.TickCount64 + HeldPollMilliseconds);
         if (reply.Status == RoomStatus.InProgress)
@@ -256,10 +247,10 @@ internal abstract class PendingCall : IRoomReplyTarget
     private void Throw(RoomError error, string problem, bool mayHaveHappened, string? exceptionType)
     {
         // No caller waits for a start, and version 0.8 refuses it.
-        if (_kind != RoomRequestKind.Start)
+        if (_body is not StartRequest)
             Runtime.Monitor?.CallFailed(Room.Type, error);
         var outcome = mayHaveHappened ? "It may have taken effect." : "It has saved nothing.";
-        SetException(new RoomException(error, $"The call {_name} to {Room} failed. {problem}{(problem.EndsWith('.') ? "" : ".")} {outcome}")
+        SetException(new RoomException(error, $"The call {_body.Name} to {Room} failed. {problem}{(problem.EndsWith('.') ? "" : ".")} {outcome}")
         {
             MayHaveHappened = mayHaveHappened,
             ExceptionType = exceptionType,

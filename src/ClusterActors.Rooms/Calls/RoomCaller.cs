@@ -104,7 +104,8 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     /// <returns>Why there is no slot, or <see langword="null"/>.</returns>
     private string? TakeSlot(PendingCall call)
     {
-        var (mailboxSize, toSameRoom) = (_runtime.Options.MailboxSize, 0);
+        var mailboxSize = _runtime.Options.MailboxSize;
+        var toSameRoom = 0;
         for (var probe = 0; probe < MaxProbes; probe++)
         {
             call.Slot = (call.Hash + probe) & (Slots - 1);
@@ -122,7 +123,9 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     private void Sweep()
     {
         Interlocked.Exchange(ref _isSweepDue, 0);
-        var (now, found, isUrgent) = (Environment.TickCount64, false, false);
+        var now = Environment.TickCount64;
+        var found = false;
+        var isUrgent = false;
         foreach (var call in _slots)
         {
             if (call is null)

@@ -8,6 +8,7 @@ using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Subscribers;
@@ -33,7 +34,9 @@ internal sealed class RoomRef : IRoomRef
         ArgumentNullException.ThrowIfNull(id);
         if (!IsId(id))
             throw new ArgumentException($"The room id {Wording.Quote(id)} must have 1-{MaxIdBytes} bytes of UTF-8 without control characters.", nameof(id));
-        (_runtime, _type, Id) = (runtime, type, id);
+        _runtime = runtime;
+        _type = type;
+        Id = id;
     }
 
     public string Id { get; }
@@ -43,8 +46,8 @@ internal sealed class RoomRef : IRoomRef
     /// <inheritdoc cref="RoomType.KnowsSubscribers"/>
     public bool KnowsSubscribers => _type.KnowsSubscribers;
 
-    /// <summary>The attempt of the job that has this reference; the default for any other caller.</summary>
-    public (long Run, long Number) Attempt { get; init; }
+    /// <summary>The attempt of the job that has this reference; <see langword="null"/> for any other caller.</summary>
+    public JobAttempt? Attempt { get; init; }
 
     private RoomKey Key => new(_type.Name, Id);
 
@@ -68,7 +71,7 @@ internal sealed class RoomRef : IRoomRef
 
     public Task CallAsync(IRoomCall call, CancellationToken cancellation = default) => Call<NoReply>(call, cancellation);
 
-    public Task DeleteAsync(CancellationToken cancellation = default) => Send<NoReply>(RoomRequestKind.Delete, "", [], shared: null, cancellation);
+    public Task DeleteAsync(CancellationToken cancellation = default) => Send<NoReply>(new DeleteRequest(Attempt), cancellation);
 
     public Task SubscribeAsync(IClient client) => SubscribeAsync(client, client?.Admission.User);
 
@@ -173,9 +176,10 @@ internal sealed class RoomRef : IRoomRef
         try
         {
             var method = MethodOf(call);
-            var shared = method.Call.TryShare(call, _runtime.Options.MaxCallBytes);
-            var kind = Attempt == default ? RoomRequestKind.Call : RoomRequestKind.JobCall;
-            return Send<TReply>(kind, method.Name, shared is null ? Serialize(method, call) : [], shared, cancellation);
+            var serialized = method.Call.TryShare(call, _runtime.Options.MaxCallBytes) is { } shared
+                ? new SerializedCall(method.Name, shared)
+                : new SerializedCall(method.Name, Serialize(method, call));
+            return Send<TReply>(Attempt is { } attempt ? new JobCallRequest(serialized, attempt) : new CallRequest(serialized), cancellation);
         }
         catch (RoomException failure)
         {
@@ -183,15 +187,10 @@ internal sealed class RoomRef : IRoomRef
         }
     }
 
-    private Task<TReply> Send<TReply>(RoomRequestKind kind, string name, byte[] json, SharedValue? shared, CancellationToken cancellation)
+    private Task<TReply> Send<TReply>(RequestBody body, CancellationToken cancellation)
     {
         var now = RoomRuntime.RealNow;
-        var call = new OutgoingCall(Key, kind, name, json, now, _runtime.DeadlineAfter(now))
-        {
-            Shared = shared,
-            TraceParent = Activity.Current?.Id,
-            OneWay = Attempt,
-        };
+        var call = new OutgoingCall(Key, body, now, _runtime.DeadlineAfter(now)) { TraceParent = Activity.Current?.Id };
         if (RoomTurn.Current is not { IsOver: false } turn)
             return _runtime.Caller.Start<TReply>(call, cancellation);
 

@@ -22,7 +22,8 @@ internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instanc
     /// <summary>Starts a step if there is work.</summary>
     public void Continue()
     {
-        var (log, committed) = (instance.History, instance.Committed.History);
+        var log = instance.History;
+        var committed = instance.Committed.History;
         if (IsRunning || !log.IsInUse)
             return;
         var durable = log.Id == committed.Id ? committed.Last : 0;
@@ -75,15 +76,18 @@ internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instanc
     /// <summary>Reads the oldest entries until one is young enough, and returns the change that trims those before it.</summary>
     private async Task<Func<HistoryLog, HistoryLog>> FindExpiredAsync(HistoryLog log, long durable)
     {
-        var (reader, expiredUpTo) = (new HistoryReader(runtime, instance.Type, instance.Key), runtime.Node.Now - log.KeepAge);
-        var (first, last) = (log.First, Math.Min(durable, log.First + (MaxBlocks * HistoryLog.BlockSize)));
+        var reader = new HistoryReader(runtime, instance.Type, instance.Key);
+        var expiredUpTo = runtime.Node.Now - log.KeepAge;
+        var first = log.First;
+        var last = Math.Min(durable, log.First + (MaxBlocks * HistoryLog.BlockSize));
         HistoryItem? kept = null;
         while (kept is null && first <= last)
         {
             // An entry that the store has lost must not stop the trimming.
             var items = await reader.ReadFromAsync(log, first).ConfigureAwait(false);
             var expired = items.TakeWhile(item => item.Time <= expiredUpTo).Count();
-            (kept, first) = (items.ElementAtOrDefault(expired), Math.Min(first + (items.Count == 0 ? 1 : expired), durable + 1));
+            kept = items.ElementAtOrDefault(expired);
+            first = Math.Min(first + (items.Count == 0 ? 1 : expired), durable + 1);
         }
 
         var trimAt = kept is null ? 0 : log.TrimTimeOf(kept);

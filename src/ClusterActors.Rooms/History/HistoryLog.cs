@@ -132,7 +132,9 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
     {
         if (!HasSegmentsToWrite)
             yield break;
-        var (items, number, bytes) = (new List<HistoryItem>(), Archived, 0);
+        var items = new List<HistoryItem>();
+        var number = Archived;
+        var bytes = 0;
         foreach (var item in Recent)
         {
             items.Add(item);
@@ -140,7 +142,8 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
             if (++number % BlockSize != 0 && bytes < SegmentBytes)
                 continue;
             yield return new HistorySegment(Id, number - items.Count + 1, items);
-            (items, bytes) = ([], 0);
+            items = [];
+            bytes = 0;
         }
     }
 

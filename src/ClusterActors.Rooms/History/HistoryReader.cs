@@ -33,7 +33,10 @@ internal sealed class HistoryReader(RoomRuntime runtime, RoomType type, RoomKey 
             var items = await RetryAsync(_ => ReadFromAsync(log, next), cancellation).ConfigureAwait(false);
             page.AddRange(items.Take((int)(last - next + 1)).Select((item, offset) => EntryOf<T>(next + offset, item)));
             if (items.Count == 0)
-                (log, page) = (await RetryAsync(token => ReadLogAfterGapAsync(log, next, token), cancellation).ConfigureAwait(false), []);
+            {
+                log = await RetryAsync(token => ReadLogAfterGapAsync(log, next, token), cancellation).ConfigureAwait(false);
+                page = [];
+            }
         }
     }
 

@@ -27,7 +27,8 @@ internal sealed class SegmentStore(RoomRuntime runtime)
 
     public async Task WriteAsync(RoomKey room, HistorySegment segment, CancellationToken cancellation)
     {
-        var (key, json) = (KeyOf(room, segment.Id, segment.First), JsonSerializer.SerializeToUtf8Bytes(segment, RoomRelations.Format));
+        var key = KeyOf(room, segment.Id, segment.First);
+        var json = JsonSerializer.SerializeToUtf8Bytes(segment, RoomRelations.Format);
         if (await Store.TryWriteAsync(key, json, expected: null, lifetime: null, cancellation).ConfigureAwait(false) is not null)
             return;
 

@@ -65,7 +65,8 @@ internal sealed class RoomHosting
 
     public void Change(Func<HostingState, HostingState> change)
     {
-        var (before, after) = (State, State);
+        var before = State;
+        var after = State;
         ImmutableInterlocked.Update(ref _state, state => after = change(before = state));
         if (before != after)
             Changed?.Invoke(before, after);

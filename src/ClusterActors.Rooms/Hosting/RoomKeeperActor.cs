@@ -57,7 +57,7 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
                 if (++_keepAlives % KeepAlivesOutOfTurn != 0 && !runtime.KeepsScanners)
                     break;
                 for (var shard = 0; shard < AlarmIndex.Shards; shard++)
-                    runtime.Send(new RoomRequest(AlarmIndex.ScannerOf(shard), RoomRequestKind.KeepAlive, "", default, [], SentAt: 0, Deadline: 0));
+                    runtime.Send(new RoomRequest(AlarmIndex.ScannerOf(shard), new KeepAliveRequest(), default, SentAt: 0, Deadline: 0));
                 break;
             case StopIdleRooms:
                 _stopping = _stopping.IsCompleted ? SubscribedRooms.StopIdleAsync(runtime) : _stopping;

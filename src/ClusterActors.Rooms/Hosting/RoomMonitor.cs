@@ -31,7 +31,8 @@ internal sealed class RoomMonitor : IDisposable
 
     public RoomMonitor(RoomRuntime runtime, Meter meter, ILoggingAdapter log, LogThrottle throttle)
     {
-        (_log, _throttle) = (log, throttle);
+        _log = log;
+        _throttle = throttle;
         meter.CreateObservableUpDownCounter("clusteractors.rooms.live", () => ByType(counts => counts.Live), "{room}", "Rooms in this worker's memory.");
         meter.CreateObservableCounter("clusteractors.rooms.calls", () => ByType(counts => counts.Calls), "{call}", "Calls that rooms on this worker have run.");
         meter.CreateObservableGauge("clusteractors.rooms.alarms.overdue", () => runtime.OverdueAlarms, "{alarm}", "Rooms whose alarm is more than 2 s late.");
@@ -67,7 +68,7 @@ internal sealed class RoomMonitor : IDisposable
 
     /// <summary>Starts the span of a call, if anything listens.</summary>
     public static Activity? StartActivity(RoomRequest request) => Activities.HasListeners()
-        ? Activities.StartActivity($"{request.Room.Type} {request.Name}", ActivityKind.Server, request.TraceParent)?.SetTag(
+        ? Activities.StartActivity($"{request.Room.Type} {request.Body.Name}", ActivityKind.Server, request.TraceParent)?.SetTag(
             "clusteractors.room.id", request.Room.Id)
         : null;
 

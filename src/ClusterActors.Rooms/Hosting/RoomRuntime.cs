@@ -1,6 +1,5 @@
 using System.Collections.Frozen;
 using System.Diagnostics.Metrics;
-using System.Globalization;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
@@ -155,7 +154,8 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     /// <summary>Returns the function that gives a parent the <see cref="Props"/> for an entity id, <c>type/id</c>.</summary>
     public Func<string, Props> EntityProps(IRoomParent parent)
     {
-        var (room, scanner) = (RoomActor.Props(this, parent), AlarmScannerActor.Props(this, parent));
+        var room = RoomActor.Props(this, parent);
+        var scanner = AlarmScannerActor.Props(this, parent);
         return entity => entity.StartsWith(AlarmIndex.ScannerType, StringComparison.Ordinal) ? scanner : room;
     }
 
@@ -184,19 +184,19 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     /// <summary>Makes a room look at its alarms, and waits until its record is written.</summary>
     /// <param name="room">The room.</param>
     /// <param name="token">The index entry that the room must no longer rely on; 0 for none.</param>
-    public Task WakeAsync(RoomKey room, long token) =>
-        SendAsync(room, RoomRequestKind.Wake, Encoding.UTF8.GetBytes(token.ToString(CultureInfo.InvariantCulture)));
+    public Task WakeAsync(RoomKey room, long token) => SendAsync(room, new WakeRequest(token));
 
     /// <summary>Deletes a room of any type, ahead of its running and queued calls.</summary>
-    public Task DeleteNowAsync(RoomKey room, CancellationToken cancellation) =>
-        SendAsync(room, RoomRequestKind.Delete, "true"u8.ToArray(), cancellation: cancellation);
+    public Task DeleteNowAsync(RoomKey room, CancellationToken cancellation) => SendAsync(room, new ForcedDeleteRequest(), cancellation);
 
     /// <summary>Sends a request that has no result, and for which no room waits.</summary>
-    public Task SendAsync(RoomKey room, RoomRequestKind kind, byte[] json, OneWayCall? oneWay = null, CancellationToken cancellation = default)
+    public Task SendAsync(RoomKey room, RequestBody body, CancellationToken cancellation = default) => AskAsync<NoReply>(room, body, cancellation);
+
+    /// <summary>Sends a request for which no room waits, and returns its result.</summary>
+    public Task<TReply> AskAsync<TReply>(RoomKey room, RequestBody body, CancellationToken cancellation)
     {
         var now = RealNow;
-        var call = new OutgoingCall(room, kind, oneWay?.Call ?? "", json, now, DeadlineAfter(now)) { OneWay = (oneWay?.Stream ?? 0, oneWay?.Sequence ?? 0) };
-        return Caller.Start<NoReply>(call, cancellation);
+        return Caller.Start<TReply>(new OutgoingCall(room, body, now, DeadlineAfter(now)), cancellation);
     }
 
     /// <summary>Counts a room for <see cref="IsBusy"/>.</summary>

@@ -75,7 +75,8 @@ internal sealed class RoomsFeature : INodeFeature
     private static void Run(NodeContext node, RoomRuntime runtime, FleetMembership? membership)
     {
         node.System.RegisterOnTermination(runtime.Dispose);
-        var (host, maxMessageBytes) = (node.Get<IBusinessHost>(), node.Settings.Connection.MaxMessageBytes);
+        var host = node.Get<IBusinessHost>();
+        var maxMessageBytes = node.Settings.Connection.MaxMessageBytes;
         var audience = new RoomAudience(host, node.Find<ISubscriberGroups>(), maxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, maxMessageBytes / 2));
         runtime.Attach(new RoomNode(StoreOf(runtime, node), audience, node.Time), node.System, node.Metrics.Meter);
         if (ProblemOf(node.Settings, isMember: membership is not null) is { } problem)
@@ -159,7 +160,8 @@ internal sealed class RoomsFeature : INodeFeature
         node.System.OnStop(StopStage.HandOver, "hand-over-rooms", async () =>
         {
             Readiness.Of(node.System).BeginHandOver();
-            var (moved, limit) = (rooms.HandOverAsync(), node.Settings.FleetStore.HandOverTimeout / 2);
+            var moved = rooms.HandOverAsync();
+            var limit = node.Settings.FleetStore.HandOverTimeout / 2;
             await moved.WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!moved.IsCompleted)
             {

@@ -1,9 +1,6 @@
 using System.Collections.Immutable;
-using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using ClusterActors.Rooms.Json;
-using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Jobs;
@@ -40,43 +37,17 @@ internal sealed record Job(string Type, [property: JsonConverter(typeof(RawJson)
     [JsonIgnore]
     public int Bytes => 600 + Input.Length + (6 * MaxProblemLength);
 
-    /// <summary>Returns the job that a request is about, with its name; the default if it has ended.</summary>
-    public static KeyValuePair<string, Job?> Find(ImmutableDictionary<string, Job> jobs, RoomRequest request) =>
-        jobs.FirstOrDefault(job => job.Value.Run == request.Attempt.Run)!;
-
-    /// <summary>Decides about a request of a job's attempt.</summary>
-    /// <returns>The jobs afterwards, and the reply. Without a reply, the request goes on to the room's code.</returns>
-    public static (ImmutableDictionary<string, Job> Jobs, RoomReply? Reply) Decide(
-        ImmutableDictionary<string, Job> jobs, RoomRequest request, long now, int maxFailures)
-    {
-        if (request.Attempt == default)
-            return (jobs, RoomReply.Of(request, RoomStatus.Retry, "A worker of version 0.8 has forwarded the request, and has dropped its attempt."));
-        var (name, job) = Find(jobs, request);
-        if (job is null || (request.Kind != RoomRequestKind.BeginJob && (job.Attempt != request.Attempt.Number || job.RetryAt != 0)))
-        {
-            var reason = job is null ? "The job has ended or was stopped." : $"Attempt {request.Attempt.Number} of the job {name} has ended.";
-            return (jobs, RoomReply.Of(request, RoomStatus.Failed, reason) with { ErrorType = RoomReply.RefusalType + EndedCode });
-        }
-
-        var done = RoomReply.Of(request, RoomStatus.Done);
-        return request.Kind switch
-        {
-            RoomRequestKind.BeginJob => (
-                jobs.SetItem(name, job with { Attempt = job.Attempt + 1, RetryAt = 0 }),
-                done with { Json = JsonSerializer.SerializeToUtf8Bytes(job.Attempt + 1) }),
-            RoomRequestKind.EndJob when request.Json.Length == 0 => (jobs.Remove(name), done),
-            RoomRequestKind.EndJob when job.Failures + 1 < maxFailures => (jobs.SetItem(name, job.AfterFailure(now, request.Json)), done),
-            _ => (jobs, null),
-        };
-    }
+    /// <summary>Returns the job with a <see cref="Run"/>, and its name; the default if it has ended.</summary>
+    public static KeyValuePair<string, Job?> Find(ImmutableDictionary<string, Job> jobs, long run) => jobs.FirstOrDefault(job => job.Value.Run == run)!;
 
     /// <summary>Returns when the room must be woken: for the next attempt, or to start the job again if its worker has died.</summary>
     public long NextWake(long now) => RetryAt > now ? RetryAt : now + RoomRecord.OneWayRetryDelay;
 
-    private Job AfterFailure(long now, byte[] problem) => this with
+    /// <summary>Returns the job with the time of its next attempt.</summary>
+    public Job AfterFailure(long now, string problem) => this with
     {
         Failures = Failures + 1,
         RetryAt = now + RoomRecord.RetryDelay(Failures),
-        Problem = string.Concat(Encoding.UTF8.GetString(problem).EnumerateRunes().Take(MaxProblemLength)),
+        Problem = string.Concat(problem.EnumerateRunes().Take(MaxProblemLength)),
     };
 }

@@ -1,7 +1,6 @@
 using System.Collections.Frozen;
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
-using System.Text;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
@@ -30,7 +29,8 @@ internal sealed class JobRunner
 
     public JobRunner(RoomRuntime runtime, IEnumerable<JobClass> classes)
     {
-        (_runtime, _slots) = (runtime, new SemaphoreSlim(runtime.Options.MaxRunningJobs));
+        _runtime = runtime;
+        _slots = new SemaphoreSlim(runtime.Options.MaxRunningJobs);
         _byName = classes.ToFrozenDictionary(job => job.Name, StringComparer.Ordinal);
         _byInput = _byName.Values.ToFrozenDictionary(job => job.Input, job => (job.Name, new JsonCarrier(runtime.Json, job.Input, "input")));
     }
@@ -69,10 +69,10 @@ internal sealed class JobRunner
         int attempt;
         try
         {
-            attempt = await NotifyAsync<int>(type, id, RoomRequestKind.BeginJob, (job.Run, 0), [], cancel).ConfigureAwait(false);
+            attempt = await NotifyAsync<int>(type, id, new BeginJobRequest(job.Run), cancel).ConfigureAwait(false);
             if (attempt == 0)
                 return;
-            var context = new RoomJobContext(new RoomRef(_runtime, type, id) { Attempt = (job.Run, attempt) }, name, attempt);
+            var context = new RoomJobContext(new RoomRef(_runtime, type, id) { Attempt = new JobAttempt(job.Run, attempt) }, name, attempt);
             failure = await RunAttemptAsync(type, known, job, context, cancel).ConfigureAwait(false);
         }
         finally
@@ -84,9 +84,15 @@ internal sealed class JobRunner
         cancel.ThrowIfCancellationRequested();
         if (failure is not null)
             Monitor.JobFailed(type, id, name, failure, isLast: job.Failures + 1 >= _runtime.Options.MaxJobFailures);
-        var error = failure is null ? "" : $"{failure.GetType().Name}: {failure.Message}";
-        var bytes = Encoding.UTF8.GetBytes(error[..Math.Min(error.Length, MaxErrorLength)]);
-        await NotifyAsync<NoReply>(type, id, RoomRequestKind.EndJob, (job.Run, attempt), bytes, cancel).ConfigureAwait(false);
+        var ended = new JobAttempt(job.Run, attempt);
+        RequestBody outcome = failure is null ? new CompleteJobRequest(ended) : new FailJobRequest(ended, Describe(failure));
+        await NotifyAsync<NoReply>(type, id, outcome, cancel).ConfigureAwait(false);
+    }
+
+    private static string Describe(Exception failure)
+    {
+        var error = $"{failure.GetType().Name}: {failure.Message}";
+        return string.Concat(error[..Math.Min(error.Length, MaxErrorLength)].EnumerateRunes());
     }
 
     private async Task<Exception?> RunAttemptAsync(RoomType type, JobClass known, Job job, RoomJobContext context, CancellationToken cancel)
@@ -108,15 +114,13 @@ internal sealed class JobRunner
     }
 
     /// <summary>Sends a request until the room has handled it. It returns the default if the job has ended meanwhile.</summary>
-    private async Task<TReply?> NotifyAsync<TReply>(RoomType type, string id, RoomRequestKind kind, (long, long) attempt, byte[] json, CancellationToken cancel)
+    private async Task<TReply?> NotifyAsync<TReply>(RoomType type, string id, RequestBody body, CancellationToken cancel)
     {
         for (var failures = 0; ; failures++)
         {
             try
             {
-                var now = RoomRuntime.RealNow;
-                var call = new OutgoingCall(new RoomKey(type.Name, id), kind, "", json, now, _runtime.DeadlineAfter(now)) { OneWay = attempt };
-                return await _runtime.Caller.Start<TReply>(call, cancel).ConfigureAwait(false);
+                return await _runtime.AskAsync<TReply>(new RoomKey(type.Name, id), body, cancel).ConfigureAwait(false);
             }
             catch (RoomException failure) when (failure.Code == Job.EndedCode)
             {

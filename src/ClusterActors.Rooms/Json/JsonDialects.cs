@@ -44,12 +44,16 @@ internal sealed class JsonDialects(RoomJson own, Func<JsonSerializerOptions, Roo
     private ReadValue ReadOther(byte[] bytes, Type type)
     {
         var node = RoomJson.Parse(bytes);
-        var (best, lost) = (own, LostIn(own));
+        var best = own;
+        var lost = LostIn(own);
         var unknown = UnknownIn(own).Select(member => member.Value).OfType<JsonNode>().ToHashSet();
         foreach (var policy in Policies)
         {
             if (lost > 0 && Other(policy, namesEnums: false) is var other && LostIn(other) is var less && less < lost && KnowsAsMuch(other))
-                (best, lost) = (other, less);
+            {
+                best = other;
+                lost = less;
+            }
         }
 
         try

@@ -94,7 +94,8 @@ internal sealed class JsonCarrier
     /// <param name="checksEveryValue">Whether to read back even the values of a plain type, whose constructor may reject them.</param>
     public JsonCarrier(RoomJson json, Type type, string role, bool checksEveryValue = false)
     {
-        (_json, _role) = (json, role);
+        _json = json;
+        _role = role;
         Contract = json.Options.GetTypeInfo(type);
         _isPlain = !checksEveryValue && json.Comparer.IsPlain(type);
         _maxBytes = checksEveryValue ? null : json.Immutable.CompileMaxBytes(type);

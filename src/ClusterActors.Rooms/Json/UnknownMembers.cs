@@ -63,7 +63,8 @@ internal static class UnknownMembers
         }
 
         var added = byContent.Values.SelectMany(items => items).ToHashSet();
-        var (addedByKey, unpaired) = (added.ToLookup(KeyOf), new List<JsonNode>());
+        var addedByKey = added.ToLookup(KeyOf);
+        var unpaired = new List<JsonNode>();
         foreach (var namesakes in changed.GroupBy(KeyOf))
         {
             if (namesakes.ToList() is [var item] && addedByKey[namesakes.Key].ToList() is [var successor]

@@ -148,7 +148,8 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
                 return JsonNode.DeepEquals(node, other) ? null : Lost;
         }
 
-        var (type, shape) = (value.GetType(), ShapeOf(value.GetType()));
+        var type = value.GetType();
+        var shape = ShapeOf(value.GetType());
         var isCollection = shape.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary;
         if (type != copy.GetType() && !(IsExchangeable(type) && value is IEnumerable and not string && copy is IEnumerable))
             return new(

@@ -49,7 +49,12 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     private long _stopAt = CheckTimer.Never;
     private long _jobsEndAt = CheckTimer.Never;
 
-    public RoomActor(RoomRuntime runtime, IRoomParent parent) => (_runtime, _parent, _mailbox) = (runtime, parent, new RoomMailbox(runtime, parent, OnClosed));
+    public RoomActor(RoomRuntime runtime, IRoomParent parent)
+    {
+        _runtime = runtime;
+        _parent = parent;
+        _mailbox = new RoomMailbox(runtime, parent, OnClosed);
+    }
 
     private bool IsStopping => _stopAt != CheckTimer.Never;
 
@@ -121,7 +126,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     private void Load(RoomRequest first)
     {
         _id = first.Room.Id;
-        _type = _runtime.FindType(first.Room.Type) ?? (first.Kind == RoomRequestKind.Call ? null : new RoomType(first.Room.Type));
+        _type = _runtime.FindType(first.Room.Type) ?? (first.Body is CallRequest ? null : new RoomType(first.Room.Type));
         if (_type is null)
         {
             _mailbox.Close(RoomStatus.Unknown, RoomMailbox.NotRegistered);

@@ -57,7 +57,8 @@ internal sealed class RoomChores(RoomRuntime runtime, RoomInstance instance, IAc
         Subscribers.Continue();
         _archivist.Continue();
         Jobs.Continue();
-        var (history, committed) = (instance.History, instance.Committed.History);
+        var history = instance.History;
+        var committed = instance.Committed.History;
         SetBusy(isSending || _archivist.IsRunning || (committed.IsInUse && !ReferenceEquals(history, committed)));
     }
 

@@ -105,7 +105,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
 
     /// <summary>Creates the turn of a call or, for <see langword="null"/>, the turn that creates and starts the user's object.</summary>
     public RoomTurn NewTurn(RoomRequest? request, RoomKey[] callers, Task earlierSaves) =>
-        NewTurn(request is null ? TurnKind.Start : TurnKind.Call, request?.Name ?? "", request, callers, earlierSaves);
+        NewTurn(request is null ? TurnKind.Start : TurnKind.Call, request?.Body.Name ?? "", request, callers, earlierSaves);
 
     public RoomTurn NewViewTurn(string[] topics, Task earlierSaves)
     {
@@ -150,7 +150,9 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             return true;
         }
 
-        (IsStarted, MustStart, IsDeleted) = (true, false, false);
+        IsStarted = true;
+        MustStart = false;
+        IsDeleted = false;
         var changesAlarms = turn.Alarms != _record.Alarms;
         var changesRecord = changesAlarms || turn.State is not null;
         if (changesAlarms)
@@ -214,35 +216,13 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         if (isForced)
             Relations = Relations with { Outgoing = [], Subscriptions = type.State is null ? [] : Relations.Subscriptions };
         _record = RoomRecord.Empty with { Indexed = _record.Indexed, PublishedAt = _record.PublishedAt, Relations = Relations, History = History.Deleted() };
-        (_loadedState, _layout, Problem, MustStart, IsDeleted) = (null, null, null, false, true);
+        _loadedState = null;
+        _layout = null;
+        Problem = null;
+        MustStart = false;
+        IsDeleted = true;
         Dispose();
         FindNextDue();
-    }
-
-    /// <summary>Returns the reply to a one-way call or a change of a subscription if the room's code is not needed for it.</summary>
-    public RoomReply? AnswerFromRelations(RoomRequest request)
-    {
-        switch (request.Kind)
-        {
-            case RoomRequestKind.OneWay or RoomRequestKind.EndOfStream when request.OneWay == default:
-                return RoomReply.Of(request, RoomStatus.Retry, "A worker of version 0.7 has forwarded the call, and has dropped its position.");
-            case RoomRequestKind.OneWay when Relations.HasReceived(request) is not false and var hasReceived:
-                return hasReceived is null
-                    ? RoomReply.Of(request, RoomStatus.Failed, "The attempt is too old to tell whether it is a repetition.")
-                    : RoomReply.Of(request, RoomStatus.Done);
-            case RoomRequestKind.EndOfStream:
-                Relations = Relations.After(request);
-                return RoomReply.Of(request, RoomStatus.Done);
-            case RoomRequestKind.Subscribe when Subscription.Of(request) is var wanted && Relations.FindSubscription(wanted.ConnectionId) is { } existing:
-                if (existing.Ticket >= wanted.Ticket)
-                    return RoomReply.Of(request, RoomStatus.Done);
-                _ = runtime.Subscriptions.EndAsync(key, existing);
-                return RoomReply.Of(request, RoomStatus.Retry, "The client's previous subscription has not ended yet.");
-            case RoomRequestKind.Unsubscribe when !Relations.Subscriptions.Contains(Subscription.Of(request)):
-                return RoomReply.Of(request, RoomStatus.Done);
-            default:
-                return null;
-        }
     }
 
     /// <summary>Stops relying on an index entry that a scanner is about to remove.</summary>
@@ -315,7 +295,9 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     {
         if (_object is { NeedsEnd: true })
             ObjectEnded = _object.EndAsync();
-        (_object, _timers, IsStarted) = (null, NoTimers, false);
+        _object = null;
+        _timers = NoTimers;
+        IsStarted = false;
     }
 
     private static long FirstAlarmOf(RoomRecord record) => record.Alarms.IsEmpty ? long.MaxValue : record.FirstDue * TimeSpan.TicksPerMillisecond;
@@ -338,7 +320,8 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
 
     private bool ApplyHistoryAndJobs(RoomTurn turn)
     {
-        var (history, changesJobs) = (turn.Change(History), turn.Jobs != Jobs);
+        var history = turn.Change(History);
+        var changesJobs = turn.Jobs != Jobs;
         if (ReferenceEquals(history, History) && !changesJobs)
             return false;
         _record = _record with { History = history, Jobs = turn.Jobs };
@@ -377,7 +360,8 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
                 return true;
             }
 
-            (outcome, problem) = (BatchOutcome.Rejected, "Another instance of the room has started.");
+            outcome = BatchOutcome.Rejected;
+            problem = "Another instance of the room has started.";
         }
         catch (Exception failure)
         {

@@ -29,7 +29,7 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
         foreach (var call in due.Where(call => !_sending.Contains(call.Stream)).Intersect(committed))
         {
             _sending.Add(call.Stream);
-            runtime.SendAsync(call.Target, call.IsEnd ? RoomRequestKind.EndOfStream : RoomRequestKind.OneWay, call.Json, call, _stop.Token)
+            runtime.SendAsync(call.Target, RequestOf(call), _stop.Token)
                 .PipeTo(actor, success: () => new Ended(this, call, null), failure: failure => new Ended(this, call, failure));
         }
 
@@ -56,13 +56,21 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
     /// <summary>Stops the attempts. The room's next instance repeats them.</summary>
     public void Dispose() => _ = _stop.CancelAsync();
 
+    private static RequestBody RequestOf(OneWayCall call)
+    {
+        var position = new CallPosition(call.Stream, call.Sequence);
+        return call.IsEnd ? new EndOfStreamRequest(position) : new OneWayRequest(new SerializedCall(call.Call, call.Json), position);
+    }
+
     /// <summary>Whether the call itself may be at fault, and has certainly had no effect. An outage ends by itself, and sets no call aside.</summary>
     private static bool CountsAsAttempt(Exception failure) =>
         failure is RoomException { MayHaveHappened: false, Error: RoomError.Failed or RoomError.Unknown or RoomError.TooLarge or RoomError.Cycle };
 
     private RoomRelations AfterFailure(OneWayCall call, Exception failure)
     {
-        var (now, counts, monitor) = (runtime.Node.Now, CountsAsAttempt(failure), runtime.Monitor!);
+        var now = runtime.Node.Now;
+        var counts = CountsAsAttempt(failure);
+        var monitor = runtime.Monitor!;
         var failed = call.AfterFailure(now, failure.Message, counts);
         if (!counts || failed.Failures < runtime.Options.MaxSendAttempts)
         {

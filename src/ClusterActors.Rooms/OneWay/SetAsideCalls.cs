@@ -1,6 +1,5 @@
 using System.Text;
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Requests;
@@ -39,12 +38,11 @@ internal static class SetAsideCalls
     public static async Task<ResolvedCalls> ResolveAsync(RoomRuntime runtime, RoomsRequest request)
     {
         using var timeout = new CancellationTokenSource(RoomDeletion.Timeout);
-        var (now, resolution) = (RoomRuntime.RealNow, new Resolution(request.Resolve == RoomsRequest.Drop, request.Key));
+        var resolution = new Resolution(request.Resolve == RoomsRequest.Drop, request.Key);
         try
         {
             var room = new RoomKey(request.Type!, request.Id!);
-            var call = new OutgoingCall(room, RoomRequestKind.Resolve, "", resolution.ToJson(), now, runtime.DeadlineAfter(now));
-            var count = await runtime.Caller.Start<int>(call, timeout.Token).ConfigureAwait(false);
+            var count = await runtime.AskAsync<int>(room, new ResolveRequest(resolution), timeout.Token).ConfigureAwait(false);
             runtime.Monitor!.Resolved(request, count);
             return new ResolvedCalls(count);
         }

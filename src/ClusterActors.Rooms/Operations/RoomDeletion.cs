@@ -15,7 +15,8 @@ internal static class RoomDeletion
     public static async Task<DeletedRooms> RunAsync(RoomRuntime runtime, RoomsRequest request)
     {
         using var timeout = new CancellationTokenSource(Timeout);
-        var (type, count) = (request.Type!, 0);
+        var type = request.Type!;
+        var count = 0;
         try
         {
             var ids = request.Id is { } id

@@ -67,7 +67,10 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
     {
         if (runtime.Hosting.State.Conflict is { } conflict)
             throw new InvalidOperationException(conflict);
-        var (rooms, last, records, bytes) = (new List<InspectedRoom>(), After, 0, 0);
+        var rooms = new List<InspectedRoom>();
+        var last = After;
+        var records = 0;
+        var bytes = 0;
         await foreach (var (id, stored) in runtime.Node.Store.ListRoomsAsync(Type, Prefix, After, cancellation).ConfigureAwait(false))
         {
             if (++records > MaxRecords)

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ClusterActors.Rooms.Json;
 
 namespace ClusterActors.Rooms.Requests;
@@ -12,68 +13,14 @@ namespace ClusterActors.Rooms.Requests;
 /// <param name="Sequence">Greater than that of every earlier call in the slot.</param>
 internal readonly record struct RoomCallId(long Caller, int Slot, long Sequence);
 
-/// <summary>What a <see cref="RoomRequest"/> asks for. The numbers are part of the wire format.</summary>
-internal enum RoomRequestKind : byte
-{
-    /// <summary>Runs the handler of a call.</summary>
-    Call = 0,
-
-    /// <summary>Deletes the room. With any JSON, it does so ahead of the running and the queued calls.</summary>
-    Delete = 1,
-
-    /// <summary>Runs the alarms that are due. The JSON is the token of the index entry that is about to be removed.</summary>
-    Wake = 2,
-
-    /// <summary>Starts an alarm scanner if it is not running. It has no reply.</summary>
-    KeepAlive = 3,
-
-    /// <summary>Runs the handler of a one-way call, unless it has run. Version 0.7 does not know this and the later kinds.</summary>
-    OneWay = 4,
-
-    /// <summary>Lets the room forget a stream of one-way calls.</summary>
-    EndOfStream = 5,
-
-    /// <summary>Begins the subscription in the JSON.</summary>
-    Subscribe = 6,
-
-    /// <summary>Ends the subscription in the JSON.</summary>
-    Unsubscribe = 7,
-
-    /// <summary>Starts the user's object for its subscribers. Version 0.8 does not know this and the later kinds.</summary>
-    Start = 8,
-
-    /// <summary>Retries or drops one-way calls that are set aside, as the JSON says. The reply is their number.</summary>
-    Resolve = 9,
-
-    /// <summary>Waits for changes of what a worker watches. The JSON is a <see cref="Watching.WatchPoll"/>.</summary>
-    Watch = 10,
-
-    /// <summary>Begins the next attempt of a job. The reply is its number.</summary>
-    BeginJob = 11,
-
-    /// <summary>Ends an attempt of a job. In place of JSON it has the text of the error, or nothing if the job has completed.</summary>
-    EndJob = 12,
-
-    /// <summary>Runs the handler of a call that a job makes, unless its attempt has ended.</summary>
-    JobCall = 13,
-}
-
 /// <summary>One attempt to call a room.</summary>
 /// <param name="Room">The room.</param>
-/// <param name="Kind">What is asked for.</param>
-/// <param name="Call">The stable name of the call; empty for other kinds.</param>
+/// <param name="Body">What is asked for.</param>
 /// <param name="Id">The id of the call.</param>
-/// <param name="Json">The call as JSON.</param>
 /// <param name="SentAt">The time of the first attempt, in Unix milliseconds.</param>
 /// <param name="Deadline">When the caller stops waiting, in Unix milliseconds.</param>
-internal sealed record RoomRequest(RoomKey Room, RoomRequestKind Kind, string Call, RoomCallId Id, byte[] Json, long SentAt, long Deadline)
+internal sealed record RoomRequest(RoomKey Room, RequestBody Body, RoomCallId Id, long SentAt, long Deadline)
 {
-    /// <summary>The call as JSON.</summary>
-    public byte[] Json { get => Shared?.Json ?? field; init => (field, Shared) = (value, null); } = Json;
-
-    /// <summary>The call itself, if a room in this process can use it in place of <see cref="Json"/>.</summary>
-    public SharedValue? Shared { get; init; }
-
     /// <summary>Whether an earlier attempt may have reached the room, or still may.</summary>
     public bool IsResend { get; init; }
 
@@ -82,20 +29,6 @@ internal sealed record RoomRequest(RoomKey Room, RoomRequestKind Kind, string Ca
 
     /// <summary>The W3C <c>traceparent</c> of the caller.</summary>
     public string? TraceParent { get; init; }
-
-    /// <summary>The position of a one-way call, or of the end of its stream. In a request of a job, it is the <see cref="Attempt"/>.</summary>
-    public (long Stream, long Sequence) OneWay { get; init; }
-
-    /// <summary>The job that sends the request, and its attempt.</summary>
-    public (long Run, long Number) Attempt => OneWay;
-
-    public bool IsFromJob => Kind >= RoomRequestKind.BeginJob || (Kind == RoomRequestKind.Delete && OneWay != default);
-
-    /// <summary>Whether it runs the handler that <see cref="Call"/> names.</summary>
-    public bool IsCall => Kind is RoomRequestKind.Call or RoomRequestKind.OneWay or RoomRequestKind.JobCall;
-
-    /// <summary>The name for logs and traces.</summary>
-    public string Name => IsCall ? Call : Kind.ToString();
 
     /// <summary>Receives the reply in this process. It is not serialized. Without it, the reply goes to the message's sender.</summary>
     public IRoomReplyTarget? ReplyTo { get; init; }
@@ -153,7 +86,15 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
     private const int MaxErrorLength = 2000;
 
     /// <summary>The result as JSON; empty if there is none.</summary>
-    public byte[] Json { get => Shared?.Json ?? field; init => (field, Shared) = (value, null); } = Json;
+    public byte[] Json
+    {
+        get => Shared?.Json ?? field;
+        init
+        {
+            field = value;
+            Shared = null;
+        }
+    } = Json;
 
     /// <summary>The result itself, if a caller in this process can use it in place of <see cref="Json"/>.</summary>
     public SharedValue? Shared { get; init; }
@@ -166,6 +107,9 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
 
     /// <summary>The full name of the exception that the room threw. It is only ever used as text.</summary>
     public string? ErrorType { get; init; }
+
+    /// <summary>Creates the reply of a request whose result is a number.</summary>
+    public static RoomReply WithNumber(RoomRequest request, int number) => new(request.Id, RoomStatus.Done, JsonSerializer.SerializeToUtf8Bytes(number));
 
     /// <summary>Creates a reply without a result.</summary>
     public static RoomReply Of(RoomRequest request, RoomStatus status, string? error = null) => Of(request.Id, status, error);

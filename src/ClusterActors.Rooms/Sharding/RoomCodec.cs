@@ -12,7 +12,7 @@ namespace ClusterActors.Rooms.Sharding;
 /// <remarks>
 /// A batch is a sequence of items. An item is a tag byte, a 32-bit length and that many bytes. Readers skip unknown tags and
 /// additional bytes in an item, so that later versions can add both. Numbers are little-endian. Text and JSON have a 32-bit
-/// length, which is -1 for null.
+/// length, which is -1 for null. A request ends with its two <see cref="WireBody.Numbers"/> if it has any, so further fields must follow those.
 /// </remarks>
 internal static class RoomCodec
 {
@@ -23,7 +23,7 @@ internal static class RoomCodec
     {
         private ReadOnlySpan<byte> _rest = bytes;
 
-        public readonly bool IsAtEnd => _rest.IsEmpty;
+        public readonly int Remaining => _rest.Length;
 
         public byte Byte() => Take(1)[0];
 
@@ -114,16 +114,17 @@ internal static class RoomCodec
     /// <param name="origin">The caller's member; null if it is the sender of the batch.</param>
     public static void Write(IBufferWriter<byte> output, RoomRequest request, bool wantsReply, string? origin = null)
     {
-        var size = FixedBytes + request.Json.Length + SizeOf(request.Room) + SizeOf(request.Call) + SizeOf(request.TraceParent) + SizeOf(origin);
+        var body = request.Body.Wire;
+        var size = FixedBytes + body.Payload.Length + SizeOf(request.Room) + SizeOf(body.Call) + SizeOf(request.TraceParent) + SizeOf(origin);
         foreach (var caller in request.Callers)
             size += SizeOf(caller);
         var item = new Writer(output.GetSpan(size));
-        item.Byte((byte)request.Kind);
+        item.Byte((byte)body.Kind);
         item.Byte((byte)((request.IsResend ? IsResend : 0) | (wantsReply ? WantsReply : 0)));
         item.Key(request.Room);
-        item.Text(request.Call);
+        item.Text(body.Call);
         item.Id(request.Id);
-        item.Bytes(request.Json);
+        item.Bytes(body.Payload);
         item.Int64(request.SentAt);
         item.Int64(request.Deadline);
         item.Text(request.TraceParent);
@@ -131,10 +132,10 @@ internal static class RoomCodec
         item.Byte((byte)request.Callers.Length);
         foreach (var caller in request.Callers)
             item.Key(caller);
-        if (request.OneWay != default)
+        if (body.Numbers != default)
         {
-            item.Int64(request.OneWay.Stream);
-            item.Int64(request.OneWay.Sequence);
+            item.Int64(body.Numbers.First);
+            item.Int64(body.Numbers.Second);
         }
 
         output.Advance(item.Finish(RequestTag));
@@ -161,7 +162,7 @@ internal static class RoomCodec
     public static List<object> Read(ReadOnlySpan<byte> batch, Address? sender)
     {
         List<object> items = [];
-        for (var reader = new Reader(batch); !reader.IsAtEnd;)
+        for (var reader = new Reader(batch); reader.Remaining > 0;)
         {
             var tag = reader.Byte();
             var item = new Reader(reader.Take(reader.Int32()));
@@ -176,26 +177,30 @@ internal static class RoomCodec
 
     private static RoutedRequest ReadRequest(ref Reader item, Address? sender)
     {
-        var (kind, flags) = ((RoomRequestKind)item.Byte(), item.Byte());
-        var (room, call, id, json, sentAt, deadline) = (item.Key(), item.Text(), item.Id(), item.Take(item.Int32()).ToArray(), item.Int64(), item.Int64());
-        var (trace, origin) = (item.OptionalText(), item.OptionalText());
+        var kind = (RequestKind)item.Byte();
+        var flags = item.Byte();
+        var room = item.Key();
+        var call = item.Text();
+        var id = item.Id();
+        var payload = item.Take(item.Int32()).ToArray();
+        var sentAt = item.Int64();
+        var deadline = item.Int64();
+        var trace = item.OptionalText();
+        var origin = item.OptionalText();
         var callers = item.Byte() is var count and > 0 ? new RoomKey[count] : [];
         for (var index = 0; index < callers.Length; index++)
             callers[index] = item.Key();
         if (origin is not null && !ActorPath.TryParseAddress(origin, out sender))
             throw new SerializationException("A room request names a caller that is not an Akka address.");
-        var request = new RoomRequest(room, kind, call, id, json, sentAt, deadline)
+        var numbers = item.Remaining < 2 * sizeof(long) ? default : (item.Int64(), item.Int64());
+        var request = new RoomRequest(room, RequestBody.Decode(new WireBody(kind, call, payload, numbers)), id, sentAt, deadline)
         {
             IsResend = (flags & IsResend) != 0,
             TraceParent = trace,
             Callers = callers,
-            OneWay = item.IsAtEnd || !HasPosition(kind) ? default : (item.Int64(), item.Int64()),
         };
         return new RoutedRequest(request, (flags & WantsReply) != 0 ? sender : null);
     }
-
-    private static bool HasPosition(RoomRequestKind kind) =>
-        kind is RoomRequestKind.Delete or RoomRequestKind.OneWay or RoomRequestKind.EndOfStream or (>= RoomRequestKind.BeginJob and <= RoomRequestKind.JobCall);
 
     private static ShardReply ReadReply(ref Reader item)
     {

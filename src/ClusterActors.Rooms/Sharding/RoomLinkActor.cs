@@ -154,7 +154,7 @@ internal sealed class RoomLinkActor : UntypedActor
     {
         var home = _homes[RoomShards.Of(request.Room)] ?? (_isLeaving ? _peers.Values.FirstOrDefault(peer => peer is { IsUp: true, IsReachable: true }) : null);
         if (home is not null)
-            RoomCodec.Write(BatchFor(home, request.Json.Length), request, wantsReply: request.ReplyTo is not null);
+            RoomCodec.Write(BatchFor(home, request.Body.Wire.Payload.Length), request, wantsReply: request.ReplyTo is not null);
         else if (_isLeaving)
             Refuse(request, RoomStatus.Refused, "this worker is shutting down, and no other worker runs rooms");
         else
@@ -189,7 +189,12 @@ internal sealed class RoomLinkActor : UntypedActor
     {
         var origin = Sender.Path.Address;
         if (_peers.TryGetValue(origin, out var peer))
-            (peer.Link, peer.UnansweredSince, peer.Running) = (Sender, 0, 0);
+        {
+            peer.Link = Sender;
+            peer.UnansweredSince = 0;
+            peer.Running = 0;
+        }
+
         try
         {
             foreach (var item in RoomCodec.Read(batch.Bytes, origin))

@@ -60,7 +60,7 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
     public void Send(RoomRequest request)
     {
         // The caller's thread writes the JSON, because all calls of this worker share the link.
-        _ = request.Json;
+        _ = request.Body.Wire;
         if (Volatile.Read(ref _running) is { Lease.IsHeld: true } running)
             running.Link.Tell(request, ActorRefs.NoSender);
         else
@@ -101,13 +101,15 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
         var lease = MemberLease.Of(system);
         var link = system.ActorOf(RoomLinkActor.Props(runtime.Replies, runtime.TryDeliver, OnWorkerLost), RoomLinkActor.Name);
         system.ActorOf(RoomReportActor.Props(runtime, node), RoomReportActor.Name);
-        var (stopping, cluster) = (new StoppingHosts(), Akka.Cluster.Cluster.Get(system));
+        var stopping = new StoppingHosts();
+        var cluster = Akka.Cluster.Cluster.Get(system);
         var departure = system.ActorOf(RoomDepartureActor.Props(stopping), RoomDepartureActor.Name);
         system.ActorOf(StoreAgreementActor.Props(runtime.Hosting, stopping), StoreAgreementActor.Name);
         var hosts = () => stopping.HostsOf(cluster);
         var placement = new ShardPlacement(ShardAllocationStrategy.LeastShardAllocationStrategy(ShardPlacement.MaxMoves, relativeLimit: 1), hosts);
         var sharding = ClusterSharding.Get(system);
-        var (own, all) = (ConfigurationFactory.ParseString(Region), system.Settings.Config);
+        var own = ConfigurationFactory.ParseString(Region);
+        var all = system.Settings.Config;
         var settings = ClusterShardingSettings.Create(
             own.WithFallback(all.GetConfig("akka.cluster.sharding")), own.WithFallback(all.GetConfig("akka.cluster.singleton")));
         var region = await sharding

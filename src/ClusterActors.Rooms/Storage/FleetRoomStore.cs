@@ -100,7 +100,8 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
 
     private static IEnumerable<string> PrefixesOf(int shard, long from, long until)
     {
-        var (first, last) = (from >> BucketBits, until >> BucketBits);
+        var first = from >> BucketBits;
+        var last = until >> BucketBits;
         return last - first >= MaxBuckets
             ? [PrefixOf(shard)]
             : Enumerable.Range(0, (int)Math.Max(last - first + 1, 0))

@@ -1,7 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
 using System.Text.Json.Serialization;
-using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Storage;
 
@@ -64,9 +62,9 @@ internal sealed record OneWayCall(string Type, string Id, string Call, byte[] Js
 /// <summary>An operator's decision about calls that are set aside.</summary>
 /// <param name="Drops">Whether to drop them. Otherwise each gets one more attempt.</param>
 /// <param name="Key">The <see cref="OneWayCall.Key"/> of one call; <see langword="null"/> for all.</param>
-internal sealed record Resolution(bool Drops, string? Key)
-{
-    public static Resolution Of(RoomRequest request) => JsonSerializer.Deserialize<Resolution>(request.Json, RoomRelations.Format)!;
+internal sealed record Resolution(bool Drops, string? Key);
 
-    public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, RoomRelations.Format);
-}
+/// <summary>The place of a one-way call among those from one room to another.</summary>
+/// <param name="Stream">The <see cref="OneWayCall.Stream"/>.</param>
+/// <param name="Sequence">The <see cref="OneWayCall.Sequence"/>.</param>
+internal readonly record struct CallPosition(long Stream, long Sequence);

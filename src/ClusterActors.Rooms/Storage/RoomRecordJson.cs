@@ -140,11 +140,17 @@ internal static class RoomRecordJson
 
     private static void WriteReceipts(Utf8JsonWriter json, CallReceipts receipts)
     {
-        var (forgotten, resends, hasDropped) = (receipts.ForgottenUpTo, receipts.ResendsForgottenUpTo, false);
+        var forgotten = receipts.ForgottenUpTo;
+        var resends = receipts.ResendsForgottenUpTo;
+        var hasDropped = false;
         foreach (var receipt in receipts.All)
         {
             if (!receipt.HasReply)
-                (forgotten, resends, hasDropped) = (Math.Max(forgotten, receipt.SentAt), Math.Max(resends, receipt.ResentAt), true);
+            {
+                forgotten = Math.Max(forgotten, receipt.SentAt);
+                resends = Math.Max(resends, receipt.ResentAt);
+                hasDropped = true;
+            }
         }
 
         if (forgotten > 0)
@@ -173,7 +179,11 @@ internal static class RoomRecordJson
     private static void ReadReceipts(JsonElement parent, CallReceipts receipts, ref string part)
     {
         if (parent.TryGetProperty(part = "forgotten", out var forgotten))
-            (receipts.ForgottenUpTo, receipts.ResendsForgottenUpTo) = (Time(forgotten[0]), Time(forgotten[1]));
+        {
+            receipts.ForgottenUpTo = Time(forgotten[0]);
+            receipts.ResendsForgottenUpTo = Time(forgotten[1]);
+        }
+
         if (!parent.TryGetProperty(part = "calls", out var calls))
             return;
         foreach (var call in calls.EnumerateArray())

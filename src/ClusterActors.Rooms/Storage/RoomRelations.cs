@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ClusterActors.Rooms.Json;
-using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Storage;
 
@@ -20,11 +19,6 @@ internal sealed record Subscription(string ConnectionId, string? User, long Tick
 {
     [JsonIgnore]
     public Subscriber Subscriber => new(ConnectionId, User);
-
-    /// <summary>Reads the subscription that a request begins or ends.</summary>
-    public static Subscription Of(RoomRequest request) => JsonSerializer.Deserialize<Subscription>(request.Json, RoomRelations.Format)!;
-
-    public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, RoomRelations.Format);
 }
 
 /// <summary>What a room stores about other rooms and about clients. The names of all members are part of the stored format.</summary>
@@ -119,19 +113,26 @@ internal sealed record RoomRelations(
     }
 
     /// <summary>Whether a one-way call has taken effect; <see langword="null"/> if that is no longer known.</summary>
-    public bool? HasReceived(RoomRequest call) => Incoming.Find(each => each.Stream == call.OneWay.Stream) is { } position
-        ? position.Sequence >= call.OneWay.Sequence
-        : call.SentAt > ForgottenUpTo ? false : null;
+    /// <param name="call">The call.</param>
+    /// <param name="sentAt">When its attempt began, in Unix milliseconds.</param>
+    public bool? HasReceived(CallPosition call, long sentAt) => Incoming.Find(each => each.Stream == call.Stream) is { } position
+        ? position.Sequence >= call.Sequence
+        : sentAt > ForgottenUpTo ? false : null;
 
-    /// <summary>Returns the relations after a request has taken effect.</summary>
-    public RoomRelations After(RoomRequest? request) => request?.Kind switch
+    /// <summary>Returns the relations after a one-way call has taken effect.</summary>
+    public RoomRelations WithReceived(CallPosition call) =>
+        this with { Incoming = Incoming.RemoveAll(each => each.Stream == call.Stream).Add(new(call.Stream, call.Sequence)) };
+
+    /// <summary>Returns the relations after the sender of a stream has ended it.</summary>
+    public RoomRelations WithEnded(long stream, long time) =>
+        this with { Incoming = Incoming.ConvertAll(each => each.Stream == stream ? each with { EndedAt = time } : each) };
+
+    public RoomRelations With(Subscription subscription) => this with { Subscriptions = Subscriptions.Add(subscription) };
+
+    public RoomRelations Without(Subscription subscription) => this with
     {
-        RoomRequestKind.OneWay =>
-            this with { Incoming = Incoming.RemoveAll(each => each.Stream == request.OneWay.Stream).Add(new(request.OneWay.Stream, request.OneWay.Sequence)) },
-        RoomRequestKind.EndOfStream => WithEnded(request.OneWay.Stream, request.SentAt),
-        RoomRequestKind.Subscribe => this with { Subscriptions = Subscriptions.Add(Subscription.Of(request)) },
-        RoomRequestKind.Unsubscribe => Without(Subscription.Of(request)),
-        _ => this,
+        Subscriptions = Subscriptions.Remove(subscription),
+        Removed = Removed?.Remove(subscription.ConnectionId) is { IsEmpty: false } rest ? rest : null,
     };
 
     /// <summary>Appends a one-way call to the open stream to its target, or begins one.</summary>
@@ -188,15 +189,6 @@ internal sealed record RoomRelations(
             throw new FormatException("A list contains null.");
     }
 
-    private RoomRelations Without(Subscription subscription) => this with
-    {
-        Subscriptions = Subscriptions.Remove(subscription),
-        Removed = Removed?.Remove(subscription.ConnectionId) is { IsEmpty: false } rest ? rest : null,
-    };
-
     private OneWayCall Fitted(OneWayCall before, OneWayCall failed) =>
         before.Problem is not null || Outgoing.Count(each => each.Problem is not null) < MaxProblems ? failed : failed with { Problem = null };
-
-    private RoomRelations WithEnded(long stream, long time) =>
-        this with { Incoming = Incoming.ConvertAll(each => each.Stream == stream ? each with { EndedAt = time } : each) };
 }

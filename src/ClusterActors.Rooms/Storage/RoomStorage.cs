@@ -25,7 +25,12 @@ internal sealed class RoomStorage
     private string _version;
     private bool _expires;
 
-    private RoomStorage(IRoomStore store, string version, bool expires) => (_store, _version, _expires) = (store, version, expires);
+    private RoomStorage(IRoomStore store, string version, bool expires)
+    {
+        _store = store;
+        _version = version;
+        _expires = expires;
+    }
 
     /// <summary>Reads a record and writes it back unchanged. A save that an earlier instance still has in flight then fails.</summary>
     public static async Task<LoadedRoom> LoadAsync(IRoomStore store, RoomKey room, StateFormat? format, Func<bool> mayAct, CancellationToken cancellation)
@@ -57,7 +62,8 @@ internal sealed class RoomStorage
             version = await _store.TryWriteAsync(room, json, expected: null, LifetimeOf(record), cancellation).ConfigureAwait(false);
         if (version is null)
             return false;
-        (_version, _expires) = (version, record.Expires);
+        _version = version;
+        _expires = record.Expires;
         return true;
     }
 
@@ -65,7 +71,8 @@ internal sealed class RoomStorage
 
     private static (RoomRecord Record, CallReceipts Receipts, LoadedState? State, string? Problem) Parse(StoredRoom? stored, StateFormat? format)
     {
-        var (record, receipts) = (RoomRecord.Empty, new CallReceipts());
+        var record = RoomRecord.Empty;
+        var receipts = new CallReceipts();
         try
         {
             if (stored is not null)

@@ -77,7 +77,8 @@ internal sealed class StoreProbeActor(RoomRuntime runtime, bool isAlone) : Untyp
     {
         if (probed.StoreId is { } id)
         {
-            (_reachedAt, _hasReached) = (Stopwatch.GetTimestamp(), true);
+            _reachedAt = Stopwatch.GetTimestamp();
+            _hasReached = true;
             runtime.Hosting.Change(state => state.Reached(id, isAlone));
         }
         else if (runtime.Hosting.State.StoreId is null || Stopwatch.GetElapsedTime(_reachedAt) >= ToleranceFor(probed.Failure))

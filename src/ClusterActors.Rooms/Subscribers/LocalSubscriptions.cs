@@ -49,7 +49,7 @@ internal sealed class LocalSubscriptions(RoomRuntime runtime)
 
     /// <summary>Ends a subscription in its room. A failure is only counted, because the room's next <see cref="SubscriberCheck"/> repeats it.</summary>
     public async Task EndAsync(RoomKey room, Subscription subscription) =>
-        await runtime.SendAsync(room, RoomRequestKind.Unsubscribe, subscription.ToJson()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await runtime.SendAsync(room, new UnsubscribeRequest(subscription)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task RemoveAsync(RoomKey room, IClient client, Entry entry)
     {
@@ -65,7 +65,7 @@ internal sealed class LocalSubscriptions(RoomRuntime runtime)
     {
         try
         {
-            await runtime.SendAsync(room, RoomRequestKind.Subscribe, entry.Subscription.ToJson()).ConfigureAwait(false);
+            await runtime.SendAsync(room, new SubscribeRequest(entry.Subscription)).ConfigureAwait(false);
             if (!IsInGroup(room, client) && !Groups.IsGone(client) && ReferenceEquals(_entries.GetValueOrDefault((room, client)), entry))
                 throw new RoomException(
                     RoomError.Unavailable, $"The room {room} could not add the client to its group. Subscribe again.")

@@ -17,7 +17,7 @@ internal static class SubscribedRooms
 
     /// <summary>Starts a room's object unless it is running or was deleted. The room itself reports a failure.</summary>
     public static async Task StartAsync(RoomRuntime runtime, RoomKey room) =>
-        await runtime.SendAsync(room, RoomRequestKind.Start, []).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await runtime.SendAsync(room, new StartRequest()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <summary>Starts a room that is moving on its next worker, if it has subscribers.</summary>
     public static async Task RestartAsync(RoomRuntime runtime, RoomKey room)

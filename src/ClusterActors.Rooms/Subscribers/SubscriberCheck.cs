@@ -36,7 +36,8 @@ internal sealed class SubscriberCheck(RoomRuntime runtime, RoomInstance instance
         var relations = instance.Committed.Relations;
         if (_isRunning || relations.Subscriptions.IsEmpty || runtime.Node.Now < _due)
             return;
-        (_isRunning, _due) = (true, runtime.Node.Now + RoomRecord.SubscriberCheckDelay);
+        _isRunning = true;
+        _due = runtime.Node.Now + RoomRecord.SubscriberCheckDelay;
         RunAsync(relations).PipeTo(actor, success: isComplete => new Ended(isComplete), failure: _ => new Ended(IsComplete: true));
     }
 

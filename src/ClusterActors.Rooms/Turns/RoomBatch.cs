@@ -85,7 +85,8 @@ internal sealed class RoomBatch : INoSerializationVerificationNeeded, IDeadLette
 
     public void Fail(BatchOutcome outcome, string problem)
     {
-        (Outcome, Problem) = (outcome, problem);
+        Outcome = outcome;
+        Problem = problem;
         Abandon();
     }
 

@@ -1,14 +1,9 @@
-using System.Buffers.Text;
-using System.Collections.Immutable;
-using System.Text.Json;
 using Akka.Actor;
 using ClusterActors.Rooms.Alarms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Types;
 using ClusterActors.Rooms.Watching;
@@ -27,7 +22,6 @@ internal sealed class RoomDispatcher : IDisposable
     // How soon a room that nothing calls cancels its jobs, when its worker has lost the right to run it.
     private const long JobCheckInterval = 500;
 
-    private readonly RoomRuntime _runtime;
     private readonly RoomMailbox _mailbox;
     private readonly IRoomParent _parent;
     private readonly IActorRef _actor;
@@ -41,20 +35,32 @@ internal sealed class RoomDispatcher : IDisposable
 
     public RoomDispatcher(RoomRuntime runtime, RoomInstance instance, LiveRoom live, RoomMailbox mailbox, IRoomParent parent)
     {
-        (_runtime, Instance, _mailbox, _parent, _actor) = (runtime, instance, mailbox, parent, live.Actor);
+        Runtime = runtime;
+        Instance = instance;
+        _mailbox = mailbox;
+        _parent = parent;
+        _actor = live.Actor;
         Outbox = new RoomOutbox(runtime, instance.Type, instance, mailbox.Recent);
         _turns = new TurnRunner(runtime, instance, live, mailbox, Outbox);
         _due = new DueTimer(runtime.Node, live);
-        if (mailbox.Waiting.Any(request => request.Kind == RoomRequestKind.Wake))
+        if (mailbox.Waiting.Any(request => request.Body is WakeRequest))
             _answerWakesAt = RoomRuntime.RealNow + WakeTimeout;
         if (instance.Problem is null && instance.Type.State is not null)
-            mailbox.AnswerOutOfOrder(request => request.Kind == RoomRequestKind.Watch && TryAnswerWithoutTurn(request));
+            mailbox.AnswerOutOfOrder(request => request.Body is WatchRequest && TryAnswerWithoutTurn(request));
         WatchNextDue(force: true);
     }
+
+    public RoomRuntime Runtime { get; }
 
     public RoomInstance Instance { get; }
 
     public RoomOutbox Outbox { get; }
+
+    /// <summary>The watchers, which are created on first use.</summary>
+    public RoomWatchers Watchers => _watchers ??= new RoomWatchers(Instance.Type, _mailbox.Recent);
+
+    /// <summary>Whether a turn is running, or an alarm or a timer waits for its turn.</summary>
+    public bool IsBusy => _turns.Current is not null || _due.IsDue;
 
     /// <summary>Whether no turn is running and nothing waits for a write.</summary>
     public bool IsQuiet => _turns.Current is null && Outbox.IsEmpty;
@@ -101,17 +107,34 @@ internal sealed class RoomDispatcher : IDisposable
     }
 
     /// <summary>Answers an admitted request if it must not wait for the running and the queued calls.</summary>
-    public bool TryAnswerAhead(RoomRequest request) =>
-        (request is { Kind: RoomRequestKind.Watch } or { Kind: RoomRequestKind.Delete, Json.Length: > 0 }
-            || (request.Kind == RoomRequestKind.Start && !NeedsObject(request)))
-        && _mailbox.MayAct()
-        && TryAnswerWithoutTurn(request);
+    public bool TryAnswerAhead(RoomRequest request) => request.Body.GoesAhead(Instance) && _mailbox.MayAct() && TryAnswerWithoutTurn(request);
+
+    /// <summary>Replies to a repeatable request once the earlier changes are durable. It needs no receipt.</summary>
+    public void Acknowledge(RoomRequest request) => Outbox.Hold(new HeldReply(request, RoomReply.Of(request, RoomStatus.Done) with { IsRecorded = true }));
+
+    /// <summary>Replies to a request that has not run, so that its next attempt can.</summary>
+    public void Refuse(RoomRequest request, RoomStatus status, string problem) => _mailbox.Recent.Refuse(request, status, problem);
+
+    /// <summary>Deletes the room, abandons its running turn, and replies when that is durable.</summary>
+    /// <param name="request">The request that asks for it.</param>
+    /// <param name="isForced">Whether to drop the undelivered one-way calls too.</param>
+    public void Delete(RoomRequest request, bool isForced)
+    {
+        _turns.AbandonForDeletion();
+        Instance.Delete(isForced);
+        WatchNextDue(force: false);
+        MarkViewsStale();
+        Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);
+    }
+
+    /// <summary>Has the watched views computed again, after a change that they may show.</summary>
+    public void MarkViewsStale() => _watchers?.MarkStale();
 
     /// <summary>Notes any request that has arrived.</summary>
     public void Note(RoomRequest request)
     {
         _cycles.Note(request, _turns.Current);
-        if (request.Kind != RoomRequestKind.Wake)
+        if (request.Body is not WakeRequest)
             return;
 
         // An alarm that is due runs before the request that the scanner has sent for it.
@@ -152,7 +175,7 @@ internal sealed class RoomDispatcher : IDisposable
         if (now >= _answerWakesAt)
         {
             _answerWakesAt = CheckTimer.Never;
-            _mailbox.AnswerOutOfOrder(request => request.Kind == RoomRequestKind.Wake && TokenOf(request) != 0 && TryAnswerWithoutTurn(request));
+            _mailbox.AnswerOutOfOrder(request => request.Body is WakeRequest { Token: not WakeRequest.NoEntry } && TryAnswerWithoutTurn(request));
         }
 
         if (now >= Instance.ConfirmMessagesAt)
@@ -166,7 +189,7 @@ internal sealed class RoomDispatcher : IDisposable
         if (Instance.MustContinue)
             Outbox.RequestWrite();
         if (_parent.MovesRooms && Instance is { IsStarted: true, Type.IsStartedBySubscribers: true })
-            _ = SubscribedRooms.RestartAsync(_runtime, Instance.Key);
+            _ = SubscribedRooms.RestartAsync(Runtime, Instance.Key);
     }
 
     /// <summary>Replies to all requests that are in progress when the actor stops.</summary>
@@ -188,27 +211,25 @@ internal sealed class RoomDispatcher : IDisposable
         Instance.Dispose();
     }
 
-    private static long TokenOf(RoomRequest wake) => Utf8Parser.TryParse(wake.Json, out long token, out _) ? token : 0;
-
     /// <summary>Answers what needs neither the state nor the room's code, because one of them is missing. It refuses the rest.</summary>
     private void ServeWithoutCode()
     {
-        _mailbox.AnswerOutOfOrder(request => request.Kind == RoomRequestKind.Delete && TryAnswerWithoutTurn(request));
+        _mailbox.AnswerOutOfOrder(request => request.Body.Kind == RequestKind.Delete && TryAnswerWithoutTurn(request));
         if (Instance.Problem is { } cause)
         {
             var problem = $"The stored state cannot be read, and is left unchanged: {cause}";
-            _runtime.Monitor!.Failed(Instance.Type, Instance.Key.Id, "read", problem);
+            Runtime.Monitor!.Failed(Instance.Type, Instance.Key.Id, "read", problem);
             _mailbox.Close(RoomStatus.Unreadable, problem);
         }
         else if (Instance.Type.State is null && Instance.HasOnlyGarbage)
         {
-            _mailbox.AnswerOutOfOrder(request => request.Kind == RoomRequestKind.Wake && TryAnswerWithoutTurn(request));
+            _mailbox.AnswerOutOfOrder(request => request.Body is WakeRequest && TryAnswerWithoutTurn(request));
             while (_mailbox.Next is not null)
                 _mailbox.Recent.Refuse(_mailbox.Dequeue(), RoomStatus.Unknown, RoomMailbox.NotRegistered);
         }
         else if (Instance.Type.State is null)
         {
-            _mailbox.AnswerOutOfOrder(request => request.Kind == RoomRequestKind.Wake && !Instance.NeedsWake && TryAnswerWithoutTurn(request));
+            _mailbox.AnswerOutOfOrder(request => request.Body is WakeRequest && !Instance.NeedsWake && TryAnswerWithoutTurn(request));
             _mailbox.Close(RoomStatus.Unknown, RoomMailbox.NotRegistered);
         }
     }
@@ -216,7 +237,7 @@ internal sealed class RoomDispatcher : IDisposable
     private void ServeChores()
     {
         if ((_chores is not null || Instance.MustContinue || Instance.History.IsInUse) && _mailbox.MayAct())
-            (_chores ??= new RoomChores(_runtime, Instance, _actor)).Continue();
+            (_chores ??= new RoomChores(Runtime, Instance, _actor)).Continue();
     }
 
     /// <summary>Leaves the watchers and the jobs of a room that has closed to its next instance.</summary>
@@ -230,12 +251,12 @@ internal sealed class RoomDispatcher : IDisposable
     {
         // Alarms and timers take turns with calls, so that neither can starve the other. A deletion makes them pointless.
         var next = _mailbox.Next;
-        var request = _due.IsDue && !_lastTurnWasDue && next?.Kind != RoomRequestKind.Delete ? null : next;
+        var request = _due.IsDue && !_lastTurnWasDue && next?.Body.Kind != RequestKind.Delete ? null : next;
         if (Instance.IsStarted && _watchers is { HasStaleViews: true })
         {
             _turns.Start(Instance.NewViewTurn(_watchers.TakeStale(), Outbox.Durable));
         }
-        else if (request is not null && !NeedsObject(request) && TryAnswerWithoutTurn(request))
+        else if (request is not null && !request.Body.NeedsObject(Instance) && TryAnswerWithoutTurn(request))
         {
             _mailbox.Dequeue();
             _lastTurnWasDue = false;
@@ -246,7 +267,8 @@ internal sealed class RoomDispatcher : IDisposable
         }
         else if (request is null)
         {
-            (_due.IsDue, _lastTurnWasDue) = (false, true);
+            _due.IsDue = false;
+            _lastTurnWasDue = true;
             _turns.Start(Instance.NewDueTurn(Outbox.Durable));
         }
         else
@@ -256,88 +278,24 @@ internal sealed class RoomDispatcher : IDisposable
         }
     }
 
-    /// <summary>Whether a request that runs no code itself is there to start the user's object. A job is useless if that fails.</summary>
-    private bool NeedsObject(RoomRequest request) => request.Kind switch
-    {
-        RoomRequestKind.Wake => Instance.MustStart,
-        RoomRequestKind.Start or RoomRequestKind.BeginJob => Instance is { IsStarted: false, IsDeleted: false },
-        _ => false,
-    };
-
     private bool TryAnswerWithoutTurn(RoomRequest request)
     {
-        if (request.Kind == RoomRequestKind.Watch)
-        {
-            (_watchers ??= new RoomWatchers(Instance.Type, _mailbox.Recent)).Accept(request);
-        }
-        else if (request.Kind is RoomRequestKind.Wake or RoomRequestKind.Start)
-        {
-            if (request.Kind == RoomRequestKind.Wake)
-            {
-                // The write proves that this is the current instance, so the scanner may remove the entry afterwards.
-                Instance.ForgetIndexEntry(TokenOf(request), isBusy: _turns.Current is not null || _due.IsDue);
-                Outbox.RequestWrite();
-            }
-
-            Outbox.Hold(new HeldReply(request, RoomReply.Of(request, RoomStatus.Done) with { IsRecorded = true }));
-        }
-        else if (Instance.Receipts.Find(request) is { } known)
-        {
+        if (request.Body.IsRepeatable)
+            return request.Body.TryAnswer(this, request);
+        if (Instance.Receipts.Find(request) is { } known)
             Outbox.Hold(new HeldReply(request, known));
-        }
         else if (RoomActor.HasExpired(request.Deadline, RoomRuntime.RealNow))
-        {
-            _mailbox.Recent.Refuse(request, RoomStatus.Retry, "The deadline had passed on the clock of the room's worker. If this repeats, check the clocks.");
-        }
-        else if (request.IsFromJob && Job.Decide(Instance.Jobs, request, _runtime.Node.Now, _runtime.Options.MaxJobFailures) is (var jobs, { } decided))
-        {
-            AnswerJob(request, decided, jobs);
-        }
-        else if (request.Kind == RoomRequestKind.Delete)
-        {
-            _turns.AbandonForDeletion();
-            Instance.Delete(isForced: request.Json.Length > 0);
-            WatchNextDue(force: false);
-            _watchers?.MarkStale();
-            Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);
-        }
-        else if (request.Kind == RoomRequestKind.Resolve)
-        {
-            (Instance.Relations, var count) = Instance.Relations.Resolved(Resolution.Of(request));
-            Outbox.Answer(request, new RoomReply(request.Id, RoomStatus.Done, JsonSerializer.SerializeToUtf8Bytes(count)), changesRecord: count > 0);
-        }
-        else if (Instance.AnswerFromRelations(request) is { } reply)
-        {
-            if (reply.Status == RoomStatus.Retry)
-                _mailbox.Recent.Refuse(request, reply);
-            else
-                Outbox.Answer(request, reply, changesRecord: request.Kind == RoomRequestKind.EndOfStream);
-        }
+            Refuse(request, RoomStatus.Retry, "The deadline had passed on the clock of the room's worker. If this repeats, check the clocks.");
         else
-        {
-            return false;
-        }
-
+            return request.Body.TryAnswer(this, request);
         return true;
-    }
-
-    private void AnswerJob(RoomRequest request, RoomReply reply, ImmutableDictionary<string, Job> jobs)
-    {
-        var before = Instance.Jobs;
-        Instance.Jobs = jobs;
-        if (jobs.Count != before.Count)
-            _watchers?.MarkStale();
-        if (reply.Status == RoomStatus.Retry)
-            _mailbox.Recent.Refuse(request, reply);
-        else
-            Outbox.Answer(request, reply, changesRecord: jobs != before);
     }
 
     private void EndTurn(RoomTurn turn, bool isAbandoned)
     {
         _turns.End(turn, isAbandoned);
         if (turn.Kind != TurnKind.View)
-            _watchers?.MarkStale();
+            MarkViewsStale();
         else if (_mailbox.Closed is null)
             _watchers!.Hold(isAbandoned ? ViewMethod.Abandoned(turn) : turn.Views!, Outbox.Durable);
         WatchNextDue(force: turn.Kind is TurnKind.Alarm or TurnKind.Timer);

@@ -44,7 +44,7 @@ internal sealed class RoomMailbox(RoomRuntime runtime, IRoomParent parent, Actio
             ReplyToDuplicate(request, known, outbox);
         else if (Closed is not null)
             RefuseAsClosed(request);
-        else if (request.Kind is RoomRequestKind.KeepAlive or > RoomRequestKind.JobCall || (request.IsCall && !type!.MethodsByName.ContainsKey(request.Call)))
+        else if (!request.Body.IsKnownTo(type!))
             Recent.Refuse(request, RoomStatus.Unknown, type!.State is null ? NotRegistered : DoesNotHandle(type));
         else
             return true;
@@ -115,5 +115,5 @@ internal sealed class RoomMailbox(RoomRuntime runtime, IRoomParent parent, Actio
 
     // The next actor can delete a room, whatever keeps this one from running it.
     private void RefuseAsClosed(RoomRequest request) =>
-        Recent.Refuse(request, request.Kind == RoomRequestKind.Delete ? Closed! with { Status = RoomStatus.Retry } : Closed!);
+        Recent.Refuse(request, request.Body.Kind == RequestKind.Delete ? Closed! with { Status = RoomStatus.Retry } : Closed!);
 }

@@ -44,7 +44,7 @@ internal sealed class RoomOutbox(RoomRuntime runtime, RoomType type, RoomInstanc
         if (turn.Publications is { } publications)
             Open.Add(publications);
         if (turn.Request is { } request)
-            Answer(request, turn.Reply ?? RoomReply.Of(request, RoomStatus.Done), changesRecord, turn.Started);
+            Answer(request, turn.Reply!, changesRecord, turn.Started);
         else if (changesRecord)
             RequestWrite();
     }
@@ -76,7 +76,8 @@ internal sealed class RoomOutbox(RoomRuntime runtime, RoomType type, RoomInstanc
     {
         if (Writing is not null || _open is not { } batch)
             return false;
-        (Writing, _open) = (batch, null);
+        Writing = batch;
+        _open = null;
         var commit = instance.CommitAsync(batch);
         if (commit.IsCompleted)
             return true;

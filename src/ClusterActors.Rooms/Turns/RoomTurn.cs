@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
-using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Rooms;
@@ -142,7 +141,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         ? [.. relations.Subscriptions.Where(each => !relations.IsRemoved(each)).Select(each => each.Subscriber)]
         : throw new InvalidOperationException($"{type.Class.Name} does not know its subscribers. Override OnSubscribedAsync or OnUnsubscribedAsync.");
 
-    /// <summary>The reply of a call's handler; <see langword="null"/> if the turn has run other code.</summary>
+    /// <summary>The reply to <see cref="Request"/>; <see langword="null"/> if there is none, or its code has thrown.</summary>
     public RoomReply? Reply { get; private set; }
 
     /// <summary>The saved state as JSON; <see langword="null"/> if the turn has not saved.</summary>
@@ -151,10 +150,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     public Exception? Failure { get; private set; }
 
     /// <summary>The <see cref="Failure"/>, if it is a refusal that has a recipient.</summary>
-    public RoomException? Refusal =>
-        Request is { Kind: not (RoomRequestKind.Unsubscribe or RoomRequestKind.EndJob) } && Failure is RoomException { Error: RoomError.Refused } refusal
-            ? refusal
-            : null;
+    public RoomException? Refusal => Body is { CanBeRefused: true } && Failure is RoomException { Error: RoomError.Refused } refusal ? refusal : null;
 
     /// <summary>The span of the call, if anything listens.</summary>
     public Activity? Activity { get; private set; }
@@ -166,13 +162,17 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 
     public DateTimeOffset Now => runtime.Node.Clock.GetUtcNow();
 
+    private TurnRequest? Body => (TurnRequest?)Request?.Body;
+
     /// <summary>Names the turn in the log and in errors.</summary>
     public override string ToString() => $"The {kind.ToString().ToLowerInvariant()} {name}".TrimEnd();
 
     /// <summary>Begins to run the room's code, and sends the turn to an actor when that has ended.</summary>
     public void Start(IActorRef actor, CancellationToken cancel)
     {
-        (_actor, _cancel, Room) = (actor, cancel, Object.Room);
+        _actor = actor;
+        _cancel = cancel;
+        Room = Object.Room;
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: true);
     }
 
@@ -199,7 +199,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     /// <summary>Returns relations with the changes of this turn.</summary>
     public RoomRelations Change(RoomRelations relations)
     {
-        relations = relations.After(Request);
+        relations = Body?.Change(relations) ?? relations;
         relations = Sent?.Aggregate(relations, (all, call) => all.WithOutgoing(call)) ?? relations;
         return _removed?.Aggregate(relations, (all, connection) => all.WithRemoved(connection)) ?? relations;
     }
@@ -272,6 +272,30 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         (Publications ??= []).Add(new Publication(messageKind, payload, recipient));
     }
 
+    /// <summary>Runs the handler of a call.</summary>
+    public ValueTask<RoomReply> HandleAsync(SerializedCall call, CancellationToken cancel) =>
+        type.MethodsByName[call.Name].InvokeAsync(Room!, Request!, call, runtime.Options.MaxCallBytes, cancel);
+
+    /// <summary>Removes a job that has failed for the last time, and tells the room's code.</summary>
+    public async ValueTask<RoomReply> GiveUpJobAsync(long run, string error, CancellationToken cancel)
+    {
+        var job = Job.Find(Jobs, run).Key;
+        Jobs = Jobs.Remove(job);
+        await Room!.RunJobFailedAsync(job, error, cancel).ConfigureAwait(false);
+        return RoomReply.Of(Request!, RoomStatus.Done);
+    }
+
+    /// <summary>Adds a client to the room's group or removes it, and tells the room's code.</summary>
+    public async ValueTask<RoomReply> ChangeSubscriptionAsync(Subscription subscription, bool begins, CancellationToken cancel)
+    {
+        if (begins && Record.Relations.Subscriptions.Count >= RoomRelations.MaxSubscriptions)
+            throw new RefusedException(
+                RoomStatus.Overloaded, $"The room has {RoomRelations.MaxSubscriptions} subscribers, which is the limit for a room that knows them.");
+        Publications = [new Publication(default, [], subscription.ConnectionId, begins)];
+        await Room!.RunSubscriptionAsync(subscription.Subscriber, begins, cancel).ConfigureAwait(false);
+        return RoomReply.Of(Request!, RoomStatus.Done);
+    }
+
     void IRoomAlarms.Set(string name, TimeSpan delay) => SetAlarm(name, RoundUp(After(delay)));
 
     void IRoomAlarms.Set(string name, DateTimeOffset due) => SetAlarm(name, RoundUp(due.UtcTicks - DateTime.UnixEpoch.Ticks));
@@ -307,12 +331,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         {
             try
             {
-                if (Request is { IsCall: true })
-                    Reply = await type.MethodsByName[name].InvokeAsync(Room!, Request, runtime.Options.MaxCallBytes, _cancel).ConfigureAwait(false);
-                else if (Request is { Kind: RoomRequestKind.EndJob })
-                    await GiveUpJobAsync(Job.Find(Jobs, Request).Key, Encoding.UTF8.GetString(Request.Json)).ConfigureAwait(false);
-                else if (Request is not null)
-                    await ChangeSubscriptionAsync(Subscription.Of(Request), begins: Request.Kind == RoomRequestKind.Subscribe).ConfigureAwait(false);
+                if (Body is { } body)
+                    Reply = await body.RunAsync(this, _cancel).ConfigureAwait(false);
                 else if (kind == TurnKind.Start)
                     await StartObjectAsync().ConfigureAwait(false);
                 else if (kind == TurnKind.View)
@@ -366,21 +386,6 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         await Room.RunStartAsync(_cancel).ConfigureAwait(false);
     }
 
-    private ValueTask GiveUpJobAsync(string job, string error)
-    {
-        Jobs = Jobs.Remove(job);
-        return Room!.RunJobFailedAsync(job, error, _cancel);
-    }
-
-    private ValueTask ChangeSubscriptionAsync(Subscription subscription, bool begins)
-    {
-        if (begins && Record.Relations.Subscriptions.Count >= RoomRelations.MaxSubscriptions)
-            throw new RefusedException(
-                RoomStatus.Overloaded, $"The room has {RoomRelations.MaxSubscriptions} subscribers, which is the limit for a room that knows them.");
-        Publications = [new Publication(default, [], subscription.ConnectionId, begins)];
-        return Room!.RunSubscriptionAsync(subscription.Subscriber, begins, _cancel);
-    }
-
     // The turn may have changed a mutable state in place, so the object from before the turn will not do.
     private void Restore()
     {
@@ -408,8 +413,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
             throw new RefusedException(RoomStatus.TooLarge, $"The state has {State.Length} bytes; RoomOptions.MaxStateBytes is {options.MaxStateBytes}.");
         if (Reply is { Shared: null } && Reply.Json.Length > options.MaxCallBytes)
             throw new RefusedException(RoomStatus.TooLarge, $"The reply has {Reply.Json.Length} bytes; RoomOptions.MaxCallBytes is {options.MaxCallBytes}.");
-        var grows = State is not null || Sent is not null || Appended > 0 || Jobs != Record.Jobs
-            || Request?.Kind is RoomRequestKind.OneWay or RoomRequestKind.Subscribe;
+        var grows = State is not null || Sent is not null || Appended > 0 || Jobs != Record.Jobs || Body is { GrowsRecord: true };
         if (!grows)
             return;
         var bytes = (State ?? Record.State ?? []).Length

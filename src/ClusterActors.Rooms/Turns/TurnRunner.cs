@@ -96,7 +96,8 @@ internal sealed class TurnRunner(RoomRuntime runtime, RoomInstance instance, Liv
 
     private void Release()
     {
-        (Current, _abandonAt) = (null, CheckTimer.Never);
+        Current = null;
+        _abandonAt = CheckTimer.Never;
         if (_cancel.IsCancellationRequested)
             _cancel = new CancellationTokenSource();
     }
@@ -127,7 +128,7 @@ internal sealed class TurnRunner(RoomRuntime runtime, RoomInstance instance, Liv
             return;
         if (!isCancelled && status != RoomStatus.Retry)
             outbox.Answer(request, RoomReply.Of(request, status, problem) with { ErrorType = type }, changesRecord: false, turn.Started);
-        else if (request.Kind == RoomRequestKind.OneWay)
+        else if (request.Body is OneWayRequest)
             outbox.Answer(request, RoomReply.Of(request, RoomStatus.Failed, WasLate), changesRecord: false, turn.Started); // Its sender is still waiting.
         else
             mailbox.Recent.Refuse(request, RoomStatus.Retry, WasLate);

@@ -32,7 +32,9 @@ internal sealed record RoomHandler(MethodInfo Method, Type Call, Type? Reply)
     /// <typeparam name="TTask">The <see cref="ValueTask"/> or <see cref="ValueTask{TResult}"/> of the reply.</typeparam>
     public Func<Room, object, CancellationToken, TTask> Compile<TTask>()
     {
-        var (room, call, cancel) = (Expression.Parameter(typeof(Room)), Expression.Parameter(typeof(object)), Expression.Parameter(typeof(CancellationToken)));
+        var room = Expression.Parameter(typeof(Room));
+        var call = Expression.Parameter(typeof(object));
+        var cancel = Expression.Parameter(typeof(CancellationToken));
         Expression[] arguments = [Expression.Convert(call, Call), cancel];
         Expression body = Expression.Call(Expression.Convert(room, Method.DeclaringType!), Method, arguments[..Method.GetParameters().Length]);
         if (body.Type == typeof(void))

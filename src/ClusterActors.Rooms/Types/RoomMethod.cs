@@ -14,9 +14,9 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
         private readonly JsonCarrier _reply = new(json, typeof(TReply), "reply");
         private readonly Func<Room, object, CancellationToken, ValueTask<TReply>> _handle = handler.Compile<ValueTask<TReply>>();
 
-        public override async ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, int maxBytes, CancellationToken cancel)
+        public override async ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, SerializedCall serialized, int maxBytes, CancellationToken cancel)
         {
-            object? result = await _handle(room, CallOf(request), cancel).ConfigureAwait(false);
+            object? result = await _handle(room, CallOf(serialized), cancel).ConfigureAwait(false);
             var shared = request.ReplyTo is PendingCall ? _reply.TryShare(result, maxBytes) : null;
             return new RoomReply(request.Id, RoomStatus.Done, shared is null ? _reply.Write(result) : []) { Shared = shared };
         }
@@ -26,9 +26,9 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
     {
         private readonly Func<Room, object, CancellationToken, ValueTask> _handle = handler.Compile<ValueTask>();
 
-        public override async ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, int maxBytes, CancellationToken cancel)
+        public override async ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, SerializedCall serialized, int maxBytes, CancellationToken cancel)
         {
-            await _handle(room, CallOf(request), cancel).ConfigureAwait(false);
+            await _handle(room, CallOf(serialized), cancel).ConfigureAwait(false);
             return RoomReply.Of(request, RoomStatus.Done);
         }
     }
@@ -45,9 +45,9 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
     }
 
     /// <summary>Runs the handler and returns its reply. One that may exceed <paramref name="maxBytes"/> is always JSON.</summary>
-    public abstract ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, int maxBytes, CancellationToken cancel);
+    public abstract ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, SerializedCall serialized, int maxBytes, CancellationToken cancel);
 
-    private object CallOf(RoomRequest request) => request.Shared?.Value ?? Parse(request.Json);
+    private object CallOf(SerializedCall serialized) => serialized.Shared?.Value ?? Parse(serialized.Json);
 
     // An unknown argument that is null has no value to lose, so an optional argument can be deployed in one step.
     private object Parse(byte[] bytes)

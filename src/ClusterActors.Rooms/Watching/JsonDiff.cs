@@ -11,7 +11,11 @@ internal sealed class JsonDiff
     private readonly Utf8JsonWriter _output;
     private readonly int _maxBytes;
 
-    private JsonDiff(Utf8JsonWriter output, int maxBytes) => (_output, _maxBytes) = (output, maxBytes);
+    private JsonDiff(Utf8JsonWriter output, int maxBytes)
+    {
+        _output = output;
+        _maxBytes = maxBytes;
+    }
 
     private static ReadOnlySpan<byte> SnapshotStart => """[{"op":"replace","path":"","value":"""u8;
 
@@ -100,7 +104,9 @@ internal sealed class JsonDiff
         before = before[shift..];
 
         // Equal items at the start and the end stay, so an insertion or a removal anywhere is one operation.
-        var (start, end, shorter) = (0, 0, Math.Min(before.Length, after.Length));
+        var start = 0;
+        var end = 0;
+        var shorter = Math.Min(before.Length, after.Length);
         while (start < shorter && AreEqual(before[start], after[start]))
             start++;
         while (start + end < shorter && AreEqual(before[^(end + 1)], after[^(end + 1)]))

@@ -84,7 +84,7 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
             _added.ExceptWith(added);
             _removed.ExceptWith(poll.Removed);
             var now = RoomRuntime.RealNow;
-            var call = new OutgoingCall(room, RoomRequestKind.Watch, "", poll.ToJson(), now, now + WatchPoll.Timeout);
+            var call = new OutgoingCall(room, new WatchRequest(poll), now, now + WatchPoll.Timeout);
             runtime.Caller.Start<RoomReply>(call, _cancel.Token)
                 .PipeTo(actor, success: reply => new Ended(this, poll, reply, null), failure: failure => new Ended(this, poll, null, failure));
         }
@@ -100,7 +100,8 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
         }
         else if (ended.Reply is { Json: [_, ..] reply } && (_sender ??= WatchReply.SenderOf(reply)) == WatchReply.SenderOf(reply))
         {
-            (_failures, _replies[ended.Poll.Sequence]) = (0, reply);
+            _failures = 0;
+            _replies[ended.Poll.Sequence] = reply;
             for (; _replies.Remove(_applied + 1, out var next); _applied++)
             {
                 foreach (var (number, value) in WatchReply.Read(next, number => _byNumber.GetValueOrDefault(number)?.Current.Value.Bytes))
@@ -146,7 +147,12 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
         else if (failure is not null)
             Fail(failure);
         _cancel.Cancel();
-        (_cancel, _id, _sender, _sequence, _applied, _isPaused) = (new CancellationTokenSource(), Random.Shared.NextInt64(), null, 0, 0, waits);
+        _cancel = new CancellationTokenSource();
+        _id = Random.Shared.NextInt64();
+        _sender = null;
+        _sequence = 0;
+        _applied = 0;
+        _isPaused = waits;
         _replies.Clear();
         _removed.Clear();
         _added.UnionWith(_byName.Values);

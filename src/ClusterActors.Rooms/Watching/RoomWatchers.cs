@@ -77,9 +77,8 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
     /// <summary>When <see cref="Check"/> is due, in real time.</summary>
     public long NextCheck => IsEmpty ? CheckTimer.Never : _feeds.Values.Min(feed => feed.Due);
 
-    public void Accept(RoomRequest request)
+    public void Accept(RoomRequest request, WatchPoll poll)
     {
-        var poll = WatchPoll.Of(request);
         var feed = _feeds.GetValueOrDefault(poll.Feed) ?? new Feed();
         if (type.View is null && poll.Added.Values.Any(name => name != Topics.History))
         {
@@ -94,7 +93,11 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
         }
 
         Answer(feed, []);
-        (_feeds[poll.Feed], feed.Sequence, feed.Held, feed.Due, _hasNews) = (feed, poll.Sequence, request, RoomRuntime.RealNow + WatchPoll.MaxHold, true);
+        _feeds[poll.Feed] = feed;
+        feed.Sequence = poll.Sequence;
+        feed.Held = request;
+        feed.Due = RoomRuntime.RealNow + WatchPoll.MaxHold;
+        _hasNews = true;
         foreach (var (number, name) in poll.Added)
             feed.Watches[number] = Add(name);
         Remove(feed, poll.Removed);
@@ -198,7 +201,11 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
     private void Show(string name, TopicValue value)
     {
         if (_topics.TryGetValue(name, out var topic))
-            (topic.Value, topic.ShownAt, _hasNews) = (value.IsSameAs(topic.Value) ? topic.Value : value, ++_clock, true);
+        {
+            topic.Value = value.IsSameAs(topic.Value) ? topic.Value : value;
+            topic.ShownAt = ++_clock;
+            _hasNews = true;
+        }
     }
 
     private void Answer(Feed feed, List<KeyValuePair<long, Watch>> due)
@@ -207,8 +214,13 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
             return;
         var reply = WatchReply.Write(feed.Sender, due.Select(each => (each.Key, each.Value.Sent, each.Value.Topic.Value!)), out var count);
         foreach (var (_, watch) in due.Take(count))
-            (watch.Sent, watch.SentIn) = (watch.Topic.Value, feed.Sequence);
-        (feed.Held, feed.Due) = (null, RoomRuntime.RealNow + WatchPoll.Timeout);
+        {
+            watch.Sent = watch.Topic.Value;
+            watch.SentIn = feed.Sequence;
+        }
+
+        feed.Held = null;
+        feed.Due = RoomRuntime.RealNow + WatchPoll.Timeout;
         Reply(held, reply);
     }
 

@@ -1,7 +1,4 @@
 using System.Text;
-using System.Text.Json;
-using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Watching;
 
@@ -46,8 +43,4 @@ internal sealed record WatchPoll(long Feed, long Sequence, Dictionary<long, stri
 
     /// <summary>How many milliseconds a worker waits for the reply, and a room for the next poll.</summary>
     public const long Timeout = 30_000;
-
-    public static WatchPoll Of(RoomRequest request) => JsonSerializer.Deserialize<WatchPoll>(request.Json, RoomRelations.Format)!;
-
-    public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, RoomRelations.Format);
 }

@@ -24,7 +24,8 @@ internal static class WatchReply
         foreach (var (number, known, value) in changes)
         {
             ReadOnlySpan<byte> before = known?.Bytes, after = value.Bytes;
-            var (start, end) = (before.CommonPrefixLength(after), 0);
+            var start = before.CommonPrefixLength(after);
+            var end = 0;
             while (end < Math.Min(before.Length, after.Length) - start && before[^(end + 1)] == after[^(end + 1)])
                 end++;
             var middle = after[start..^end];
@@ -52,8 +53,12 @@ internal static class WatchReply
         using var reader = new BinaryReader(new MemoryStream(reply, sizeof(long), reply.Length - sizeof(long)));
         while (reader.BaseStream.Position < reader.BaseStream.Length)
         {
-            var (number, error, code) = (reader.Read7BitEncodedInt64(), reader.ReadByte(), reader.ReadString());
-            var (start, end, middle) = (reader.Read7BitEncodedInt(), reader.Read7BitEncodedInt(), reader.ReadBytes(reader.Read7BitEncodedInt()));
+            var number = reader.Read7BitEncodedInt64();
+            var error = reader.ReadByte();
+            var code = reader.ReadString();
+            var start = reader.Read7BitEncodedInt();
+            var end = reader.Read7BitEncodedInt();
+            var middle = reader.ReadBytes(reader.Read7BitEncodedInt());
             if (known(number) is not { } before)
                 continue;
             byte[] bytes = [.. before.AsSpan(0, start), .. middle, .. before.AsSpan(^end)];

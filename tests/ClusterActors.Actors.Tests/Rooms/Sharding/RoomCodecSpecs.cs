@@ -4,6 +4,7 @@ using Akka.Actor;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
+using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Actors.Tests.Rooms.Sharding;
 
@@ -11,7 +12,8 @@ public class RoomCodecSpecs
 {
     private static readonly Address Peer = Address.Parse("akka.tcp://fleet@[::1]:9393");
 
-    private static readonly RoomRequest Request = new(new RoomKey("auction", "拍卖/7"), RoomRequestKind.Wake, "bid", new RoomCallId(1L << 60, 2, 3), [1, 2], 4, 5)
+    private static readonly RoomRequest Request = new(
+        new RoomKey("auction", "拍卖/7"), new OneWayRequest(new SerializedCall("bid", [1, 2]), new CallPosition(6, 7)), new RoomCallId(1L << 60, 2, 3), 4, 5)
     {
         IsResend = true,
         Callers = [new RoomKey("a", "1"), new RoomKey("b", "2")],
@@ -84,7 +86,8 @@ public class RoomCodecSpecs
 
     private static string Describe(object item) => item switch
     {
-        RoutedRequest(var request, _) => $"{item} {Convert.ToHexString(request.Json)} {string.Join(',', request.Callers)} {request.TraceParent is null}",
+        RoutedRequest(var request, _) =>
+            $"{item} {request.Body.Wire} {Convert.ToHexString(request.Body.Wire.Payload)} {string.Join(',', request.Callers)} {request.TraceParent is null}",
         RoomCodec.ShardReply(_, var reply) => $"{item} {Convert.ToHexString(reply.Json)} {reply.ErrorType is null}",
         _ => throw new ArgumentException($"{item} is not an item", nameof(item)),
     };

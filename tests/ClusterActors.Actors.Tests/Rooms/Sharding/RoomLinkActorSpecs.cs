@@ -86,7 +86,7 @@ public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarg
         Assert.True(item is RoomCodec.ShardReply { Reply: { Status: RoomStatus.Retry, Id.Sequence: 2 } }, $"{item}");
     }
 
-    private RoomRequest RequestOf(int sequence) => new(Room, RoomRequestKind.Call, "add", new RoomCallId(1, 0, sequence), [], 0, 0) { ReplyTo = this };
+    private RoomRequest RequestOf(int sequence) => new(Room, new CallRequest(new SerializedCall("add", [])), new RoomCallId(1, 0, sequence), 0, 0) { ReplyTo = this };
 
     private async Task ReplyFromPeerAsync(RoomStatus status)
     {

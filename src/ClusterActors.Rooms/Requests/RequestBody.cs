@@ -1,0 +1,128 @@
+using System.Text.Json;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Types;
+
+namespace ClusterActors.Rooms.Requests;
+
+/// <summary>A <see cref="RequestBody"/> as it travels between workers. Its kind decides what the other fields mean.</summary>
+/// <remarks>A released worker drops <paramref name="Numbers"/> when it forwards a kind that it does not know, so a new kind uses only the payload.</remarks>
+/// <param name="Kind">The kind.</param>
+/// <param name="Call">The stable name of a call; empty for other kinds.</param>
+/// <param name="Payload">JSON or text.</param>
+/// <param name="Numbers">The position of a one-way call, or the attempt of a job; the default for none.</param>
+internal sealed record WireBody(RequestKind Kind, string Call, byte[] Payload, (long First, long Second) Numbers = default)
+{
+    /// <summary>Creates one whose payload is a value as JSON.</summary>
+    public static WireBody OfJson<T>(RequestKind kind, T value) => new(kind, "", JsonSerializer.SerializeToUtf8Bytes(value, RoomRelations.Format));
+
+    /// <exception cref="JsonException">The payload is not such a value.</exception>
+    public T ReadJson<T>() => JsonSerializer.Deserialize<T>(Payload, RoomRelations.Format) ?? throw new JsonException("The payload is null.");
+}
+
+/// <summary>What a <see cref="RoomRequest"/> asks for. It is immutable. <see cref="RequestKinds"/> has all cases.</summary>
+/// <remarks>A case derives from <see cref="RecordRequest"/> if it runs none of the room's code, and otherwise from <see cref="TurnRequest"/>.</remarks>
+internal abstract class RequestBody
+{
+    private WireBody? _wire;
+
+    public abstract RequestKind Kind { get; }
+
+    /// <summary>The name for logs and traces.</summary>
+    public virtual string Name => Kind.ToString();
+
+    /// <summary>The wire format. A body that has arrived keeps its bytes, so that this worker forwards what it does not understand too.</summary>
+    public WireBody Wire => _wire ??= Encode();
+
+    /// <summary>Whether each attempt may take effect, even after its deadline. The room then keeps no receipt.</summary>
+    public virtual bool IsRepeatable => false;
+
+    /// <summary>Reads the wire format. It never throws: the room refuses a body that cannot be read.</summary>
+    public static RequestBody Decode(WireBody wire)
+    {
+        var body = RequestKinds.Decode(wire);
+        body._wire = wire;
+        return body;
+    }
+
+    /// <summary>Whether this worker's version of a room type can handle the request.</summary>
+    public virtual bool IsKnownTo(RoomType type) => true;
+
+    /// <summary>Whether the request is answered ahead of the running and the queued calls.</summary>
+    public virtual bool GoesAhead(RoomInstance room) => false;
+
+    /// <summary>Whether the user's object must start first, although the request runs none of its code.</summary>
+    public virtual bool NeedsObject(RoomInstance room) => false;
+
+    /// <summary>Answers the request if that needs none of the room's code. Called in the room's actor.</summary>
+    public abstract bool TryAnswer(RoomDispatcher room, RoomRequest request);
+
+    protected abstract WireBody Encode();
+}
+
+/// <summary>A request that the room answers from its record.</summary>
+internal abstract class RecordRequest : RequestBody
+{
+    public sealed override bool TryAnswer(RoomDispatcher room, RoomRequest request)
+    {
+        Answer(room, request);
+        return true;
+    }
+
+    protected abstract void Answer(RoomDispatcher room, RoomRequest request);
+}
+
+/// <summary>A request that runs the room's code in a turn, unless <see cref="RequestBody.TryAnswer"/> has answered it.</summary>
+internal abstract class TurnRequest : RequestBody
+{
+    /// <summary>Whether the room's code may refuse it. Otherwise a refusal has no recipient, and counts as a failure.</summary>
+    public virtual bool CanBeRefused => true;
+
+    /// <summary>Whether <see cref="Change"/> makes the record larger.</summary>
+    public virtual bool GrowsRecord => false;
+
+    /// <summary>Returns the relations after the request has taken effect.</summary>
+    public virtual RoomRelations Change(RoomRelations relations) => relations;
+
+    /// <summary>Runs the room's code. Called outside the room's actor.</summary>
+    public abstract ValueTask<RoomReply> RunAsync(RoomTurn turn, CancellationToken cancel);
+}
+
+/// <summary>A request that runs the handler of a call.</summary>
+internal abstract class HandlerRequest(SerializedCall call) : TurnRequest
+{
+    public SerializedCall Call { get; } = call;
+
+    public sealed override string Name => Call.Name;
+
+    public sealed override bool IsKnownTo(RoomType type) => type.MethodsByName.ContainsKey(Call.Name);
+
+    public sealed override ValueTask<RoomReply> RunAsync(RoomTurn turn, CancellationToken cancel) => turn.HandleAsync(Call, cancel);
+}
+
+/// <summary>A user's call, as JSON or as an object that a room in this process can use in its place.</summary>
+internal readonly struct SerializedCall
+{
+    private readonly object _value;
+
+    public SerializedCall(string name, byte[] json)
+    {
+        Name = name;
+        _value = json;
+    }
+
+    public SerializedCall(string name, SharedValue shared)
+    {
+        Name = name;
+        _value = shared;
+    }
+
+    /// <summary>The stable name of the call.</summary>
+    public string Name { get; }
+
+    public SharedValue? Shared => _value as SharedValue;
+
+    public byte[] Json => Shared?.Json ?? (byte[])_value;
+}
