@@ -35,8 +35,10 @@
       href: develop/views.md
     - name: History
       href: develop/history.md
-    - name: Jobs and schedules
+    - name: Jobs
       href: develop/jobs.md
+    - name: Schedules
+      href: develop/schedules.md
     - name: Subscribers
       href: develop/subscribers.md
     - name: Alarms, timers and one-way calls
