@@ -18,7 +18,7 @@ namespace ClusterActors.Actors.Hosting;
 internal sealed record ApplicationHandler(Func<IServiceProvider, HandlerSource> Source);
 
 /// <summary>The node that <c>services.AddClusterActors()</c> adds. It reads its settings when the container has been built.</summary>
-internal sealed class ApplicationNode(IServiceProvider services, IOptions<ClusterActorsOptions> options, EntryProgram program, ILogger<ApplicationNode> log)
+internal sealed class ApplicationNode(IServiceProvider services, IOptions<ClusterActorsOptions> options, HostMode mode, ILogger<ApplicationNode> log)
     : IDisposable
 {
     internal sealed class NoClients : IBusinessHandler, IClientGate
@@ -41,22 +41,17 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
     /// <summary>Whether the application has set options, which only this node would read.</summary>
     public bool HasOptions => options.Value.ToSettings().Count > 0;
 
-    // WebApplicationFactory and TestServer start many hosts of one application in parallel.
-    private static bool IsInTest => AppDomain.CurrentDomain.GetAssemblies().Any(assembly => assembly.GetName().Name == "Microsoft.AspNetCore.TestHost");
-
     /// <summary>Adds the node to its actor system. Resolving a service runs this, even for a logger, so it must not log or change files.</summary>
     /// <exception cref="ConfigurationException">The settings are invalid.</exception>
     public void AddTo(AkkaConfigurationBuilder akka)
     {
-        // The settings may name secrets and directories that a build machine lacks.
-        var (addition, inCode, configuration) = program.IsTool
-            ? (null, [], new ConfigurationBuilder().Build())
-            : (services.GetService<NodeAddition>(), options.Value.ToSettings(), services.GetRequiredService<IConfiguration>());
-        foreach (var (key, value) in addition?.Settings.AsEnumerable() ?? [])
-            inCode[key] = value;
-        addition?.AddFeatures(akka, services);
-        var handler = services.GetService<ApplicationHandler>()?.Source(services) ?? HandlerServices.OfHost<NoClients>(services);
-        akka.AddToHost(ApplicationSettings.Load(configuration, inCode, DefaultDirectory), handler);
+        // A tool reads no settings, because they may name secrets and directories that a build machine lacks.
+        var settings = mode is HostMode.Tool
+            ? ApplicationSettings.Load(new ConfigurationBuilder().Build(), new Dictionary<string, string>(), DefaultDirectory)
+            : LoadSettings();
+        if (mode is not HostMode.Tool)
+            services.GetService<NodeAddition>()?.AddFeatures(akka, services);
+        akka.AddToHost(settings, services.GetService<ApplicationHandler>()?.Source(services) ?? HandlerServices.OfHost<NoClients>(services));
     }
 
     /// <summary>Logs how the node runs, and waits until a previous process has released its directory.</summary>
@@ -108,6 +103,14 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
         _temporary = null;
     }
 
+    private LoadedConfiguration LoadSettings()
+    {
+        var inCode = options.Value.ToSettings();
+        foreach (var (key, value) in services.GetService<NodeAddition>()?.Settings.AsEnumerable() ?? [])
+            inCode[key] = value;
+        return ApplicationSettings.Load(services.GetRequiredService<IConfiguration>(), inCode, DefaultDirectory);
+    }
+
     private void HideFromGit(string directory)
     {
         var file = Path.Combine(directory, ".gitignore");
@@ -127,7 +130,7 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
     /// <summary>Returns null if the user must choose the directory.</summary>
     private string? DefaultDirectory(bool isFleet)
     {
-        if (IsInTest)
+        if (mode is HostMode.Application { IsInTest: true })
             return (_temporary ??= Directory.CreateTempSubdirectory("clusteractors-")).FullName;
         if (Environment.GetEnvironmentVariable("STATE_DIRECTORY") is { Length: > 0 } ofSystemd)
             return ofSystemd.Split(':')[0];

@@ -17,8 +17,8 @@ namespace ClusterActors.Actors.Hosting;
 /// <summary>
 /// Runs the node that <c>services.AddClusterActors</c> adds. A container holds one actor system, and the last <c>AddAkka</c>
 /// replaces all earlier ones. The node uses that system only if the application has none. Otherwise it runs a second system, which
-/// starts after the application's and stops before it. An <see cref="ApplicationNode"/> always has a system of its own, which
-/// starts before all hosted services, or earlier at its first use, and stops after them.
+/// starts after the application's and stops before it. An <see cref="ApplicationNode"/> always has a system of its own. The
+/// <see cref="HostMode"/> says at which step of the host the node starts and stops.
 /// </summary>
 internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDisposable, IAsyncDisposable
 {
@@ -31,27 +31,26 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
     // How many times fleetStore.timeout the calls of a starting application wait for its fleet.
     private const int StartTimeouts = 3;
 
-    // By name, because this project does not reference ASP.NET Core.
-    private const string WebServer = "Microsoft.AspNetCore.Hosting.Server.IServer";
-
     private static readonly TimeSpan ConfirmInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly IServiceProvider _services;
-    private readonly EntryProgram _program;
+    private readonly HostMode _mode;
     private readonly CancellationToken _stopping;
     private readonly ServiceProvider? _second;
-    private readonly bool _isOfApplication;
     private volatile NodeContext? _running;
     private volatile bool _isRunByHost;
     private int _hasBegun;
     private int _hasHandedOver;
     private int _hasStopped;
 
-    public HostedNode(IServiceProvider services, ServiceCatalog catalog, EntryProgram program)
+    public HostedNode(IServiceProvider services, ServiceCatalog catalog, HostMode mode)
     {
-        (_services, _program, _stopping) = (services, program, services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default);
-        var (registration, application) = (services.GetService<Registration>(), services.GetService<ApplicationNode>());
+        _services = services;
+        _mode = mode;
+        _stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
+        var registration = services.GetService<Registration>();
+        var application = services.GetService<ApplicationNode>();
         if (registration is not null && application is { HasOptions: true })
         {
             throw new StartupException(
@@ -59,8 +58,6 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
                 + "Move them to the configuration section ClusterActors.");
         }
 
-        _isOfApplication = registration is null;
-        IsJob = _isOfApplication && !catalog.Services.Any(service => service.ServiceType.FullName == WebServer);
         if (LastAkka(catalog.Services) is { } last && last == services.GetService<OwnAkka>()?.Descriptor)
             return;
         var second = new ServiceCollection()
@@ -78,11 +75,11 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
 
     public NodeSettings Settings => NodeContext.Of(System).Settings;
 
-    /// <summary>Whether a tool inspects the application. The node then never starts.</summary>
-    public bool IsInTool => _program.IsTool;
+    /// <summary>Whether the mode is <see cref="HostMode.Tool"/>. Released hub packages read this.</summary>
+    public bool IsInTool => _mode is HostMode.Tool;
 
-    /// <summary>Whether this is an application without a web server. Its hub messages are all for other instances.</summary>
-    public bool IsJob { get; }
+    /// <summary>Whether the mode is <see cref="HostMode.Job"/>. Released hub packages read this.</summary>
+    public bool IsJob => _mode is HostMode.Job;
 
     /// <summary>Whether the host has been started, so that it also stops the node.</summary>
     public bool IsRunByHost => _isRunByHost;
@@ -110,30 +107,30 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
     public static void Register(IServiceCollection services)
     {
         services.TryAddSingleton(EntryProgram.Current);
+        services.TryAddSingleton(provider =>
+            HostMode.Of(provider.GetRequiredService<EntryProgram>(), services, hasHandler: provider.GetService<Registration>() is not null));
         services.TryAddSingleton<HostedNode>();
         services.AddHostedService(provider => provider.GetRequiredService<HostedNode>());
     }
 
     /// <inheritdoc cref="StartNode"/>
-    public Task StartOnUseAsync()
+    public Task StartOnUseAsync() => _mode switch
     {
-        if (IsInTool)
-            return Task.FromException(_program.NoNode());
-        if (!_isOfApplication)
-            return Task.CompletedTask;
-        if (Volatile.Read(ref _hasBegun) == 0 && Interlocked.Exchange(ref _hasBegun, 1) == 0)
-            _ = StartApplicationNodeAsync().ContinueWith(_started.SetFromTask, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
-        return _started.Task;
-    }
+        HostMode.Tool tool => Task.FromException(tool.Program.NoNode()),
+        HostMode.Application => StartOnceAsync(),
+        _ => Task.CompletedTask,
+    };
 
     /// <summary>Waits until the other instances have the hub messages of a job, or of a web application that has not found them yet.</summary>
     /// <exception cref="TimeoutException">They have not confirmed them within <c>fleetStore.handOverTimeout</c>.</exception>
     public async Task ConfirmSentAsync()
     {
-        var (node, begun) = (NodeContext.Of(System), Stopwatch.GetTimestamp());
+        var node = NodeContext.Of(System);
+        var begun = Stopwatch.GetTimestamp();
         if (!node.Settings.ClustersSwitch || (!IsJob && node.Get<WorkerClients>().Slots.Total > 0))
             return;
-        var (groups, limit) = (node.Get<BusinessHost>().GroupService!, node.Settings.FleetStore.HandOverTimeout);
+        var groups = node.Get<BusinessHost>().GroupService!;
+        var limit = node.Settings.FleetStore.HandOverTimeout;
         while (await groups.ListUnconfirmedAsync().ConfigureAwait(false) is [var first, ..] missing && (IsJob || first == WorkerLinks.UnknownWorkers))
         {
             if (Stopwatch.GetElapsedTime(begun) > limit)
@@ -156,28 +153,25 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
         if (_services.GetServices<Registration>().Count() > 1)
             _services.GetService<ILogger<HostedNode>>()?.LogWarning(
                 "AddClusterActors was called more than once. A host runs one node, so only the last call counts.");
-        return IsInTool ? Task.CompletedTask : StartOnUseAsync().WaitAsync(cancellationToken);
+        return _mode is HostMode.Application ? StartOnceAsync().WaitAsync(cancellationToken) : Task.CompletedTask;
     }
 
     /// <inheritdoc/>
-    public Task StartAsync(CancellationToken cancellationToken)
+    public Task StartAsync(CancellationToken cancellationToken) => _mode switch
     {
-        if (IsInTool)
-            return Task.CompletedTask;
-        if (!_isOfApplication)
-            return Second?.StartAsync(cancellationToken) ?? Task.CompletedTask;
-        return _services.GetService<ActorSystem>() is { } other && NodeContext.In(other) is not null
-            ? throw new StartupException("This application has two nodes. Remove AddClusterActors from AddAkka, and call it on the services instead.")
-            : Task.CompletedTask;
-    }
+        HostMode.WithHandler when Second is { } second => second.StartAsync(cancellationToken),
+        HostMode.Application when _services.GetService<ActorSystem>() is { } other && NodeContext.In(other) is not null =>
+            throw new StartupException("This application has two nodes. Remove AddClusterActors from AddAkka, and call it on the services instead."),
+        _ => Task.CompletedTask,
+    };
 
     /// <inheritdoc/>
     public Task StartedAsync(CancellationToken cancellationToken)
     {
-        if (IsInTool)
+        if (_mode is HostMode.Tool)
             return Task.CompletedTask;
-        var node = _running = NodeContext.Of(System);
-        node.Get<StoreRouter>().StartEndsAt = TimeSpan.Zero;
+        _running = NodeContext.Of(System);
+        _running.Get<StoreRouter>().StartEndsAt = TimeSpan.Zero;
 
         // A signal cancels this token before the host calls any service.
         _stopping.Register(HandOver);
@@ -192,7 +186,8 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
     }
 
     /// <inheritdoc/>
-    public Task StopAsync(CancellationToken cancellationToken) => (_isOfApplication ? null : Second)?.StopAsync(cancellationToken) ?? Task.CompletedTask;
+    public Task StopAsync(CancellationToken cancellationToken) =>
+        _mode is HostMode.WithHandler && Second is { } second ? second.StopAsync(cancellationToken) : Task.CompletedTask;
 
     /// <inheritdoc/>
     public async Task StoppedAsync(CancellationToken cancellationToken)
@@ -236,7 +231,7 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
         {
             router.StartNode = StartOnUseAsync;
         }
-        else if (stage == StartStage.Stores && _isOfApplication)
+        else if (stage == StartStage.Stores && _mode is HostMode.Application)
         {
             router.StartEndsAt = router.Now + (router.Timeout * (router.HasDatabase ? 1 : StartTimeouts));
             _stopping.Register(() => router.StartEndsAt = TimeSpan.Zero);
@@ -245,6 +240,13 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
 
     private static ServiceDescriptor? LastAkka(IServiceCollection services) =>
         services.LastOrDefault(descriptor => descriptor.ServiceType == typeof(AkkaConfigurationBuilder) && !descriptor.IsKeyedService);
+
+    private Task StartOnceAsync()
+    {
+        if (Volatile.Read(ref _hasBegun) == 0 && Interlocked.Exchange(ref _hasBegun, 1) == 0)
+            _ = StartApplicationNodeAsync().ContinueWith(_started.SetFromTask, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+        return _started.Task;
+    }
 
     private async Task StartApplicationNodeAsync()
     {
