@@ -34,10 +34,13 @@ internal sealed class Readiness
     /// <summary>Whether this worker is starting or stopping. It can serve clients, but they would wait or move again soon.</summary>
     public bool IsLastResort => _isHandingOver || (_storeProblem ?? _memberProblem) is not null;
 
+    /// <summary>Whether this worker has begun to stop.</summary>
+    public bool IsLeaving => _isHandingOver || _shutdown.ShutdownReason is not null;
+
     /// <summary>Why new clients should go elsewhere; <see langword="null"/> if the node is ready.</summary>
     public string? NotReadyReason
     {
-        get => _shutdown.ShutdownReason is null && !_isHandingOver ? _refusal ?? _storeProblem ?? _memberProblem : "this server is leaving";
+        get => IsLeaving ? "this server is leaving" : _refusal ?? _storeProblem ?? _memberProblem;
         set => _refusal = value;
     }
 

@@ -82,6 +82,9 @@ internal sealed class Primary
     /// <summary>Why writes are rejected; null while they are accepted.</summary>
     public string? Refusal => _writer.Refusal;
 
+    /// <inheritdoc cref="PrimaryWriter.IsFull"/>
+    public bool IsFull => _writer.IsFull;
+
     /// <summary>The result of the last scrub; null before the first.</summary>
     public ScrubResult? Scrubbed { get; private set; }
 

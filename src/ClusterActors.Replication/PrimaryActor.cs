@@ -321,7 +321,7 @@ internal sealed class PrimaryActor : PartActor
 
         if (primary.EndReason is null)
         {
-            if (PublishStatus(new LocalStoreStatus(primary.Serves, primary.Refusal)))
+            if (PublishStatus(new LocalStoreStatus(primary.Serves, primary.Refusal) { IsFull = primary.IsFull }))
                 _options.Origins.Publish(_views.Of(primary));
             ReportSet(primary);
             TickUnlessAtRest(primary);

@@ -48,7 +48,7 @@ internal sealed class WorkerActor : PartActor
     private int _nextThread;
     private int _nextPort;
     private bool _waitsForStore;
-    private bool _rejectsWrites;
+    private LocalWrites _writes;
     private string? _diskStall;
     private bool _draining;
     private bool _leaving;
@@ -241,8 +241,13 @@ internal sealed class WorkerActor : PartActor
                 FailureCode.OutOfRange, $"this server has no log part {Wording.Name(part)}; use one of {string.Join(", ", levels.All.Keys)}");
     }
 
-    private void UpdateReadiness() => _readiness.NotReadyReason =
-        _diskStall ?? (_draining ? "this server is draining" : _rejectsWrites ? "this server is not accepting writes" : null);
+    private void UpdateReadiness() => _readiness.NotReadyReason = _diskStall ?? _writes switch
+    {
+        _ when _draining => "this server is draining",
+        LocalWrites.NotYet => "this server is starting, and its store accepts no writes yet",
+        LocalWrites.Rejected => "this server is not accepting writes",
+        _ => null,
+    };
 
     private void StartThread()
     {
@@ -254,7 +259,7 @@ internal sealed class WorkerActor : PartActor
 
     private void HandlePrimaryStatus(LocalStoreStatus standing)
     {
-        _rejectsWrites = standing.Refusal is not null || !standing.Serves;
+        _writes = _writes.After(standing);
         UpdateReadiness();
         if (!_waitsForStore)
             return;
@@ -351,7 +356,10 @@ internal sealed class WorkerActor : PartActor
 
     private WorkerQueries.Status Describe()
     {
-        var (cannotWrite, isLastResort) = (_rejectsWrites || _diskStall is not null, _readiness.IsLastResort);
+        var hasFault = _writes == LocalWrites.Rejected || _diskStall is not null;
+        var cannotWrite = hasFault || _writes == LocalWrites.NotYet;
+        var isLastResort = _readiness.IsLastResort;
+        var isNotReady = !_draining && (cannotWrite || isLastResort);
         var status = new WorkerQueries.Status(
             _options.ClientCount(),
             _options.MaxClientCount(),
@@ -359,10 +367,11 @@ internal sealed class WorkerActor : PartActor
             _threads.Waiting,
             _ports.Open,
             [.. _leases],
-            _draining || cannotWrite || isLastResort)
+            _draining || isNotReady)
         {
-            IsNotReady = !_draining && (cannotWrite || isLastResort),
-            IsLastResort = !_draining && !cannotWrite && isLastResort,
+            IsNotReady = isNotReady,
+            IsLastResort = isNotReady && !cannotWrite,
+            IsStarting = isNotReady && !hasFault && !_readiness.IsLeaving,
             ClientTotal = _options.ClientTotal(),
             MessageTotal = _options.MessageTotal(),
         };

@@ -107,6 +107,9 @@ public static class WorkerQueries
         /// <summary>Whether <see cref="IsNotReady"/> is set only because the worker is starting or stopping.</summary>
         internal bool IsLastResort { get; init; }
 
+        /// <summary>Whether <see cref="IsNotReady"/> is set only because the worker is starting.</summary>
+        internal bool IsStarting { get; init; }
+
         /// <summary>Clients that have connected since the server started.</summary>
         public long ClientTotal { get; init; }
 

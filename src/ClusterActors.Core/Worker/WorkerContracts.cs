@@ -46,7 +46,11 @@ internal sealed record SubscribeToStore : INoSerializationVerificationNeeded;
 /// <param name="Serves">Whether entries can be read.</param>
 /// <param name="Refusal">Why writes are rejected; <see langword="null"/> while they are accepted.</param>
 /// <param name="IsSettled">Whether the store stays unavailable until an operator acts, for example because it has moved.</param>
-internal sealed record LocalStoreStatus(bool Serves, string? Refusal, bool IsSettled = false) : INoSerializationVerificationNeeded;
+internal sealed record LocalStoreStatus(bool Serves, string? Refusal, bool IsSettled = false) : INoSerializationVerificationNeeded
+{
+    /// <summary>Whether writes are rejected because a disk is full.</summary>
+    public bool IsFull { get; init; }
+}
 
 /// <summary>The state of the data disk. The watchdog sends it to its subscribers when a stall begins or ends.</summary>
 /// <param name="Stall">Describes the stall; null while the disk responds.</param>

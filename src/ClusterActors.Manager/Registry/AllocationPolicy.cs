@@ -59,7 +59,7 @@ internal static class AllocationPolicy
     /// <summary>Picks a worker that is starting or stopping, so that a fleet that has just started refuses no client.</summary>
     private static Choice? LastResort(ManagerState state, string? key, ImmutableArray<string> impossible, TimeSpan now)
     {
-        if (state.Registry.CountOf(Eligibility.Draining) == 0)
+        if (state.Registry.CountOf(Eligibility.Starting) + state.Registry.CountOf(Eligibility.NotReady) == 0)
             return null;
         var workers = state.Registry.Servers.Where(server =>
             server.Report.LastResort && !impossible.Contains(server.Node) && server.HasCapacityDespiteDraining(state.Settings, now));
@@ -176,7 +176,7 @@ internal static class Allocation
 
     private static readonly ImmutableArray<Eligibility> ReasonsAgainst =
     [
-        Eligibility.Full, Eligibility.Draining, Eligibility.Late, Eligibility.Unreachable, Eligibility.NoPort,
+        Eligibility.Full, Eligibility.Starting, Eligibility.NotReady, Eligibility.Draining, Eligibility.Late, Eligibility.Unreachable, Eligibility.NoPort,
     ];
 
     /// <summary>Decides one request. The cost grows with the fleet only for a key, an origin or an explanation.</summary>
@@ -219,7 +219,8 @@ internal static class Allocation
     private static IEnumerable<string> WithoutTls(ServerRegistry registry) =>
         from server in registry.Servers
         where !server.IsSecure
-            && (server.Eligibility is Eligibility.Eligible or Eligibility.Suspect || server is { Eligibility: Eligibility.Draining, Report.LastResort: true })
+            && server is { Eligibility: Eligibility.Eligible or Eligibility.Suspect }
+                or { Eligibility: Eligibility.Starting or Eligibility.NotReady, Report.LastResort: true }
         select server.Node;
 
     private static string NoTls(ImmutableArray<string> without) =>

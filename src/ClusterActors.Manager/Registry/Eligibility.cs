@@ -23,7 +23,13 @@ internal enum Eligibility
     /// <summary>Up; a dedicated manager, which accepts no clients.</summary>
     ManagerOnly,
 
-    /// <summary>It reports that it is draining.</summary>
+    /// <summary>It reports that it is still starting.</summary>
+    Starting,
+
+    /// <summary>It is stopping or cannot write. A worker before version 0.10 reports its start like this too.</summary>
+    NotReady,
+
+    /// <summary>An operator has drained it.</summary>
     Draining,
 
     /// <summary>Linked, but silent for too long.</summary>
@@ -45,8 +51,15 @@ internal static class EligibilityExtensions
         Eligibility.Gone => ServerState.Gone,
         Eligibility.Unreachable => ServerState.Unreachable,
         Eligibility.Late => ServerState.Late,
-        Eligibility.Draining => ServerState.Draining,
+        Eligibility.Starting or Eligibility.NotReady or Eligibility.Draining => ServerState.Draining,
         _ => ServerState.Up,
+    };
+
+    /// <summary>The state that the log shows. It tells apart the reasons that the wire sums up as <see cref="ServerState.Draining"/>.</summary>
+    public static string ToName(this Eligibility standing) => standing.ToState() switch
+    {
+        ServerState.Draining => standing.ToString(),
+        var state => state.ToString(),
     };
 
     /// <summary>Completes "two of them are ...".</summary>
@@ -57,6 +70,8 @@ internal static class EligibilityExtensions
         Eligibility.Full => "full",
         Eligibility.NoPort => "without an open port",
         Eligibility.ManagerOnly => "managers only",
+        Eligibility.Starting => "starting",
+        Eligibility.NotReady => "not ready",
         Eligibility.Draining => "draining",
         Eligibility.Late => "late",
         Eligibility.Unreachable => "unreachable",
@@ -78,8 +93,10 @@ internal static class EligibilityReason
             Eligibility.NoPort when server.Report.Hosted => "it gets its clients from a load balancer, through the port of its application",
             Eligibility.NoPort => "no client port is open",
             Eligibility.ManagerOnly => "dedicated manager: accepts no clients",
-            Eligibility.Draining when server.Report.LastResort => "not ready: starting or stopping, so it gets clients only if no other worker can take them",
-            Eligibility.Draining when server.Report.NotReady => "not ready: cannot write, so it accepts no new clients",
+            Eligibility.Starting when server.Report.LastResort => "starting: gets clients only if no other worker can take them",
+            Eligibility.Starting => "starting: accepts no clients yet",
+            Eligibility.NotReady when server.Report.LastResort => "not ready, so it gets clients only if no other worker can take them",
+            Eligibility.NotReady => "not ready, because it cannot write: accepts no new clients",
             Eligibility.Draining => "draining: accepts no new clients",
             Eligibility.Late => $"late: last report {Seconds(server.Silence(now))} ago",
             Eligibility.Unreachable when server.Presence == Presence.Linked =>

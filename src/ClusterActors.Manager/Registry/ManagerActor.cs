@@ -323,7 +323,7 @@ internal static class ServerNotes
             yield return $"moving clients: has {moving} left to move to other workers";
         if (server.Report.Decommissioned == true)
             yield return $"decommissioned: its data is moved to other workers; 'decommission {server.Node}' shows the progress";
-        if (server.Judge(settings, now) == Eligibility.Draining
+        if (server.Judge(settings, now).ToState() == ServerState.Draining
             && server.Report.Origins.FirstOrDefault(origin => origin is { State: OriginState.Waiting, Why: not null, IsInCustody: false }) is { } waiting)
             yield return $"rejects writes: {waiting.Why}";
         if (DuplicateServers.Describe(server) is { } other)

@@ -17,11 +17,11 @@ internal static class ManagerLog
         {
             case ManagerNotice.StateChanged { From: null } added:
                 log.Info("server {Node} is new on link {Link}: {State}, {Reason}",
-                    added.Node, added.Link, added.State, added.Reason);
+                    added.Node, added.Link, added.After.ToName(), added.Reason);
                 break;
             case ManagerNotice.StateChanged changed:
                 log.Info("server {Node} on link {Link} is {State} (was {From}): {Reason}",
-                    changed.Node, changed.Link, changed.State, changed.From, changed.Reason);
+                    changed.Node, changed.Link, changed.After.ToName(), changed.Before?.ToName(), changed.Reason);
                 break;
             case ManagerNotice.TakenOver taken:
                 log.Info("server {Node} reports on link {Link} now, while link {Other} is still open",
@@ -104,9 +104,15 @@ internal abstract record ManagerNotice
     {
     }
 
-    /// <summary>A server changed its state. <paramref name="From"/> is null for a new server.</summary>
-    public sealed record StateChanged(string Node, LinkId Link, ServerState? From, ServerState State, string Reason) : ManagerNotice
+    /// <summary>A server changed its state. <paramref name="Before"/> is null for a new server.</summary>
+    public sealed record StateChanged(string Node, LinkId Link, Eligibility? Before, Eligibility After, string Reason) : ManagerNotice
     {
+        /// <summary>The previous state on the wire.</summary>
+        public ServerState? From => Before?.ToState();
+
+        /// <summary>The new state on the wire.</summary>
+        public ServerState State => After.ToState();
+
         /// <summary>Why the server is unreachable, without the duration.</summary>
         public string Cause { get; init; } = "";
     }

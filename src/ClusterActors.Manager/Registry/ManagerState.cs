@@ -62,13 +62,12 @@ internal sealed record ManagerState
             Eligibility = standing,
             Leases = standing == Eligibility.Gone ? [] : entry.Leases,
         };
-        var before = Registry.Find(entry.Node)?.Eligibility.ToState();
+        var before = Registry.Find(entry.Node)?.Eligibility;
         var next = this with { Registry = Registry.Put(judged) };
-        var state = standing.ToState();
-        return before == state
+        return before?.ToName() == standing.ToName()
             ? next
             : next.Note(new ManagerNotice.StateChanged(
-                judged.Node, judged.Server.Link, before, state, EligibilityReason.Of(judged, Settings, now))
+                judged.Node, judged.Server.Link, before, standing, EligibilityReason.Of(judged, Settings, now))
             { Cause = EligibilityReason.OfAbsence(judged) });
     }
 

@@ -120,6 +120,8 @@ internal sealed record ServerEntry
         Presence.Lost => now - DisconnectedSince > settings.ForgetAfter ? Eligibility.Gone : Eligibility.Unreachable,
         _ when IsDoubted(settings) => Eligibility.Unreachable,
         _ when Silence(now) > settings.LateAfter(Server.Kind) => Eligibility.Late,
+        _ when Report is { Draining: true, Starting: true } => Eligibility.Starting,
+        _ when Report is { Draining: true, NotReady: true } => Eligibility.NotReady,
         _ when Report.Draining => Eligibility.Draining,
         _ when Role == ServerRole.Manager => Eligibility.ManagerOnly,
         _ when NextPort == 0 => Eligibility.NoPort,

@@ -85,8 +85,13 @@ internal sealed record ServerRow
         Age = HumanUnits.Unknown,
     };
 
-    private static string WordOf(ServerView server) =>
-        server is { State: ServerState.Draining, Report.NotReady: true } ? "not ready" : server.State.ToString().ToLowerInvariant();
+    /// <summary>Names the state of a server for an operator.</summary>
+    public static string WordOf(ServerView server) => server switch
+    {
+        { State: ServerState.Draining, Report.Starting: true } => "starting",
+        { State: ServerState.Draining, Report.NotReady: true } => "not ready",
+        _ => server.State.ToString().ToLowerInvariant(),
+    };
 
     private static ServerRow Of(ServerView server, bool unicode)
     {

@@ -20,7 +20,7 @@ internal ref struct ReportReader
     private string[]? _leases, _urls;
     private IReadOnlyList<OriginView>? _origins;
     private IReadOnlyList<FleetEvent>? _events;
-    private bool _draining, _notReady, _lastResort, _hosted;
+    private bool _draining, _notReady, _lastResort, _starting, _hosted;
     private bool? _decommissioned;
     private string? _allowed;
 
@@ -46,6 +46,7 @@ internal ref struct ReportReader
                 : !name.SequenceEqual("version"u8) || Text(value, ref _version),
             8 => name.SequenceEqual("cpuUsage"u8) ? Percent(value, ref _cpuUsage)
                 : name.SequenceEqual("notReady"u8) ? Flag(value, ref _notReady)
+                : name.SequenceEqual("starting"u8) ? Flag(value, ref _starting)
                 : !name.SequenceEqual("draining"u8) || Flag(value, ref _draining),
             9 => !name.SequenceEqual("coreCount"u8) || Whole(value, int.MaxValue, ref _coreCount),
             10 => name.SequenceEqual("localCount"u8) ? Whole(value, int.MaxValue, ref _localCount)
@@ -106,6 +107,7 @@ internal ref struct ReportReader
         Moving = _moving,
         NotReady = _notReady,
         LastResort = _lastResort,
+        Starting = _starting,
         Hosted = _hosted,
         Release = _release,
         HandlerVersion = _handlerVersion,

@@ -119,6 +119,9 @@ public sealed record ServerReport
     /// </summary>
     public bool LastResort { get; init; }
 
+    /// <summary>Whether the worker is <see cref="NotReady"/> only because it is still starting. Parameter <c>starting</c> (extension), 1 or absent.</summary>
+    public bool Starting { get; init; }
+
     /// <summary>Whether a load balancer sends it clients, through the port of its application. <c>hosted</c> (extension), 1 or absent.</summary>
     public bool Hosted { get; init; }
 
@@ -218,6 +221,7 @@ internal static class ReportFields
         Number(ref sink, "moving"u8, report.Moving);
         Number(ref sink, "notReady"u8, report.NotReady ? 1 : null);
         Number(ref sink, "lastResort"u8, report.LastResort ? 1 : null);
+        Number(ref sink, "starting"u8, report.Starting ? 1 : null);
         Number(ref sink, "hosted"u8, report.Hosted ? 1 : null);
         if (report.Release is { } release)
             sink.Text("release"u8, release);

@@ -65,7 +65,7 @@ public sealed class OriginLog : IStoreLog, IDisposable
     {
         disk.CreateDirectory();
         if (disk.Names().FirstOrDefault(SegmentHeader.IsName) is { } name)
-            throw new InvalidOperationException($"there is a log already: {disk.PathOf(name)}");
+            throw new InvalidOperationException($"the log {disk.PathOf(name)} exists already");
         var active = ActiveSegment.Create(disk, after, options.SegmentBytes, 0);
         return new OriginLog(disk, options, [active.Segment], active, LogIndex.After(after));
     }

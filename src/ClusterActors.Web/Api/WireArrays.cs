@@ -17,8 +17,8 @@ internal sealed record ServerJson(
     int ClustersCount, int Port, int LocalCount, string? Version, long? Epoch, double? CpuUsage, double? ProcessCpuUsage,
     long? MemoryTotal, long? MemoryUsed, long? ProcessMemory, int? MaxClientCount, long? ClientTotal, long? MessageTotal,
     int? AcceptorCount, int[]? Ports, string[]? Urls, int? QueueLength, int Draining, int? Decommissioned, string[]? Leases, OriginJson[]? Origins,
-    ReportedEventJson[]? Events, int? Movable, int? Moving, int? NotReady, int? LastResort, int? Hosted, string? Release, string? HandlerVersion, long? Uptime,
-    long? FailureTotal, long? HandlerSamples, long? HandlerTime);
+    ReportedEventJson[]? Events, int? Movable, int? Moving, int? NotReady, int? LastResort, int? Starting, int? Hosted, string? Release,
+    string? HandlerVersion, long? Uptime, long? FailureTotal, long? HandlerSamples, long? HandlerTime);
 
 [Description("The result of a command, as its worker reported it. See PROTOCOL.md section 4.1.")]
 internal sealed record ReportedEventJson(string Kind, string Text, string? By);

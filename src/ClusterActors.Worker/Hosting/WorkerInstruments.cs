@@ -71,7 +71,7 @@ internal static class WorkerInstruments
             "clusteractors.worker.draining",
             () => worker.Readiness.NotReadyReason is null ? 0 : 1,
             unit: null,
-            "1 while the worker wants no new clients because it is draining, shutting down or unable to write.");
+            "1 while the worker wants no new clients because it is starting, draining, shutting down or unable to write.");
     }
 
     /// <summary>Registers the counters of messages between workers that did not take the normal path.</summary>

@@ -159,6 +159,7 @@ internal static class ReportStatistics
         Draining = worker.Draining,
         NotReady = worker.IsNotReady,
         LastResort = worker.IsLastResort,
+        Starting = worker.IsStarting,
     };
 }
 

@@ -1,4 +1,5 @@
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Manager.Tests.Registry.ManagerDriver;
 
@@ -74,7 +75,7 @@ public class AllocationSpecs
         {
             _manager.Report(1, AWorker("ready", clients: 49));
             _manager.Report(2, Starting("new", max: 1));
-            _manager.Report(3, Starting("disk-full") with { LastResort = false });
+            _manager.Report(3, Starting("disk-full") with { LastResort = false, Starting = false });
 
             Assert.Equal("ready", _manager.Grant().Node);
             Assert.Equal("new", _manager.Grant().Node);
@@ -95,7 +96,28 @@ public class AllocationSpecs
             Assert.Equal(early, keys.Select(key => _manager.Grant(key).Node));
         }
 
-        private static ServerReport Starting(string node, int max = 50) => AWorker(node, max: max) with { Draining = true, NotReady = true, LastResort = true };
+        [Fact]
+        public void A_worker_of_version_0_9_that_does_not_report_its_start_is_a_last_resort_too()
+        {
+            _manager.Report(1, Starting("old") with { Starting = false });
+
+            Assert.Equal("old", _manager.Grant().Node);
+        }
+
+        [Fact]
+        public void A_refusal_and_the_log_tell_starting_workers_from_drained_ones()
+        {
+            _manager.Report(1, Starting("new") with { LastResort = false });
+            _manager.Report(2, Starting("disk-full") with { LastResort = false, Starting = false });
+            _manager.Report(3, AWorker("drained") with { Draining = true });
+
+            Assert.Equal(
+                ["Starting", "NotReady", "Draining"], _manager.TakeNotices().OfType<ManagerNotice.StateChanged>().Select(change => change.After.ToName()));
+            Assert.EndsWith("of which 1 starting, 1 not ready, 1 draining", _manager.Refusal().Message, StringComparison.Ordinal);
+        }
+
+        private static ServerReport Starting(string node, int max = 50) =>
+            AWorker(node, max: max) with { Draining = true, NotReady = true, LastResort = true, Starting = true };
     }
 
     public class An_allocation

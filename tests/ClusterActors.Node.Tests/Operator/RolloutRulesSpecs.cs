@@ -78,20 +78,23 @@ public class RolloutRulesSpecs
                 store with { Replicas = [store.Replicas[0] with { IsThere = false }] }));
     }
 
-    [Fact]
-    public async Task Status_shows_the_version_of_each_node_and_that_a_worker_is_not_ready()
+    [Theory]
+    [InlineData(false, "not ready")]
+    [InlineData(true, "starting")]
+    public async Task Status_shows_the_version_of_each_node_and_why_a_worker_gets_no_clients(bool isStarting, string state)
     {
-        var starting = Worker("w-2", 0);
+        var worker = Worker("w-2", 0);
+        var report = worker.Report with { Draining = true, NotReady = true, Starting = isStarting };
         var (_, console) = await RunAsync(
             View with
             {
-                Nodes = [View.Nodes[0], starting with { State = ServerState.Draining, Report = starting.Report with { Draining = true, NotReady = true } }],
+                Nodes = [View.Nodes[0], worker with { State = ServerState.Draining, Report = report }],
                 Voters = [View.Voters[0] with { Release = "0.7.1", Uptime = 30_000 }, View.Voters[1]],
             },
             "status");
 
         Assert.Contains("program  role     version  handler  uptime\nm-1      manager  0.7.1    -          30 s\nm-2      manager  -        -             -\nw-1      worker   0.7.0    1.2.0       2 h\n", string.Join('\n', console.Lines), StringComparison.Ordinal);
-        Assert.Contains("3 up, 1 not ready", console.Output, StringComparison.Ordinal);
+        Assert.Contains($"3 up, 1 {state}", console.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("draining", console.Output, StringComparison.Ordinal);
     }
 }

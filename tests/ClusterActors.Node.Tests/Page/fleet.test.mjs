@@ -80,9 +80,20 @@ test("numbers are written for people", () => {
 test("a worker that cannot write is not called draining", () => {
   const view = fleet([worker("a", { state: "draining", notReady: 1 }), worker("b")]);
   assert.equal(servers(view)[0].stateText, "not ready");
-  assert.deepEqual(worst(view), [Level.warning, "a is not ready: it gets no new clients until it can write"]);
-  const starting = fleet([worker("a", { state: "draining", notReady: 1, lastResort: 1 }), worker("b")]);
-  assert.deepEqual(worst(starting), [Level.warning, "a is not ready: it is starting or stopping"]);
+  assert.deepEqual(worst(view), [Level.warning, "a is not ready, and gets no new clients until it can write"]);
+  const stopping = fleet([worker("a", { state: "draining", notReady: 1, lastResort: 1 }), worker("b")]);
+  assert.deepEqual(worst(stopping), [Level.warning, "a is not ready, and gets only the clients that no other worker can take"]);
+});
+
+test("a starting worker is called starting", () => {
+  const view = fleet([worker("a", { state: "draining", notReady: 1, lastResort: 1, starting: 1 }), worker("b")]);
+  assert.equal(servers(view)[0].stateText, "starting");
+  assert.deepEqual(worst(view), [Level.warning, "a is starting"]);
+});
+
+test("version 0.10 is listed after 0.9", () => {
+  const rows = servers(fleet([worker("a", { handlerVersion: "0.10.0" }), worker("b", { handlerVersion: "0.9.0" })]));
+  assert.deepEqual(versions(rows, "handlerVersion"), [["0.9.0", 1], ["0.10.0", 1]]);
 });
 
 test("the CPU is that of the process", () => {

@@ -75,13 +75,16 @@ function leftGracefully(events) {
   return left;
 }
 
+// The state "draining" stands for every reason why a worker wants no new clients.
+const wordOfDraining = server => server.starting ? "starting" : server.notReady ? "not ready" : "draining";
+
 function row(server, rate, workers) {
   const troubles = troublesOf(server, rate, workers);
   const state = server.state === "gone" && !server.left ? "lost" : server.state;
   return {
     ...server, sign: stateSigns[state] ?? "▲", troubles, isWorker: true,
     level: Math.max(...troubles.map(trouble => trouble.level), Level.fact),
-    stateText: server.state === "draining" && server.notReady ? "not ready" : state,
+    stateText: server.state === "draining" ? wordOfDraining(server) : state,
     uptime: server.uptime == null || isLost(server) ? null : server.uptime + server.lastReport,
     cpu: rate.cpu ?? cpuOf(server),
     rate: isLost(server) ? null : rate.messages,
@@ -125,8 +128,9 @@ function troublesOf(server, rate, workers) {
   if (state === "unreachable") add(Level.trouble, "cannot be reached");
   if (state === "late") add(Level.warning, `has not reported for ${duration(server.lastReport)}`);
   if (state === "gone") add(server.left ? Level.fact : Level.trouble, server.left ? "has left" : "is lost: it was unreachable for too long");
-  if (state === "draining" && server.lastResort) add(Level.warning, "is not ready: it is starting or stopping");
-  else if (state === "draining" && server.notReady) add(Level.warning, "is not ready: it gets no new clients until it can write");
+  if (state === "draining" && server.starting) add(Level.warning, "is starting");
+  else if (state === "draining" && server.lastResort) add(Level.warning, "is not ready, and gets only the clients that no other worker can take");
+  else if (state === "draining" && server.notReady) add(Level.warning, "is not ready, and gets no new clients until it can write");
   else if (state === "draining") add(Level.warning, clients > 0 ? `is draining, ${count(clients, "client")} left` : "is drained and gets no new clients");
   if (isLost(server)) return found;
 
