@@ -36,10 +36,9 @@ internal sealed class Bidder(AuctionInstances instances, string user, int firstL
         }
     }
 
-    /// <summary>Returns the saved state of a lot. The last release replies with it, and this one streams a snapshot first.</summary>
-    public async Task<JsonElement> LookAsync(int lot, bool isLastRelease) => isLastRelease
-        ? (await CallAsync(hub => hub.InvokeAsync<JsonElement>("Watch", lot))).GetProperty("lot")
-        : (await CallAsync(hub => hub.StreamAsync<JsonElement>("Watch", lot).FirstAsync().AsTask()))[0].GetProperty("value").GetProperty("lot");
+    /// <summary>Returns the saved state of a lot. A watch streams a snapshot first.</summary>
+    public async Task<JsonElement> LookAsync(int lot) =>
+        (await CallAsync(hub => hub.StreamAsync<JsonElement>("Watch", lot).FirstAsync().AsTask()))[0].GetProperty("value").GetProperty("lot");
 
     public ValueTask DisposeAsync() => _connection?.DisposeAsync() ?? default;
 

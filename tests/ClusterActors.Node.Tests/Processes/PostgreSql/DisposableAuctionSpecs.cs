@@ -51,7 +51,7 @@ public sealed class DisposableAuctionSpecs(PostgreSqlServer server, ITestOutputH
         Assert.Subset(await ClosedAsync(), closedEarlier);
         foreach (var (lot, bids) in bidders.SelectMany(bidder => bidder.Acknowledged))
         {
-            var state = await ann.LookAsync(lot, isLastRelease: worker is not null);
+            var state = await ann.LookAsync(lot);
             Assert.Equal(Enumerable.Range(1, bids).Reverse(), state.GetProperty("bids").EnumerateArray().Select(bid => bid.GetProperty("amount").GetInt32()));
             Assert.Equal((bids, JsonValueKind.String), (state.GetProperty("bidCount").GetInt32(), state.GetProperty("closedAt").ValueKind));
         }
