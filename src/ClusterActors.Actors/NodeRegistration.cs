@@ -11,7 +11,7 @@ using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Membership;
-using ClusterActors.Replication;
+using ClusterActors.Replication.Stores;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;

@@ -6,7 +6,7 @@ using ClusterActors.FleetStore.Hosting;
 using ClusterActors.Gateway.Hosting;
 using ClusterActors.Manager.Hosting;
 using ClusterActors.Membership.Hosting;
-using ClusterActors.Replication;
+using ClusterActors.Replication.Stores;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Store.Entries;
 using ClusterActors.Worker.Hosting;

@@ -11,8 +11,9 @@ using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Backup;
-using ClusterActors.Replication;
 using ClusterActors.Replication.Hosting;
+using ClusterActors.Replication.Stores;
+using ClusterActors.Replication.Writes;
 using ClusterActors.Store.Entries;
 using ClusterActors.Transport.Loops;
 

@@ -9,8 +9,11 @@ using ClusterActors.Core.Telemetry;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Replication;
 using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Hosting;
+using ClusterActors.Replication.Primaries;
+using ClusterActors.Replication.Replicas;
+using ClusterActors.Replication.Stores;
 using ClusterActors.Store.Files;
 
 namespace ClusterActors.Backup.LocalStores;

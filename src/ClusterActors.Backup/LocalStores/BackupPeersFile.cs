@@ -1,6 +1,6 @@
 using System.Text.Json;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Replication;
+using ClusterActors.Replication.Primaries;
 using ClusterActors.Store.Files;
 
 namespace ClusterActors.Backup.LocalStores;

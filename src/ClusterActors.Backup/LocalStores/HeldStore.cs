@@ -1,6 +1,6 @@
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Replication;
+using ClusterActors.Replication.Primaries;
 
 namespace ClusterActors.Backup.LocalStores;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ClusterActors.Replication;
+using ClusterActors.Replication.Primaries;
 
 namespace ClusterActors.Backup.LocalStores;
 

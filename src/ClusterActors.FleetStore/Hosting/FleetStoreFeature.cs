@@ -18,9 +18,9 @@ using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Partitions;
-using ClusterActors.Replication;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Hosting;
+using ClusterActors.Replication.Stores;
 
 namespace ClusterActors.FleetStore.Hosting;
 

@@ -7,11 +7,13 @@ using ClusterActors.FleetStore.Placement;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
-using ClusterActors.Replication;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Engine;
 using ClusterActors.Replication.Hosting;
+using ClusterActors.Replication.Primaries;
+using ClusterActors.Replication.Replicas;
 using ClusterActors.Replication.Rules;
+using ClusterActors.Replication.Stores;
 
 namespace ClusterActors.FleetStore.Partitions;
 

@@ -3,7 +3,7 @@ using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Data;
 using ClusterActors.FleetStore.Placement;
 using ClusterActors.Protocol.Partitions;
-using ClusterActors.Replication;
+using ClusterActors.Replication.Stores;
 
 namespace ClusterActors.FleetStore.Partitions;
 

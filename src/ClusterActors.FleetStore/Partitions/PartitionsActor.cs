@@ -14,7 +14,7 @@ using ClusterActors.FleetStore.Placement;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
-using ClusterActors.Replication;
+using ClusterActors.Replication.Primaries;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Files;

@@ -1,9 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.FleetStore.Placement;
-using ClusterActors.Replication;
 using ClusterActors.Replication.Hosting;
+using ClusterActors.Replication.Primaries;
 using ClusterActors.Replication.Rules;
+using ClusterActors.Replication.Stores;
 
 namespace ClusterActors.FleetStore.Partitions;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text.Json.Serialization;
-using ClusterActors.Replication;
+using ClusterActors.Replication.Primaries;
 using ClusterActors.Replication.Rules;
 
 namespace ClusterActors.FleetStore.Placement;

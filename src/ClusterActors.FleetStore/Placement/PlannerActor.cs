@@ -8,7 +8,7 @@ using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Leadership.Registers;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
-using ClusterActors.Replication;
+using ClusterActors.Replication.Primaries;
 using ClusterActors.Replication.Rules;
 
 namespace ClusterActors.FleetStore.Placement;

@@ -7,8 +7,8 @@ using ClusterActors.Actors.Data;
 using ClusterActors.FleetStore.Partitions;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Partitions;
-using ClusterActors.Replication;
 using ClusterActors.Replication.Sessions;
+using ClusterActors.Replication.Writes;
 
 namespace ClusterActors.FleetStore.Routing;
 

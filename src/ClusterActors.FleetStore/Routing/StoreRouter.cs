@@ -4,7 +4,7 @@ using ClusterActors.Core;
 using ClusterActors.Core.Worker;
 using ClusterActors.FleetStore.Partitions;
 using ClusterActors.Protocol.Partitions;
-using ClusterActors.Replication;
+using ClusterActors.Replication.Writes;
 
 namespace ClusterActors.FleetStore.Routing;
 

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Partitions;
-using ClusterActors.Replication;
 using ClusterActors.Replication.Sessions;
+using ClusterActors.Replication.Writes;
 
 namespace ClusterActors.FleetStore.Routing;
 

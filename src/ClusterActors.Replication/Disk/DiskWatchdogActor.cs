@@ -5,6 +5,7 @@ using ClusterActors.Actors.Backup;
 using ClusterActors.Core;
 using ClusterActors.Core.Worker;
 using ClusterActors.Replication.Rules;
+using ClusterActors.Replication.Stores;
 using ClusterActors.Store.Files;
 
 namespace ClusterActors.Replication.Disk;

@@ -11,6 +11,7 @@ using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Replication.Rules;
+using ClusterActors.Replication.Stores;
 using ClusterActors.Store.Files;
 
 namespace ClusterActors.Replication.Hosting;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ClusterActors.Replication.Primaries;
 using ClusterActors.Store.Files;
 
 namespace ClusterActors.Replication.Rules;

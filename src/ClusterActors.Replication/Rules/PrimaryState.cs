@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Replication.Primaries;
 using ClusterActors.Store.Log;
 
 namespace ClusterActors.Replication.Rules;

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using ClusterActors.Actors.Worker;
 using ClusterActors.FleetStore.Routing;
-using ClusterActors.Replication;
+using ClusterActors.Replication.Primaries;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,6 +1,6 @@
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Replication;
+using ClusterActors.Replication.Stores;
 
 namespace ClusterActors.Actors.Tests.Worker;
 

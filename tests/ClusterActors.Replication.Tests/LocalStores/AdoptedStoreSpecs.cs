@@ -11,6 +11,7 @@ using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Replication.Rules;
+using ClusterActors.Replication.Stores;
 using ClusterActors.TestHarness;
 
 namespace ClusterActors.Replication.Tests.LocalStores;

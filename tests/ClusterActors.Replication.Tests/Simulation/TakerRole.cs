@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ClusterActors.Replication.Primaries;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Log;
 
