@@ -48,8 +48,10 @@ internal sealed class DiskHealthActor(PartitionsOptions options) : UntypedActor,
             return;
         }
 
-        var (partitions, reserve) = (options.Partitions, options.Stores.ReserveBytes);
-        var (table, disk) = (partitions.Table, options.Stores.Origins.Disk);
+        var partitions = options.Partitions;
+        var reserve = options.Stores.ReserveBytes;
+        var table = partitions.Table;
+        var disk = options.Stores.Origins.Disk;
         partitions.Statuses.Disk = disk;
         var full = partitions.FreeBytes < reserve
             ? FormattableString.Invariant($"the disk of this server is full: fewer than {reserve} bytes are free (store.reserve)")

@@ -40,7 +40,8 @@ internal sealed class PartitionEngine(PartitionsOptions options, PartitionFiles 
     {
         get
         {
-            var (stores, self) = (options.Stores, context.Self);
+            var stores = options.Stores;
+            var self = context.Self;
             return new EngineOptions(
                 files.Directory, Math.Min(stores.SegmentBytes, MaxSegmentBytes), Math.Max(MinMemoryBytes, options.MemoryBytes), options.Loop)
             {
@@ -99,7 +100,8 @@ internal sealed class PartitionEngine(PartitionsOptions options, PartitionFiles 
         if (_actor is not null)
             context.Stop(_actor);
         Current?.Close();
-        (Current, _actor) = (null, null);
+        Current = null;
+        _actor = null;
     }
 
     /// <summary>Closes a damaged engine, and moves its files away.</summary>

@@ -59,7 +59,8 @@ internal sealed class PartitionFiles(string directory)
     public PlacementTable? Load()
     {
         Settle();
-        (HasLostTable, IsInEngineFormat) = (false, false);
+        HasLostTable = false;
+        IsInEngineFormat = false;
         if (!System.IO.Directory.Exists(directory))
             return null;
         var stored = SealedJson.Load(_file, root => new Content((int)SealedJson.FormatOf(root), root.Text("table")), Write, EngineFormat);
@@ -91,7 +92,8 @@ internal sealed class PartitionFiles(string directory)
     {
         Settle();
         _file.Write(Write(table));
-        (IsInEngineFormat, _hasFailed) = (true, false);
+        IsInEngineFormat = true;
+        _hasFailed = false;
     }
 
     /// <summary>Stores a table on another thread, so that a worker with a stalled disk still reports. A newer table replaces one that waits.</summary>
@@ -99,7 +101,8 @@ internal sealed class PartitionFiles(string directory)
     /// <param name="failed">Receives the reason of a failure, on that thread.</param>
     public void BeginSave(PlacementTable table, Action<string> failed)
     {
-        (_hasBegun, _hasFailed) = (true, false);
+        _hasBegun = true;
+        _hasFailed = false;
         if (Interlocked.Exchange(ref _next, Write(table)) is not null)
             return;
         _writer.Run(() =>

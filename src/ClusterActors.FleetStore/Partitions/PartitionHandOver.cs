@@ -49,7 +49,8 @@ internal sealed class PartitionHandOver(PartitionsOptions options, Action done, 
 
     private void LogRest(PartitionSlot[] slots, string reason, LogLevel level)
     {
-        var (node, rows) = (options.Stores.Node, options.Partitions.Table.Rows);
+        var node = options.Stores.Node;
+        var rows = options.Partitions.Table.Rows;
         int[] held = [.. Enumerable.Range(0, slots.Length).Where(number => slots[number].IsHeld)];
         int[] only = [.. held.Where(number => slots[number].IsOnlyCopy || (rows[number].Primary != node && slots[number].IsWithoutPrimary))];
         int[] served = [.. held.Except(only).Where(number => rows[number].Primary == node)];

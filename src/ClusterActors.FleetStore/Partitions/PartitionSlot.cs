@@ -135,7 +135,8 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
     /// <summary>Starts an operator's command. Returns why it cannot run, or null.</summary>
     public string? Execute(ServerCommand.Backup order)
     {
-        var (node, isServed) = (options.Stores.Node, _primary is not null && _role == Role.Registered);
+        var node = options.Stores.Node;
+        var isServed = _primary is not null && _role == Role.Registered;
         if (order.What == BackupOrder.Scrub != isServed)
             return isServed ? $"{node} is already the primary of {_origin}" : $"{node} is not the primary of {_origin}; 'backup status' shows which worker is";
         if (isServed)
@@ -196,7 +197,8 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
                 _role = Role.Promoted;
                 break;
             case PrimaryEvents.Registered registered:
-                (_role, _ownership) = (_role == Role.Fenced ? _role : Role.Registered, registered.Ownership);
+                _role = _role == Role.Fenced ? _role : Role.Registered;
+                _ownership = registered.Ownership;
                 Release();
                 break;
             case PrimaryEvents.Fenced:
@@ -223,7 +225,8 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
                 HandlePrimaryStopped();
                 break;
             case Stopped:
-                (_replica, _isReleased) = (null, false);
+                _replica = null;
+                _isReleased = false;
                 break;
         }
     }
@@ -249,7 +252,8 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
 
     private void StartPrimary(PrimaryCommands.TakeOver? order)
     {
-        var (stores, metrics) = (options.Stores, NodeMetrics.Of(context.System));
+        var stores = options.Stores;
+        var metrics = NodeMetrics.Of(context.System);
         var props = PrimaryActor.Props(new PrimaryOptions
         {
             Origin = _origin,
@@ -275,7 +279,10 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
             Clock = stores.Clock,
         });
         _primary = Start(props, "primary", isPrimary: true);
-        (_role, _ownership, _mustOpen, _space.IsShrinking) = (Role.Starting, null, false, false);
+        _role = Role.Starting;
+        _ownership = null;
+        _mustOpen = false;
+        _space.IsShrinking = false;
         options.Partitions[number].Bind(_primary);
         _primary.Tell(_known);
     }
@@ -356,7 +363,8 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
     {
         if (_replica is null)
             return;
-        (_isReleased, _space.HasShrunk) = (true, false);
+        _isReleased = true;
+        _space.HasShrunk = false;
         _replica.Tell(new ReplicaCommands.Delete());
     }
 }

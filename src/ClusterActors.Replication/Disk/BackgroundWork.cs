@@ -76,7 +76,8 @@ internal sealed class Offloaded<T>(StorePlace place, Action wake)
 
         if (_result is not { } result)
             return null;
-        (_result, _isRunning) = (null, false);
+        _result = null;
+        _isRunning = false;
         return result();
     }
 

@@ -25,7 +25,8 @@ internal sealed class DirectoryDisk : StoreDisk
     private DirectoryDisk(DirectoryPlace place, StoreMetadata file, OriginLog log, EntryStore entries, WorkThread thread)
         : base(place, file, log, entries, new BackgroundWork(thread, new WakeUpEvent()))
     {
-        (_log, _thread) = (log, thread);
+        _log = log;
+        _thread = thread;
         _reclaimer = new SpaceReclaimer(entries, place.Directory);
     }
 

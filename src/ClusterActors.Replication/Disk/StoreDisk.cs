@@ -140,7 +140,8 @@ internal abstract class StoreDisk(StorePlace place, StoreMetadata file, IStoreLo
     /// <exception cref="IOException">A disk operation failed.</exception>
     public void Remove(string origin, ILoggingAdapter logger)
     {
-        var (applied, last) = (Entries.Applied.Sequence, Log.Index.Last);
+        var applied = Entries.Applied.Sequence;
+        var last = Log.Index.Last;
         if (ReplicaRules.HasWritesAfter(Log.Index, applied))
         {
             var aside = Log.CutAfter(applied, $"{Place.Directory}~{last.Term}.unacknowledged");

@@ -16,7 +16,9 @@ internal sealed class EngineDisk : StoreDisk
     {
         if (store.IsOpen)
             throw new InvalidOperationException($"{place.Directory} is open already");
-        (_engine, _store, store.IsOpen) = (place.Engine, store, true);
+        _engine = place.Engine;
+        _store = store;
+        store.IsOpen = true;
     }
 
     protected override SpaceReclaimer Reclaimer => _engine.Reclaimer;
@@ -53,7 +55,8 @@ internal sealed class EngineDisk : StoreDisk
             return;
         _isClosed = true;
         Applier.WaitUntilIdle();
-        (_store.IsOpen, _store.Needed) = (false, long.MaxValue);
+        _store.IsOpen = false;
+        _store.Needed = long.MaxValue;
         lastChange();
     }
 }

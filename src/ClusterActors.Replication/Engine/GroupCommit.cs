@@ -41,7 +41,9 @@ internal sealed class GroupCommit : IDisposable
     /// <param name="record">Receives the duration of each sync.</param>
     public GroupCommit(SharedLog log, StoreLoopDispatcher loop, WakeUpEvent caller, Action<TimeSpan> record)
     {
-        (_log, _loop, _record) = (log, loop, record);
+        _log = log;
+        _loop = loop;
+        _record = record;
         _background = new BackgroundWork(_thread, caller);
         _begin = new ActionRunnable(Begin);
         _end = new ActionRunnable(End);

@@ -38,7 +38,10 @@ internal sealed class StoreEngine : IDisposable
 
     private StoreEngine(EngineOptions options, SharedLog log, SharedEntries entries, ILoggingAdapter logger)
     {
-        (Options, _log, _entries, _logger) = (options, log, entries, logger);
+        Options = options;
+        _log = log;
+        _entries = entries;
+        _logger = logger;
         Commit = new GroupCommit(log, options.Loop, _loopWaits, options.Synced);
         Reclaimer = new SpaceReclaimer(entries.Database, options.Directory);
         _trimmer = new LogTrimmer(log, entries, new BackgroundWork(_bulk, _loopWaits));
@@ -121,7 +124,8 @@ internal sealed class StoreEngine : IDisposable
     /// <inheritdoc cref="Add"/>
     public void Save(EngineStore store, string name, StoreMetadata file)
     {
-        var (before, replaced) = (store.Log.Name, Find(name));
+        var before = store.Log.Name;
+        var replaced = Find(name);
         store.Log.Save(name, StoreFile.Write(file));
         _stores = (before is null ? _stores : _stores.Remove(before)).SetItem(name, store);
         if (replaced is not null && replaced != store)
@@ -256,7 +260,8 @@ internal sealed class StoreEngine : IDisposable
     /// <summary>Copies a store to a directory, where an operator can reach it, and then deletes it here.</summary>
     private void Export(EngineStore store, DirectoryPlace target)
     {
-        var (view, file) = (store.Entries.OpenView(), StoreFile.Parse(store.Log.Metadata));
+        var view = store.Entries.OpenView();
+        var file = StoreFile.Parse(store.Log.Metadata);
         RecordGroup[] tail = store.Log.Index.TermAt(view.Applied.Sequence) == view.Applied.Term ? [.. store.Log.After(view.Applied.Sequence)] : [];
         Offload(() => TryExport(target, () =>
         {

@@ -103,7 +103,8 @@ internal sealed class FailoverActor : PartActor
             case GatewayEvents.WorkersUnavailable:
                 break;
             case PeerLinkEvents.Opened opened when _connections.GetValueOrDefault(opened.Node) is { IsDialing: true } connection:
-                (connection.Link, connection.IsDialing) = (opened.Link, false);
+                connection.Link = opened.Link;
+                connection.IsDialing = false;
                 Fence(opened.Link);
                 if (_state.Phase == FailoverPhase.Preparing && opened.Node == _from.Node)
                     Prefetch();
@@ -194,7 +195,8 @@ internal sealed class FailoverActor : PartActor
                 break;
             case FailoverEffect.Promote promote:
                 Drop();
-                (_promotion, _from) = (promote, promote.From?.Id ?? default);
+                _promotion = promote;
+                _from = promote.From?.Id ?? default;
                 if (promote.From is null)
                     Promote();
                 else
@@ -290,7 +292,11 @@ internal sealed class FailoverActor : PartActor
     private void Drop()
     {
         _incoming?.Dispose();
-        (_incoming, _from, _entries, _promotion, _tail) = (null, default, 0, null, []);
+        _incoming = null;
+        _from = default;
+        _entries = 0;
+        _promotion = null;
+        _tail = [];
     }
 
     private void Fence(IActorRef link)
@@ -325,7 +331,8 @@ internal sealed class FailoverActor : PartActor
 
     private void Prepare(ReplicaId from)
     {
-        (_from, _requestedAt) = (from, Now);
+        _from = from;
+        _requestedAt = Now;
         var connection = _connections[from.Node] = new ReplicaConnection();
         Dial(from.Node, connection);
 
@@ -449,7 +456,8 @@ internal sealed class FailoverActor : PartActor
     private void Promote()
     {
         // The source is no longer needed, so its link may end.
-        (_from, _requestedAt) = (default, Now);
+        _from = default;
+        _requestedAt = Now;
         _options.LocalReplica!.Actor.Tell(new ReplicaCommands.Promote(_promotion!.Store, _state.Ownership, _tail, (EnginePlace)_options.Disk, Self));
     }
 

@@ -65,7 +65,8 @@ internal sealed class Primary
         _replicas = new PrimaryReplicas(options, disk, peers, self, log, failover);
         _writer = new PrimaryWriter(options, _origin, _replicas, () => self.Tell(PrimaryCommands.Synced.Instance, ActorRefs.NoSender), log);
         _storeReader = new StoreReader(disk);
-        (options.Store.FullReason, options.Store.Successor) = (null, null);
+        options.Store.FullReason = null;
+        options.Store.Successor = null;
         _writer.CheckSpace();
         AdvanceCommit();
     }
@@ -346,7 +347,8 @@ internal sealed class PrimaryViews(PrimaryOptions options)
 
     public OriginView Of(Primary primary)
     {
-        var (state, now) = (primary.State, Now);
+        var state = primary.State;
+        var now = Now;
         var isDegraded = !state.Rules.IsStandalone
             && (state.Set is null || state.Set.Replicas.Length < state.Rules.Replicas || state.Set.Needed < state.Rules.Needed(state.Rules.Replicas));
         var (kind, why) = (primary.Refusal, primary.Serves, state.Set) switch

@@ -276,7 +276,8 @@ internal sealed class PrimaryActor : PartActor
         _primary = null;
         _directory.Close();
         _options = _options with { Rules = _options.Rules with { IsStandalone = true } };
-        (_views, _directory) = (new PrimaryViews(_options), new StoreDirectory(_options, Log));
+        _views = new PrimaryViews(_options);
+        _directory = new StoreDirectory(_options, Log);
         Become(OnReceive);
         OpenStore();
     }
@@ -300,7 +301,8 @@ internal sealed class PrimaryActor : PartActor
     private void BecomePrimary(StoreDisk disk, FailoverEvents.Succeeded? succeeded)
     {
         _primary = new Primary(_options, disk, succeeded, _peers, Self, Log);
-        (_hasReportedFence, _reportedSet) = (false, null);
+        _hasReportedFence = false;
+        _reportedSet = null;
         if (_placement is not null)
             _primary.TryHandle(_placement);
         _options.Store.Serve(_primary.Entries);
@@ -356,7 +358,8 @@ internal sealed class PrimaryActor : PartActor
             EndWatches();
             _primary?.End(PrimaryWriter.NotWritten);
             Context.Stop(_failover);
-            (_primary, _failover) = (null, ActorRefs.Nobody);
+            _primary = null;
+            _failover = ActorRefs.Nobody;
             Become(HandleCommon);
             _directory.TryDemote();
             Log.Info("This worker is no longer the primary of {Origin}, and continues as a replica", _options.Origin);

@@ -158,7 +158,9 @@ internal sealed class PrimaryReplicas : IDisposable
                 received.Taken();
                 return true;
             case PeerLinkEvents.Opened { IsDialed: true } opened when _connections.GetValueOrDefault(opened.Node) is { IsDialing: true } connection:
-                (connection.Link, connection.IsDialing, connection.IsShared) = (opened.Link, false, opened.IsShared);
+                connection.Link = opened.Link;
+                connection.IsDialing = false;
+                connection.IsShared = opened.IsShared;
                 Step(new PrimaryInput.Linked(opened.Node));
                 return true;
             case PeerLinkEvents.Failed failed

@@ -37,6 +37,7 @@ internal sealed class ReplicaConnection
     {
         EndSnapshot();
         Link = ActorRefs.Nobody;
-        (IsDialing, IsShared) = (false, false);
+        IsDialing = false;
+        IsShared = false;
     }
 }

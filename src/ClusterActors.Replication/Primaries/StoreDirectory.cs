@@ -102,7 +102,8 @@ internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log
             log.Warning("The damaged store was moved to {Aside}", options.Disk.SetAside());
         }
 
-        (Disk, Damage) = (null, null);
+        Disk = null;
+        Damage = null;
     }
 
     /// <summary>Makes the store this worker's replica of a partition (rule B16). Returns false if there is one already.</summary>

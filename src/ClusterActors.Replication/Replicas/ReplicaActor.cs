@@ -434,7 +434,8 @@ internal sealed class ReplicaActor : PartActor
 
     private void HandleSnapshot(IActorRef link, BackupMessage.Snapshot part)
     {
-        var (term, point) = (part.Term.ToLog(), part.Point.ToLog());
+        var term = part.Term.ToLog();
+        var point = part.Point.ToLog();
         _space.CheckSnapshot(part.Records.Span);
         if (!AcceptsTerm(link, term, part.Sent))
             return;
@@ -502,7 +503,8 @@ internal sealed class ReplicaActor : PartActor
             _disk.ApplyThrough(_state.Committed);
         }
 
-        var (view, store) = (_storeReader.ViewOf(link, reopen: scrub.After.IsEmpty), _state.Store);
+        var view = _storeReader.ViewOf(link, reopen: scrub.After.IsEmpty);
+        var store = _state.Store;
         Offload(link, () =>
         {
             var (answer, damage) = ReplicaScrub.Compare(view, store, scrub);

@@ -33,7 +33,10 @@ internal sealed class ReplicaSpace(ReplicaOptions options, ILoggingAdapter log)
     {
         _free = options.FreeBytes(options.Disk.Directory);
         if (!IsFull)
-            (_gap, _cannotCatchUp) = (null, false);
+        {
+            _gap = null;
+            _cannotCatchUp = false;
+        }
         LogChange();
     }
 
@@ -63,7 +66,8 @@ internal sealed class ReplicaSpace(ReplicaOptions options, ILoggingAdapter log)
     /// <summary>Rejects everything until <see cref="Measure"/> finds space.</summary>
     public void Refuse(string reason)
     {
-        (_gap, _cannotCatchUp) = (reason, true);
+        _gap = reason;
+        _cannotCatchUp = true;
         LogChange();
     }
 

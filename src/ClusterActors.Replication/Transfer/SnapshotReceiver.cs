@@ -34,7 +34,8 @@ internal sealed class SnapshotReceiver(StorePlace place) : IDisposable
     {
         if (_store is not { Last: not null } store)
             return null;
-        (_store, _next) = (null, 0);
+        _store = null;
+        _next = 0;
         return store;
     }
 
@@ -43,6 +44,7 @@ internal sealed class SnapshotReceiver(StorePlace place) : IDisposable
     {
         if (_store is { } store)
             place.Offload(store.Dispose);
-        (_store, _next) = (null, 0);
+        _store = null;
+        _next = 0;
     }
 }

@@ -155,7 +155,8 @@ internal sealed class CommittedEntries(StoreDisk disk, ExpiryTracker expiryTrack
 
     private static int CountWithin(ReadOnlyMemory<byte>[] keys, int limit, int maxBytes)
     {
-        var (count, bytes) = (0, 0);
+        var count = 0;
+        var bytes = 0;
         while (count < Math.Min(limit, keys.Length) && (count == 0 || bytes + keys[count].Length <= maxBytes))
             bytes += keys[count++].Length;
         return count;

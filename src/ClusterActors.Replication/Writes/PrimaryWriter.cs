@@ -425,7 +425,8 @@ internal sealed class BatchBuilder(InFlightBatches inFlight, Func<WriteBatch> be
         var sum = (Int128)before + increment.Amount;
         if (sum > long.MaxValue || sum < long.MinValue)
             return string.Create(CultureInfo.InvariantCulture, $"the sum of {before} and {increment.Amount} is not a 64-bit integer");
-        (increment.Sum, increment.Expiry) = ((long)sum, entry?.Expiry);
+        increment.Sum = (long)sum;
+        increment.Expiry = entry?.Expiry;
         return null;
     }
 
