@@ -1,7 +1,17 @@
+using ClusterActors.Rooms;
+using Microsoft.AspNetCore.SignalR;
+
+/// <summary>Connects the page to a chat's room. It has no state, so a client can reconnect to any instance.</summary>
 public sealed class ChatHub(IRooms rooms) : Hub
 {
+    /// <summary>Asks a question. It completes when the question is saved, and the answer arrives on the two streams.</summary>
     public Task Ask(string id, string text) => rooms.Get<ChatRoom>(id).CallAsync(new Ask(text));
-    public IAsyncEnumerable<RoomChange> Watch(string id, CancellationToken cancel) => rooms.Get<ChatRoom>(id).WatchChangesAsync(null, cancel);
+
+    /// <summary>Streams the chat's <see cref="ChatView"/>, for <c>watch</c> in the page.</summary>
+    public IAsyncEnumerable<RoomChange> Watch(string id, CancellationToken cancel) =>
+        rooms.Get<ChatRoom>(id).WatchChangesAsync(viewer: null, cancel);
+
+    /// <summary>Streams the lines after the last one that the client has, for <c>follow</c> in the page.</summary>
     public IAsyncEnumerable<HistoryEntry<Line>> Lines(string id, long after, CancellationToken cancel) =>
         rooms.Get<ChatRoom>(id).WatchHistoryAsync<Line>(after, cancel);
 }

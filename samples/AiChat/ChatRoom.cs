@@ -1,33 +1,45 @@
-public sealed record Line(string Role, string Text);
-public sealed record ChatView(string? Model, string Draft);
-public sealed record Ask(string Text) : IRoomCall;
-public sealed record Draft(string Text) : IRoomCall;
-public sealed record Finish(Line Answer) : IRoomCall;
+using ClusterActors.Rooms;
 
+/// <summary>One chat. Its history has the finished lines, and its view has the answer that is being written.</summary>
+/// <remarks>The history and the job are all that it stores, so its state is only a placeholder.</remarks>
 [Room("ai-chat")]
 public sealed class ChatRoom(IConfiguration settings) : Room<bool>, IRoomView<ChatView>
 {
-    private string _draft = ""; // shown, but not saved
+    private const string JobName = "answer";
+
+    // The draft is shown but not saved. After a crash, the job starts the answer again.
+    private string _draft = "";
 
     public ChatView View(string? viewer) => new(settings["Model:Name"], _draft);
-    public void Handle(Draft draft) => _draft = draft.Text;
 
     public void Handle(Ask ask)
     {
-        if (Jobs.IsActive("answer"))
+        if (Jobs.IsActive(JobName))
             throw Refuse("Wait until this answer is complete.");
-        History.Append(new Line("user", ask.Text));
-        Jobs.Start("answer", ask);
+
+        // Both changes are saved in one write, so no question is left without a job that answers it.
+        History.Append(new Line(Roles.User, ask.Text));
+        Jobs.Start(JobName, ask);
     }
 
-    public void Handle(Finish finish)
-    {
-        History.Append(finish.Answer);
-        Jobs.Stop("answer"); // in the same write, so the answer is added once
-        _draft = "";
-    }
+    public void Handle(Draft draft) => _draft = draft.Text;
+
+    public void Handle(Finish finish) => EndAnswer(finish.Answer);
 
     protected override bool Initial() => false;
-    protected override async ValueTask OnJobFailedAsync(string name, string error, CancellationToken cancel) =>
-        Handle(new Finish(new("error", "The model did not answer. Please ask again.")));
+
+    /// <summary>Called after the job's last attempt has failed.</summary>
+    protected override ValueTask OnJobFailedAsync(string name, string error, CancellationToken cancel)
+    {
+        EndAnswer(new Line(Roles.Error, "The model did not answer. Please ask again."));
+        return ValueTask.CompletedTask;
+    }
+
+    private void EndAnswer(Line line)
+    {
+        // The job stops in the same write. A crash after it cannot run the job again and add a second answer.
+        History.Append(line);
+        Jobs.Stop(JobName);
+        _draft = "";
+    }
 }

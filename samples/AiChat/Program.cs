@@ -1,10 +1,15 @@
+using System.ClientModel;
+using ClusterActors;
+using Microsoft.Extensions.AI;
+using OpenAI;
+using OpenAI.Chat;
+
 var builder = WebApplication.CreateBuilder(args);
-var model = builder.Configuration.GetSection("Model");
 builder.Services.AddSignalR().AddClusterActors().WithoutStickySessions();
 builder.Services.AddRoom<ChatRoom>().AddRoomJob<AnswerJob>();
-builder.Services.AddSingleton(model["Name"] is { Length: > 0 } name
-    ? new OpenAI.Chat.ChatClient(name, credential: new(model["Key"]!), new() { Endpoint = new(model["Url"]!) }).AsIChatClient()
-    : new ScriptedModel(model["Script"]!));
+builder.Services.AddSingleton(CreateModel(builder.Configuration.GetSection("Model")));
+
+// Without a database, the chats are kept in the embedded store.
 if (builder.Configuration.GetConnectionString("Fleet") is { } database)
     builder.Services.AddClusterActorsPostgreSql(database);
 
@@ -13,3 +18,14 @@ app.UseFileServer();
 app.MapClusterActorsScripts();
 app.MapHub<ChatHub>("/chat");
 app.Run();
+
+static IChatClient CreateModel(IConfiguration settings)
+{
+    var name = settings["Name"];
+    if (string.IsNullOrEmpty(name))
+        return new ScriptedModel(settings["Script"]!);
+
+    var key = new ApiKeyCredential(settings["Key"]!);
+    var options = new OpenAIClientOptions { Endpoint = new Uri(settings["Url"]!) };
+    return new ChatClient(name, key, options).AsIChatClient();
+}

@@ -1,0 +1,28 @@
+using ClusterActors.Rooms;
+
+/// <summary>A finished line of a chat. Its role is one of <see cref="Roles"/>.</summary>
+public sealed record Line(string Role, string Text);
+
+/// <summary>Who wrote a line. The page uses these names as CSS classes.</summary>
+public static class Roles
+{
+    public const string User = "user";
+    public const string Assistant = "assistant";
+
+    /// <summary>A notice in place of an answer. The model never sees it.</summary>
+    public const string Error = "error";
+}
+
+/// <summary>What the page shows beside the lines.</summary>
+/// <param name="Model">The model's name; empty if a script answers.</param>
+/// <param name="Draft">The answer so far; empty between answers.</param>
+public sealed record ChatView(string? Model, string Draft);
+
+/// <summary>Asks a question. The hub sends it.</summary>
+public sealed record Ask(string Text) : IRoomCall;
+
+/// <summary>Shows the whole answer so far. The job sends it after each part.</summary>
+public sealed record Draft(string Text) : IRoomCall;
+
+/// <summary>Adds the answer to the chat. The job sends it at its end.</summary>
+public sealed record Finish(Line Answer) : IRoomCall;
