@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Data;
 using ClusterActors.FleetStore.Placement;
+using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Replication.Stores;
 
@@ -61,6 +62,9 @@ internal sealed class PartitionStores(string node, TimeProvider clock)
     } = ImmutableDictionary<string, TimeSpan>.Empty;
 
     public OriginStore this[int partition] => Volatile.Read(ref _stores[partition]) ?? Create(partition);
+
+    /// <summary>Returns the current <see cref="Statuses"/> by the number of their partition.</summary>
+    public Dictionary<int, OriginView> StatusByNumber() => Statuses.Current.ToDictionary(view => FleetPartitions.NumberOf(view.Origin)!.Value);
 
     private OriginStore Create(int partition)
     {

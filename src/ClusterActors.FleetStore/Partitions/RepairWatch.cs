@@ -11,5 +11,8 @@ internal readonly record struct RepairWatch(int? Refused, int Seen)
     /// <summary>The time between two checks.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
+    /// <summary>Begins to watch damaged files.</summary>
+    public static RepairWatch OfDamaged(int fingerprint) => new(fingerprint, fingerprint);
+
     public bool IsDue(int fingerprint) => Refused is null || (fingerprint != Refused && fingerprint == Seen);
 }
