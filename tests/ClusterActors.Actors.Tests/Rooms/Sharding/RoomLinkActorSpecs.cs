@@ -62,7 +62,7 @@ public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarg
         await ReplyFromPeerAsync(RoomStatus.Done);
 
         for (var number = 0; number < 20; number++)
-            _link.Tell(RequestOf(number) with { Json = new byte[number % 5 == 0 ? 100_000 : 30_000] });
+            _link.Tell(RequestOf(number) with { Body = new CallRequest(new SerializedCall("add", new byte[number % 5 == 0 ? 100_000 : 30_000])) });
         List<long> received = [];
         while (received.Count < 20)
             received.AddRange(RoomCodec.Read((await _peer.ExpectMsgAsync<LinkBatch>()).Bytes, null).Select(item => ((RoutedRequest)item).Request.Id.Sequence));
