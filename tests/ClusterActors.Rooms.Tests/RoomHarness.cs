@@ -92,7 +92,8 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
         TimeProvider? clock = null,
         Func<IRoomRouter, IRoomRouter>? route = null,
         Script? script = null,
-        Action<IServiceCollection>? services = null)
+        Action<IServiceCollection>? services = null,
+        WorkGate? workGate = null)
     {
         Script = script ?? new Script();
         Store = new FaultyStore(store ?? new MemoryRoomStore());
@@ -104,7 +105,7 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
             .BuildServiceProvider();
         Runtime = _services.GetRequiredService<RoomRuntime>();
         System = ActorSystem.Create("rooms", "akka { stdout-loglevel = OFF, loglevel = OFF, loggers = [] }");
-        Runtime.Attach(new RoomNode(Store, this, clock ?? TimeProvider.System), System, NodeMetrics.Of(System).Meter);
+        Runtime.Attach(new RoomNode(Store, this, clock ?? TimeProvider.System) { Gate = workGate ?? WorkGate.Open }, System, NodeMetrics.Of(System).Meter);
         Runtime.Monitor!.OnFailure = (_, operation, _) => Failures.Enqueue(operation);
         _parent = System.ActorOf(LocalRoomsActor.Props(Runtime));
         Router = new LocalRoomsActor.Router(_parent);

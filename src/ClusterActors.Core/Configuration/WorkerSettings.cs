@@ -34,6 +34,9 @@ public sealed record WorkerSettings
     /// </summary>
     public required bool KeepChanges { get; init; }
 
+    /// <summary>Whether the jobs, schedules and alarms of rooms stay in the store instead of running. Key <c>holdBackgroundWork</c>.</summary>
+    public bool HoldBackgroundWork { get; init; }
+
     /// <summary>The maximum number of client connections, 1-1,000,000. Key <c>maxClientCount</c>.</summary>
     public required int MaxClientCount { get; init; }
 
@@ -88,6 +91,7 @@ public sealed record WorkerSettings
         MaxReaderWriters = reader.Integer("maxReaderWriters", 1, 256),
         MaxPorts = reader.Integer("maxPorts", 1, 1024),
         KeepChanges = reader.OnOff("keepChanges"),
+        HoldBackgroundWork = reader.OnOff("holdBackgroundWork"),
         MaxClientCount = reader.Integer("maxClientCount", 1, 1_000_000),
         Handler = BuiltInOr(reader.Text(
             "handler", "data, store, chat, echo, broadcast or an assembly-qualified type name such as \"Shop.Orders, Shop\"", IsHandler)),

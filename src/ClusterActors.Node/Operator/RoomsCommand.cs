@@ -113,6 +113,8 @@ internal static class RoomsCommand
             console.WriteLine($"{worker.Node} has no lease from the leader and runs no rooms.");
         foreach (var worker in view.Workers.Where(worker => worker.Problem is not null))
             console.WriteLine($"{worker.Node} leaves its rooms to others: {worker.Problem}");
+        foreach (var worker in view.Workers.Where(worker => worker.Held is not null))
+            console.WriteLine($"{worker.Node} holds jobs, schedules and alarms, because {worker.Held}.");
         console.Out.Write(TableOf(["type", "worker", "running", "calls", "failures", "mean duration"], firstNumber: 2, rows.Select(row => new[]
         {
             row.Figures.Type, row.Node, HumanUnits.Count(row.Figures.Live), HumanUnits.Count(row.Figures.Calls), HumanUnits.Count(row.Figures.Failures),

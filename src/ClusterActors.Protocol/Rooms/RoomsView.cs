@@ -104,6 +104,10 @@ public sealed record RoomWorker(string Node, bool HasLease, long OverdueAlarms, 
     /// <summary>Why the worker cannot use the store of its rooms; null if it can.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>Why it holds jobs, schedules and alarms; null if it runs them.</summary>
+    [JsonInclude]
+    internal string? Held { get; set; }
+
     /// <summary>Its watchers of the requested room; null if it has none.</summary>
     [JsonInclude]
     internal int? Watchers { get; set; }

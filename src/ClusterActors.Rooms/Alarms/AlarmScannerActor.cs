@@ -69,7 +69,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
                 _shard = shard;
                 Timers.StartPeriodicTimer(new Tick(), new Tick(), TimeSpan.Zero, Interval);
                 break;
-            case Tick:
+            case Tick when runtime.Node.Gate.IsOpen:
                 OnTick();
                 break;
             case Listed listed when _isListing:

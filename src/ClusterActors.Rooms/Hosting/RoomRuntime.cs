@@ -29,6 +29,9 @@ namespace ClusterActors.Rooms.Hosting;
 /// <param name="Clock">The clock of alarms and timers. Deadlines, retries and idle time always use real time.</param>
 internal sealed record RoomNode(IRoomStore Store, IRoomAudience Audience, TimeProvider Clock)
 {
+    /// <summary>Holds jobs, schedules and alarms.</summary>
+    public WorkGate Gate { get; init; } = WorkGate.Open;
+
     /// <summary>The time on <see cref="Clock"/> in Unix milliseconds.</summary>
     public long Now => Clock.GetUtcNow().ToUnixTimeMilliseconds();
 

@@ -19,6 +19,7 @@ using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Turns;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace ClusterActors.Rooms.Hosting;
 
@@ -78,7 +79,7 @@ internal sealed class RoomsFeature : INodeFeature
         var host = node.Get<IBusinessHost>();
         var maxMessageBytes = node.Settings.Connection.MaxMessageBytes;
         var audience = new RoomAudience(host, node.Find<ISubscriberGroups>(), maxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, maxMessageBytes / 2));
-        runtime.Attach(new RoomNode(StoreOf(runtime, node), audience, node.Time), node.System, node.Metrics.Meter);
+        runtime.Attach(new RoomNode(StoreOf(runtime, node), audience, node.Time) { Gate = GateOf(runtime, node) }, node.System, node.Metrics.Meter);
         if (ProblemOf(node.Settings, isMember: membership is not null) is { } problem)
         {
             node.System.Log.Warning("Calls to rooms will fail. {Problem}", problem);
@@ -86,6 +87,7 @@ internal sealed class RoomsFeature : INodeFeature
             return;
         }
 
+        runtime.Node.Gate.Report(Logging.GetLogger(node.System, typeof(Room)), node.Metrics.Meter, TimeProvider.System, host.Stopping);
         runtime.Start(membership is null ? StartLocalParent(node.System, runtime) : StartShards(node, runtime, membership));
         var keeper = node.System.ActorOf(RoomKeeperActor.Props(runtime), "room-keeper");
         host.Stopping.Register(() => node.System.Stop(keeper));
@@ -126,6 +128,10 @@ internal sealed class RoomsFeature : INodeFeature
 
     private static IRoomStore StoreOf(RoomRuntime runtime, NodeContext node) =>
         runtime.Services.GetService<IRoomStore>() ?? node.Find<IBuiltInRoomStore>() ?? new FleetRoomStore(node.Get<UseFleetStore>()());
+
+    private static WorkGate GateOf(RoomRuntime runtime, NodeContext node) => node.Settings.Worker.HoldBackgroundWork
+        ? WorkGate.HeldBySetting
+        : WorkGate.UntilStarted(runtime.Services.GetService<IHostApplicationLifetime>()?.ApplicationStarted ?? CancellationToken.None);
 
     private static string? ProblemOf(NodeSettings settings, bool isMember) => settings switch
     {

@@ -56,7 +56,8 @@ internal sealed class RoomChores(RoomRuntime runtime, RoomInstance instance, IAc
         var isSending = _courier.Continue();
         Subscribers.Continue();
         _archivist.Continue();
-        Jobs.Continue();
+        if (!instance.IsHeld)
+            Jobs.Continue();
         var history = instance.History;
         var committed = instance.Committed.History;
         SetBusy(isSending || _archivist.IsRunning || (committed.IsInUse && !ReferenceEquals(history, committed)));

@@ -99,9 +99,21 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     public bool IsDeleted { get; private set; }
 
     /// <summary>When the next alarm or timer is due, in the ticks of <see cref="RoomNode.NowTicks"/>; <see cref="long.MaxValue"/> if there is none.</summary>
-    public long NextDue { get; private set; } = FirstAlarmOf(loaded.Record);
+    public long NextDue { get; private set; } = long.MaxValue;
+
+    /// <summary>Whether its alarms and jobs wait for <see cref="Release"/>. See <see cref="WorkGate"/>.</summary>
+    public bool IsHeld { get; private set; } = true;
+
+    private long FirstAlarm => IsHeld || _record.Alarms.IsEmpty ? long.MaxValue : _record.FirstDue * TimeSpan.TicksPerMillisecond;
 
     private RoomMonitor Monitor => runtime.Monitor!;
+
+    /// <summary>Lets its alarms fire and its jobs begin.</summary>
+    public void Release()
+    {
+        IsHeld = false;
+        FindNextDue();
+    }
 
     /// <summary>Creates the turn of a call or, for <see langword="null"/>, the turn that creates and starts the user's object.</summary>
     public RoomTurn NewTurn(RoomRequest? request, RoomKey[] callers, Task earlierSaves) =>
@@ -117,7 +129,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     /// <summary>Creates the turn of the alarm or timer that is due first.</summary>
     public RoomTurn NewDueTurn(Task earlierSaves)
     {
-        if (FirstAlarmOf(_record) == NextDue)
+        if (FirstAlarm == NextDue)
         {
             var first = _record.FirstDue;
             var turn = NewTurn(TurnKind.Alarm, FirstOf(_record.Alarms.Where(alarm => alarm.Value.Due == first)), null, [], earlierSaves);
@@ -230,7 +242,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     /// <param name="isBusy">Whether alarms that are due have to wait. The next entry then lets the room finish first.</param>
     public void ForgetIndexEntry(long token, bool isBusy)
     {
-        if (isBusy)
+        if (isBusy || IsHeld)
             _recheckAt = runtime.Node.Now + RecheckDelay;
         if (_record.Indexed?.Token == token)
             _record = _record with { Indexed = null };
@@ -300,8 +312,6 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         IsStarted = false;
     }
 
-    private static long FirstAlarmOf(RoomRecord record) => record.Alarms.IsEmpty ? long.MaxValue : record.FirstDue * TimeSpan.TicksPerMillisecond;
-
     private RoomTurn NewTurn(TurnKind kind, string name, RoomRequest? request, RoomKey[] callers, Task earlierSaves) => new(runtime, type, key, kind, name)
     {
         Object = _object ??= new RoomObject(runtime, type, key.Id),
@@ -340,7 +350,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         return state;
     }
 
-    private void FindNextDue() => NextDue = Math.Min(FirstAlarmOf(_record), _timers.IsEmpty ? long.MaxValue : _timers.Min(timer => timer.Value.Due));
+    private void FindNextDue() => NextDue = Math.Min(FirstAlarm, _timers.IsEmpty ? long.MaxValue : _timers.Min(timer => timer.Value.Due));
 
     private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, ReadOnlyMemory<byte> json, IndexPosition? before)
     {

@@ -25,7 +25,11 @@ internal static class RoomReports
         var types = runtime.Counts()
             .Where(counts => request.Type is null || counts.Type == request.Type)
             .Select(counts => new RoomTypeFigures(counts.Type, counts.Live, counts.Calls, counts.Failures, counts.Duration.TotalMilliseconds));
-        var worker = new RoomWorker(node, hasLease, runtime.OverdueAlarms, [.. types]) { Problem = runtime.Hosting.State.Problem };
+        var worker = new RoomWorker(node, hasLease, runtime.OverdueAlarms, [.. types])
+        {
+            Problem = runtime.Hosting.State.Problem,
+            Held = runtime.Monitor is null ? null : runtime.Node.Gate.WhyHeld,
+        };
         if (request.Deletes)
             return new RoomsView([worker], [], []) { Deleted = readsStore ? await DeleteAsync(runtime, request).ConfigureAwait(false) : null };
         if (request.Resolve is not null)

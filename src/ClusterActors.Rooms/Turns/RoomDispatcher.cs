@@ -27,6 +27,7 @@ internal sealed class RoomDispatcher : IDisposable
     private readonly IActorRef _actor;
     private readonly TurnRunner _turns;
     private readonly DueTimer _due;
+    private readonly CancellationTokenRegistration _waitForGate;
     private readonly CycleCheck _cycles = new();
     private RoomChores? _chores;
     private RoomWatchers? _watchers;
@@ -43,6 +44,10 @@ internal sealed class RoomDispatcher : IDisposable
         Outbox = new RoomOutbox(runtime, instance.Type, instance, mailbox.Recent);
         _turns = new TurnRunner(runtime, instance, live, mailbox, Outbox);
         _due = new DueTimer(runtime.Node, live);
+        if (runtime.Node.Gate.IsOpen)
+            instance.Release();
+        else
+            _waitForGate = runtime.Node.Gate.NotifyWhenOpen(live.Actor);
         if (mailbox.Waiting.Any(request => request.Body is WakeRequest))
             _answerWakesAt = RoomRuntime.RealNow + WakeTimeout;
         if (instance.Problem is null && instance.Type.State is not null)
@@ -95,6 +100,10 @@ internal sealed class RoomDispatcher : IDisposable
                 break;
             case RoomBatch batch when batch == Outbox.Writing:
                 EndWrite();
+                break;
+            case WorkGate.Opened:
+                Instance.Release();
+                WatchNextDue(force: true);
                 break;
             case DueTimer.Elapsed:
                 WatchNextDue(force: true);
@@ -204,6 +213,7 @@ internal sealed class RoomDispatcher : IDisposable
 
     public void Dispose()
     {
+        _waitForGate.Unregister();
         _due.Dispose();
         _chores?.Dispose();
         if (_turns.Current is { } turn)

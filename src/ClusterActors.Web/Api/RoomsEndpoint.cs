@@ -105,7 +105,8 @@ internal sealed record RoomsJson(
                 worker.HasLease,
                 worker.OverdueAlarms,
                 [.. worker.Types.Select(type => new RoomTypeJson(type.Type, type.Live, type.Calls, type.Failures, type.DurationMs))],
-                worker.Problem)),
+                worker.Problem,
+                worker.Held)),
         ],
         [.. view.Silent],
         view.Schedules ?? []);
@@ -116,7 +117,8 @@ internal sealed record RoomWorkerJson(
     [Description("Whether it may run rooms now.")] bool HasLease,
     [Description("Late alarms in its part of the alarm index.")] long OverdueAlarms,
     [Description("Its figures for each room type.")] RoomTypeJson[] Types,
-    [Description("Why it cannot use the store of its rooms; null if it can.")] string? Problem);
+    [Description("Why it cannot use the store of its rooms; null if it can.")] string? Problem,
+    [Description("Why it holds jobs, schedules and alarms; null if it runs them.")] string? Held);
 
 internal sealed record RoomTypeJson(
     [Description("The room type.")] string Type,

@@ -34,6 +34,7 @@ export function roomTroubles(view) {
   const overdue = overdueAlarms(view);
   return [
     ...view.hosts.filter(host => !host.hasLease).map(host => ({ level: Level.trouble, text: `${host.node} has no lease from the leader and runs no rooms` })),
+    ...view.hosts.filter(host => host.held).map(host => ({ level: Level.warning, text: `${host.node} holds jobs, schedules and alarms, because ${host.held}` })),
     ...view.silent.map(node => ({ level: Level.warning, text: `The rooms on ${node} are not responding` })),
     ...overdue > 0 ? [{ level: Level.warning, text: `${count(overdue, "alarm of a room is", "alarms of rooms are")} overdue` }] : [],
   ];
