@@ -1,5 +1,6 @@
 using System.ClientModel;
 using ClusterActors;
+using ClusterActors.Rooms;
 using Microsoft.Extensions.AI;
 using OpenAI;
 using OpenAI.Chat;
