@@ -48,6 +48,7 @@ public static class HubServices
         services.AddSignalR();
         if (!services.Any(service => service.ServiceType == typeof(HubMap)))
         {
+            ConnectFailures.AddTo(services);
             RoomRefusals.AddTo(services);
             RoomMessages.AddTo(services);
         }

@@ -1,0 +1,75 @@
+using System.Collections.Concurrent;
+using ClusterActors.SignalR.Tests.Harness;
+using ClusterActors.TestSupport;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterActors.SignalR.Tests;
+
+/// <summary>What a client learns when its hub's <c>OnConnectedAsync</c> throws, on both kinds of hub hosting.</summary>
+[Trait("Category", "Slow")]
+public class ConnectFailureSpecs
+{
+    public sealed class GateHub(ConcurrentQueue<string> calls) : Hub
+    {
+        public override Task OnConnectedAsync() => (string?)Context.GetHttpContext()!.Request.Query["fault"] switch
+        {
+            "ban" => throw new HubException("You are banned."),
+            _ => throw new TimeoutException("The secret database does not reply."),
+        };
+
+        public void Enter() => calls.Enqueue("enter");
+
+        public override Task OnDisconnectedAsync(Exception? exception)
+        {
+            calls.Enqueue("disconnected");
+            return Task.CompletedTask;
+        }
+    }
+
+    private readonly ConcurrentQueue<string> _calls = new();
+
+    [Fact]
+    public async Task On_Kestrel_a_failure_allows_a_reconnect_and_a_refusal_does_not()
+    {
+        using var setup = new HubHost();
+        using var files = new TemporaryFiles();
+        var builder = WebFleet.CreateBuilder($"dataDirectory={files.Root}");
+        builder.Logging.AddProvider(setup);
+        builder.Services.AddSingleton(_calls).AddSignalR().AddClusterActors();
+        await using var app = builder.Build();
+        app.MapHub<GateHub>("/gate");
+        await app.StartAsync();
+
+        await CheckAsync(app, $"{app.Urls.Single()}/gate", setup);
+    }
+
+    [Fact]
+    public async Task On_the_own_transport_a_failure_allows_a_reconnect_and_a_refusal_does_not()
+    {
+        using var setup = new HubHost();
+        using var host = setup.Build(hubs => hubs.MapHub<GateHub>("/gate"), services => services.AddSingleton(_calls));
+        await host.StartAsync();
+
+        await CheckAsync(host, $"{setup.Url}/gate", setup);
+    }
+
+    private async Task CheckAsync(IHost host, string url, HubHost setup)
+    {
+        using var failed = await RawHubClient.ConnectAsync(url);
+        await failed.SendAsync(new { type = 1, target = "Enter", arguments = Array.Empty<object>() });
+        var closes = (await failed.ReadToEndAsync()).Split('\x1e').Where(message => message.Contains("\"type\":7", StringComparison.Ordinal)).ToList();
+        await using var banned = await HubClient.ConnectAsync($"{url}?fault=ban", reconnects: true);
+
+        Assert.Contains("could not accept the connection", closes[0], StringComparison.Ordinal);
+        Assert.All(closes, close => Assert.Contains("\"allowReconnect\":true", close, StringComparison.Ordinal));
+        Assert.DoesNotContain("secret", string.Concat(closes), StringComparison.Ordinal);
+        Assert.EndsWith("You are banned.", (await banned.Closed)!.Message, StringComparison.Ordinal);
+        Assert.Contains(setup.Warnings, warning => warning.StartsWith("OnConnectedAsync of GateHub has failed", StringComparison.Ordinal));
+        await host.StopAsync();
+        Assert.Empty(_calls);
+    }
+}
