@@ -89,22 +89,48 @@ export class FleetStore {
 /** The members of `HubConnection` from `@microsoft/signalr` that the functions below use. */
 export interface HubConnectionLike {
   readonly state: string;
+  serverTimeoutInMilliseconds?: number;
   start(): Promise<void>;
+  onreconnecting?(callback: (error?: Error) => void): void;
+  onreconnected?(callback: () => void): void;
+  onclose?(callback: (error?: Error) => void): void;
   stream(methodName: string, ...args: any[]): {
     subscribe(subscriber: { next(item: any): void; error(error: any): void; complete(): void }): { dispose(): void };
   };
 }
 
+/** `statusCode` is 401 or 403 if the server has denied the connection, for example because the login has expired. */
+export type LiveError = Error & { statusCode?: number };
+
+/**
+ * - `live`: the connection and all its streams work.
+ * - `reconnecting`: the connection or a stream is being opened, for the first time or after a failure.
+ * - `refused`: the server has denied the connection or a stream, or the connection is closed. Waiting alone does not help.
+ */
+export type LiveStatus = "live" | "reconnecting" | "refused";
+
 export interface WatchOptions {
-  /** Called when the stream fails or your callback throws, but not for a lost connection. The default writes to the console. */
-  onError?: (error: Error) => void;
+  /**
+   * Called when the stream fails, your callback throws or rejects, or the server refuses or closes the connection with an error.
+   * A lost connection only changes the status. The default writes to the console.
+   */
+  onError?: (error: LiveError) => void;
 }
 
-export interface FollowOptions extends WatchOptions {
+export interface FollowOptions<TValue = any> extends WatchOptions {
   /** The number of the last entry that you already have. The default is 0. */
   after?: number;
+  /** Begins with this number of the newest entries, from 1 to 1,000, unless `after` is set. The default is all entries. */
+  last?: number;
   /**
-   * Called when the next entries are no longer stored. The entries continue at `first`. If you have already seen that number,
+   * Called when the room replaces an entry, if the hub method returns the result of `WatchHistoryChangesAsync`. An edit can arrive again
+   * after a reconnect, and can name an entry from before your first one.
+   */
+  onReplaced?: (value: TValue, number: number) => void;
+  /** Called when the room erases an entry, in the same way as `onReplaced`. */
+  onErased?: (number: number) => void;
+  /**
+   * Called when the next entries are no longer stored. The entries continue at `first` or later. If you have already seen that number,
    * the history was deleted and has begun again. The default reports an error to `onError`.
    */
   onTrimmed?: (first: number) => void;
@@ -113,7 +139,7 @@ export interface FollowOptions extends WatchOptions {
 /**
  * Calls `onView` with the newest view of a room, through any reconnect. The hub method returns the result of `WatchChangesAsync`.
  * Views are frozen, and share their unchanged parts. You can call this before `start()`. A failed stream is opened again.
- * Returns a function that ends the watch.
+ * If `onView` is slow, or its promise is pending, the views in between are skipped. Returns a function that ends the watch.
  */
 export function watch<TView = any>(
   connection: HubConnectionLike, method: string, args: readonly unknown[], onView: (view: TView) => void, options?: WatchOptions): () => void;
@@ -121,11 +147,24 @@ export function watch<TView = any>(
 /**
  * Calls `onValue` for each entry of a room's history, once and in order, through any reconnect. The hub method gets the number of
  * the last entry after `args`, and returns the result of `WatchHistoryAsync`. You can call this before `start()`. A failed stream is
- * opened again. Returns a function that ends it.
+ * opened again. The callbacks run one at a time, and a promise that one returns delays the next. Returns a function that ends it.
  */
 export function follow<TValue = any>(
   connection: HubConnectionLike, method: string, args: readonly unknown[], onValue: (value: TValue, number: number) => void,
-  options?: FollowOptions): () => void;
+  options?: FollowOptions<TValue>): () => void;
+
+/**
+ * Calls `onStatus` with the status of a connection and of all its watches and follows, and again after each change.
+ * `error` is the reason, if one is known. Returns a function that ends the calls.
+ */
+export function watchStatus(
+  connection: HubConnectionLike, onStatus: (status: LiveStatus, error?: LiveError) => void, options?: WatchOptions): () => void;
+
+/**
+ * Adds time limits to the options of `withUrl`, so that an attempt to connect does not wait at a frozen server. A request gets 10 seconds.
+ * A transport gets 5 seconds to open, and twice as long after each timeout. In Node.js, pass `{ WebSocket: require("ws") }`.
+ */
+export function withConnectTimeout<TOptions extends object = {}>(options?: TOptions): TOptions & { timeout: number };
 
 /** A policy for `withAutomaticReconnect` that never gives up. Each delay is random, and at most 5 seconds. */
 export const retryForever: { nextRetryDelayInMilliseconds(retry: { readonly previousRetryCount: number }): number };
@@ -133,7 +172,7 @@ export const retryForever: { nextRetryDelayInMilliseconds(retry: { readonly prev
 /**
  * Calls `start()` until it succeeds, with the delays of `retryForever`. Each failure goes to `onError`, or else to the console.
  * Rejects before the next attempt if `signal` is aborted. If the negotiation gets the status 401 or 403, it rejects with an error
- * that has this `statusCode`.
+ * that has this `statusCode`. After the start, `onError` also receives the errors with which the server refuses or closes the connection.
  */
 export function startWithRetry(connection: HubConnectionLike, options?: { onError?: (error: Error) => void; signal?: AbortSignal }): Promise<void>;
 

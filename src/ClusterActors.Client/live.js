@@ -1,153 +1,535 @@
 // Keeps a page up to date with a room, through Microsoft's SignalR client (@microsoft/signalr).
 //
-//   const { watch, follow, retryForever, startWithRetry } = ClusterActors;
-//   const connection = new signalR.HubConnectionBuilder().withUrl("/chat").withAutomaticReconnect(retryForever).build();
+//   const { watch, follow, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
+//   const connection = new signalR.HubConnectionBuilder().withUrl("/chat", withConnectTimeout()).withAutomaticReconnect(retryForever).build();
 //   watch(connection, "Watch", [id], view => render(view));
 //   follow(connection, "Lines", [id], line => append(line));
+//   watchStatus(connection, status => show(status));
 //   await startWithRetry(connection);
 //
-// This file needs no build step. The npm package exports the same functions, and clusteractors.d.mts documents them.
+// This file needs no build step. The npm package exports the same functions, and clusteractors.d.mts documents them. Times are in ms.
 globalThis.ClusterActors = (() => {
   "use strict";
 
-  // A retry waits for a random part of a window that doubles after each failure. A stream that lasted for stableTime resets it. In ms.
-  const [minWindow, maxWindow, stableTime] = [500, 5000, 5000];
+  // Connecting
 
-  // A HubConnection has no event for start(), so a stream without a connection checks its state at this interval.
-  const stateInterval = 100;
+  // A retry waits for a random part of a window that doubles after each failure. A stream that lasted for stableTime resets it.
+  const minWindow = 500, maxWindow = 5000, stableTime = 5000;
+
+  // The time to open a transport doubles after each timeout, so that a slow network connects too.
+  const minOpenTimeout = 5000, maxOpenTimeout = 40000;
+
+  // This leaves a proxy the time to try a second instance.
+  const requestTimeout = 10000;
+
+  // A server sends a ping after 15 to 16 seconds of silence. SignalR's default waits for two of them.
+  const defaultServerTimeout = 30000, serverTimeout = 20000;
 
   const delayAfter = failures => Math.random() * Math.min(maxWindow, minWindow * 2 ** failures);
 
-  const retryForever = Object.freeze({ nextRetryDelayInMilliseconds: retry => delayAfter(retry.previousRetryCount) });
+  const retryForever = Object.freeze({
+    nextRetryDelayInMilliseconds({ previousRetryCount, elapsedMilliseconds, retryReason }) {
+      if (previousRetryCount === 0) lastLossAt = Date.now();
+      else for (const monitor of monitorsLostAt(Date.now() - elapsedMilliseconds)) monitor.attemptFailed(retryReason);
+      return delayAfter(previousRetryCount);
+    },
+  });
 
   async function startWithRetry(connection, { onError, signal } = {}) {
+    const monitor = monitorOf(connection);
     for (let failures = 0; connection.state !== "Connected"; failures++) {
       signal?.throwIfAborted();
       try {
-        if (connection.state === "Disconnected") return await connection.start();
+        if (connection.state === "Disconnected") {
+          await connection.start();
+          break;
+        }
       } catch (error) {
-        // SignalR keeps the status of a failed negotiation only in the message.
-        const statusCode = Number(/Status code '(\d+)'/.exec(error?.message)?.[1]);
-        if (statusCode === 401 || statusCode === 403) throw Object.assign(error, { statusCode });
+        monitor.attemptFailed(error);
+        if (isDenial(error)) throw error;
         if (!signal?.aborted) report(onError, "start", error);
       }
       await new Promise(resolve => setTimeout(resolve, delayAfter(failures)));
     }
+    monitor.onError = onError;
   }
+
+  // Gives an error the statusCode 401 or 403 if it has one. SignalR keeps the status of a failed negotiation only in the message.
+  function isDenial(error) {
+    const statusCode = /Status code '(401|403)'/.exec(error?.message)?.[1];
+    if (statusCode) error.statusCode = Number(statusCode);
+    return statusCode !== undefined;
+  }
+
+  function withConnectTimeout(options = {}) {
+    if (typeof options !== "object" || options === null) throw new TypeError("The argument must be an object with the options of withUrl.");
+
+    // In Node.js, SignalR loads packages whose classes can send headers. The built-in ones must not take their place.
+    const builtIn = typeof process !== "undefined" && process.release?.name === "node" ? {} : globalThis;
+    return {
+      timeout: requestTimeout,
+      ...options,
+      WebSocket: limitOpening(options.WebSocket ?? builtIn.WebSocket, socket => socket.close()),
+      EventSource: limitOpening(options.EventSource ?? builtIn.EventSource, source => {
+        source.close();
+        source.onerror?.(new Event("error"));
+      }),
+    };
+  }
+
+  function limitOpening(Transport, abort) {
+    let timeout = minOpenTimeout;
+    return Transport && class extends Transport {
+      constructor(...args) {
+        super(...args);
+        const timer = setTimeout(() => {
+          timeout = Math.min(2 * timeout, maxOpenTimeout);
+          abort(this);
+        }, timeout);
+        this.addEventListener("error", () => clearTimeout(timer));
+        this.addEventListener("open", () => {
+          clearTimeout(timer);
+          timeout = minOpenTimeout;
+        });
+      }
+    };
+  }
+
+  // The status
+
+  // A HubConnection has no event for start(), so its state is checked at this interval while it is not connected.
+  const stateInterval = 100;
+
+  const monitors = new WeakMap();
+
+  // SignalR shows a failed reconnect only to the retry policy, and does not name the connection. The time of the loss identifies it.
+  // Connections that were lost in the same millisecond all get the failure, until they are connected.
+  const lossTimes = new Map();
+  const maxClockGap = 100;
+  let lastLossAt;
+
+  function monitorsLostAt(time) {
+    const gaps = [...lossTimes].map(([monitor, lostAt]) => ({ monitor, gap: Math.abs(lostAt - time) }));
+    const smallest = gaps.reduce((least, { gap }) => Math.min(least, gap), maxClockGap);
+    return gaps.filter(({ gap }) => gap <= smallest + 1).map(({ monitor }) => monitor);
+  }
+
+  function monitorOf(connection) {
+    if (!monitors.has(connection)) monitors.set(connection, new Monitor(connection));
+    return monitors.get(connection);
+  }
+
+  const live = { status: "live" };
+  const reconnecting = error => ({ status: "reconnecting", error });
+  const refused = error => ({ status: "refused", error });
+
+  // Knows the streams of a connection. It opens them when there is a connection, and combines their conditions into one status.
+  class Monitor {
+    streams = new Set();
+    listeners = new Set();
+
+    // The callback of startWithRetry.
+    onError;
+
+    #connection;
+    #outage = reconnecting();
+    #timer;
+    #isUpdateDue = false;
+
+    constructor(connection) {
+      this.#connection = connection;
+      if (connection.serverTimeoutInMilliseconds === defaultServerTimeout) connection.serverTimeoutInMilliseconds = serverTimeout;
+      connection.onreconnecting?.(error => {
+        if (lastLossAt !== undefined) lossTimes.set(this, lastLossAt);
+        lastLossAt = undefined;
+        this.#setOutage(reconnecting(error));
+        if (/^Server returned an error on close/.test(error?.message)) this.#report(error);
+      });
+      connection.onreconnected?.(() => {
+        lossTimes.delete(this);
+        this.changed();
+      });
+      connection.onclose?.(error => {
+        lossTimes.delete(this);
+        this.#setOutage(refused(error ?? new Error("The connection is closed.")));
+        if (error) this.#report(error);
+      });
+    }
+
+    // A denial is reported once, and stays the status until an attempt succeeds.
+    attemptFailed(error) {
+      const wasDenied = this.#outage.error?.statusCode !== undefined && this.#outage.status === "refused";
+      if (isDenial(error)) {
+        this.#setOutage(refused(error));
+        if (!wasDenied) this.#report(error);
+      } else if (!wasDenied) {
+        this.#setOutage(reconnecting(error));
+      }
+    }
+
+    changed() {
+      if (this.#isUpdateDue) return;
+      this.#isUpdateDue = true;
+      queueMicrotask(() => this.#update());
+    }
+
+    #setOutage(outage) {
+      this.#outage = outage;
+      this.changed();
+    }
+
+    // Each callback gets the error once, also if several streams share it.
+    #report(error) {
+      const byCallback = new Map([...this.streams].map(stream => [stream.onError, stream]));
+      if (this.onError && !byCallback.has(this.onError)) report(this.onError, "the connection", error);
+      for (const stream of this.streams) stream.connectionFailed(error, byCallback.get(stream.onError) === stream);
+    }
+
+    #update() {
+      this.#isUpdateDue = false;
+      clearTimeout(this.#timer);
+      const { state } = this.#connection;
+      if (state === "Connected" || (state === "Connecting" && this.#outage.status === "refused")) this.#outage = reconnecting();
+      if (state === "Connected") {
+        for (const stream of this.streams) stream.resume();
+      } else if (this.streams.size + this.listeners.size > 0) {
+        this.#timer = setTimeout(() => this.#update(), stateInterval);
+
+        // A stopped connection must not keep Node.js running.
+        if (state === "Disconnected") this.#timer.unref?.();
+      }
+
+      const conditions = [...this.streams].map(stream => stream.condition);
+      const worst = state !== "Connected" ? this.#outage
+        : conditions.find(each => each.status === "refused") ?? conditions.find(each => each.error) ?? conditions.find(each => each !== live) ?? live;
+      for (const listener of this.listeners) listener(worst);
+    }
+  }
+
+  function watchStatus(connection, onStatus, { onError } = {}) {
+    checkConnection(connection);
+    if (typeof onStatus !== "function") throw new TypeError("The second argument must be a function.");
+    const monitor = monitorOf(connection);
+    let shown;
+    const listener = ({ status, error }) => {
+      if (status === shown?.status && error?.message === shown.error?.message) return;
+      shown = { status, error };
+      guard(onError ?? monitor.onError, "watchStatus", () => onStatus(status, error));
+    };
+    monitor.listeners.add(listener);
+    monitor.changed();
+    return () => void monitor.listeners.delete(listener);
+  }
+
+  // Streams
+
+  // SignalR has these words for an exception that the hub has not meant for its client. Any other error of the server is a refusal.
+  const isRefusal = error => !/^An (unexpected )?error occurred/.test(error?.message) || error.message.includes(" HubException: ");
+
+  // Keeps one stream open whenever there is a connection and its reader has room.
+  class Stream {
+    condition = reconnecting();
+    onError;
+
+    #connection;
+    #monitor;
+    #method;
+    #reader;
+    #phase = "waiting"; // for a connection. The others are "open", "paused" until the reader is idle, "delaying" and "stopped".
+    #subscription;
+    #timer;
+    #failures = 0;
+
+    // The reader has open(), which returns the arguments, receive(item) and fail(error). It can have isFull() and isIdle(),
+    // and recover(error), which returns true if the next stream can be opened immediately. With mayBeSilent, it is live without an item.
+    constructor(connection, method, onError, reader) {
+      this.#connection = connection;
+      this.#monitor = monitorOf(connection);
+      this.#method = method;
+      this.#reader = reader;
+      this.onError = onError;
+      this.#monitor.streams.add(this);
+      this.#monitor.changed();
+    }
+
+    resume() {
+      if (this.#phase === "paused" && this.#reader.isIdle()) this.#phase = "waiting";
+      if (this.#phase !== "waiting" || this.#connection.state !== "Connected" || this.#reader.isFull?.()) return;
+      this.#phase = "open";
+      this.#timer = setTimeout(() => {
+        this.#failures = 0;
+        if (this.#reader.mayBeSilent) this.#setCondition(live);
+      }, stableTime);
+      if (this.#reader.mayBeSilent && !this.condition.error) this.#setCondition(live);
+
+      // A closed stream can still deliver the items that have already arrived.
+      const subscription = this.#subscription = {};
+      const whileOpen = handle => argument => {
+        try {
+          if (this.#subscription === subscription) handle(argument);
+        } catch (error) {
+          this.#end(reconnecting(error));
+        }
+      };
+      whileOpen(() => {
+        subscription.source = this.#connection.stream(this.#method, ...this.#reader.open()).subscribe({
+          next: whileOpen(item => this.#receive(item)),
+          error: whileOpen(error => {
+            subscription.source = undefined;
+            this.#end(isRefusal(error) ? refused(error) : reconnecting(error));
+          }),
+          complete: whileOpen(() => {
+            subscription.source = undefined;
+            this.#end(reconnecting(new Error(`The server ended the stream of ${this.#method}.`)));
+          }),
+        });
+      })();
+    }
+
+    connectionFailed(error, mustReport) {
+      this.#setCondition(reconnecting(error));
+      if (mustReport) this.#reader.fail(error);
+    }
+
+    stop() {
+      this.#close("stopped");
+      this.#monitor.streams.delete(this);
+      this.#monitor.changed();
+    }
+
+    #receive(item) {
+      this.#reader.receive(item);
+      this.#setCondition(live);
+
+      // SignalR cannot slow a stream down, so it is closed until the reader has caught up.
+      if (this.#reader.isFull?.()) this.#close("paused");
+    }
+
+    #end(condition) {
+      this.#close("delaying");
+
+      // SignalR ends the streams of a lost connection just before it changes the state. That is not a failure of the stream.
+      queueMicrotask(() => {
+        if (this.#phase === "stopped") return;
+        if (this.#connection.state !== "Connected") {
+          this.#failures = 0;
+          if (this.condition === live) this.#setCondition(reconnecting());
+          this.#wait();
+        } else if (this.#reader.recover?.(condition.error)) {
+          // An older server trims again while the reader waits, so only a series of refusals is delayed.
+          this.#delay(this.#failures++ < 3 ? 0 : delayAfter(0));
+        } else {
+          this.#setCondition(condition);
+          this.#delay(delayAfter(this.#failures++));
+          this.#reader.fail(condition.error);
+        }
+      });
+    }
+
+    #delay(time) {
+      if (this.#phase !== "stopped") this.#timer = setTimeout(() => this.#wait(), time);
+    }
+
+    #wait() {
+      this.#phase = "waiting";
+      this.#monitor.changed();
+    }
+
+    #close(phase) {
+      if (this.#phase !== "stopped") this.#phase = phase;
+      clearTimeout(this.#timer);
+      this.#subscription?.source?.dispose();
+      this.#subscription = undefined;
+    }
+
+    #setCondition(condition) {
+      if (condition === this.condition) return;
+      this.condition = condition;
+      this.#monitor.changed();
+    }
+  }
+
+  // Views
+
+  // Drawing may take about half of the thread's time. In the other half, the patches that have arrived are applied without being drawn.
+  const minPause = 10, maxPause = 250;
+
+  const painter = {
+    due: new Set(),
+    debt: 0,
+    idleSince: 0,
+    isPausing: false,
+
+    request(draw) {
+      this.due.add(draw);
+      if (!this.isPausing) this.drawAll();
+    },
+
+    drawAll() {
+      const startedAt = performance.now();
+      const draws = [...this.due];
+      this.due.clear();
+      for (const draw of draws) draw();
+      const endedAt = performance.now();
+      this.debt = Math.min(maxPause, Math.max(0, this.debt - (startedAt - this.idleSince)) + endedAt - startedAt);
+      this.idleSince = endedAt;
+      this.isPausing = this.debt >= minPause;
+      if (this.isPausing) setTimeout(() => this.drawAll(), this.debt);
+    },
+  };
 
   function watch(connection, method, args, onView, { onError } = {}) {
     checkArguments(connection, args, onView);
-    let view;
-    return keepStreaming(connection, method, {
+    let view, undrawn, isDrawing = false, isStopped = false;
+
+    function draw() {
+      if (undrawn === undefined || isDrawing || isStopped) return;
+      const newest = undrawn;
+      undrawn = undefined;
+      const drawing = guard(onError, method, () => onView(newest));
+      isDrawing = drawing !== undefined;
+      drawing?.then(() => {
+        isDrawing = false;
+        painter.request(draw);
+      });
+    }
+
+    const stream = new Stream(connection, method, onError, {
       open() {
         view = undefined;
         return args;
       },
       receive(item) {
         // With MessagePack, the patch is a JSON text inside an object.
-        view = applyPatch(view, typeof item?.Json === "string" ? JSON.parse(item.Json) : item);
-        guard(onError, method, () => onView(view));
+        undrawn = view = applyPatch(view, typeof item?.Json === "string" ? JSON.parse(item.Json) : item);
+        painter.request(draw);
       },
       fail: error => report(onError, method, error),
     });
+    stream.resume();
+    return () => {
+      isStopped = true;
+      stream.stop();
+    };
   }
 
-  function follow(connection, method, args, onValue, { after = 0, onTrimmed, onError } = {}) {
+  // Histories
+
+  // The number of entries that can wait for a slow callback, and the largest value of the option "last".
+  const maxBacklog = 1000, maxLast = 1000;
+
+  // A kind is missing, a name in any casing, or an index of this list.
+  const changeKinds = ["appended", "replaced", "erased"];
+
+  function parseChange(item, method) {
+    const { number, kind = 0, value } = item?.Number === undefined ? item ?? {} : { number: item.Number, kind: item.Kind, value: item.Value };
+    if (!Number.isSafeInteger(Number(number))) throw new Error(`An item has no number. ${method} must return the result of WatchHistoryAsync.`);
+    return { number: Number(number), kind: changeKinds[kind] ?? String(kind).toLowerCase(), value };
+  }
+
+  function follow(connection, method, args, onValue, { after = 0, last, onReplaced, onErased, onTrimmed, onError } = {}) {
     checkArguments(connection, args, onValue);
     if (!Number.isSafeInteger(after) || after < 0) throw new TypeError(`"after" must be a whole number from 0, but is ${JSON.stringify(after)}.`);
-    return keepStreaming(connection, method, {
-      open: () => [...args, after],
-      receive(entry) {
-        const [number, value] = entry?.Number === undefined ? [Number(entry?.number), entry?.value] : [Number(entry.Number), entry.Value];
-        if (!Number.isSafeInteger(number)) throw new Error(`An item has no number. ${method} must return the result of WatchHistoryAsync.`);
-        if (number <= after) return;
-        after = number;
-        guard(onError, method, () => onValue(value, number));
+    if (last !== undefined && !(Number.isInteger(last) && last >= 1 && last <= maxLast))
+      throw new TypeError(`"last" must be a whole number from 1 to ${maxLast}, but is ${JSON.stringify(last)}.`);
+
+    // The last argument of the hub method: the last number seen, 0 for the oldest entry, or the negative count of the newest ones.
+    let position = after === 0 && last ? -last : after;
+
+    // Edits do not count against the backlog, because the next stream would send them all again. Only the newest of each entry waits.
+    let edits = new Map(), waitingEdits = 0;
+    const backlog = [];
+    let isCalling = false, isStopped = false;
+
+    // Runs the callbacks one at a time, and waits for those that return a promise.
+    async function enqueue(callback) {
+      backlog.push(callback);
+      if (isCalling) return;
+      isCalling = true;
+      while (backlog.length > 0 && !isStopped) {
+        const running = guard(onError, method, backlog.shift());
+        if (running) await running;
+      }
+      isCalling = false;
+      stream.resume();
+    }
+
+    function enqueueEdit(number, callback) {
+      const waiting = edits;
+      const isWaiting = waiting.has(number);
+      waiting.set(number, callback);
+      if (isWaiting) return;
+      waitingEdits++;
+      enqueue(() => {
+        const newest = waiting.get(number);
+        waiting.delete(number);
+        waitingEdits--;
+        return newest();
+      });
+    }
+
+    const fail = error => enqueue(() => report(onError, method, error));
+    const stream = new Stream(connection, method, onError, {
+      mayBeSilent: true,
+      isFull: () => backlog.length - waitingEdits >= maxBacklog,
+      isIdle: () => !isCalling,
+      open: () => [...args, position],
+      receive(item) {
+        const { number, kind, value } = parseChange(item, method);
+        if (kind === "replaced") enqueueEdit(number, () => onReplaced?.(value, number));
+        if (kind === "erased") enqueueEdit(number, () => onErased?.(number));
+        if (kind !== "appended" || number <= position) return;
+        position = number;
+        enqueue(() => onValue(value, number));
       },
-      fail(error) {
+      recover(error) {
         const first = Number(/begins at entry (\d+)\D*$/.exec(error?.message)?.[1]);
-        if (first > 0) after = first - 1;
-        if (first > 0 && onTrimmed) guard(onError, method, () => onTrimmed(first));
-        else report(onError, method, error);
+        if (!(first > 0)) return false;
+
+        // A busy history soon trims that entry too, so the server chooses the oldest one. Only version 0.9 refuses that.
+        position = position === 0 ? first - 1 : 0;
+        edits = new Map();
+        if (onTrimmed) enqueue(() => onTrimmed(first));
+        else fail(error);
+        return true;
       },
+      fail,
     });
+    stream.resume();
+    return () => {
+      isStopped = true;
+      stream.stop();
+    };
+  }
+
+  // Callbacks
+
+  function checkConnection(connection) {
+    if (typeof connection?.stream !== "function") throw new TypeError("The first argument must be a HubConnection of @microsoft/signalr.");
   }
 
   function checkArguments(connection, args, callback) {
-    if (typeof connection?.stream !== "function") throw new TypeError("The first argument must be a HubConnection of @microsoft/signalr.");
+    checkConnection(connection);
     if (!Array.isArray(args)) throw new TypeError("The third argument must be an array with the arguments of the hub method.");
     if (typeof callback !== "function") throw new TypeError("The fourth argument must be a function.");
   }
 
-  // Keeps one stream open whenever there is a connection. Returns a function that ends it.
-  function keepStreaming(connection, method, { open, receive, fail }) {
-    let timer, subscription, isStopped = false, failures = 0;
-
-    function start() {
-      if (connection.state !== "Connected") {
-        timer = setTimeout(start, stateInterval);
-
-        // A stopped connection must not keep Node.js running.
-        if (connection.state === "Disconnected") timer.unref?.();
-        return;
-      }
-
-      const startedAt = performance.now();
-      let isOver = false;
-      const end = error => {
-        if (isOver || isStopped) return;
-        isOver = true;
-        subscription = undefined;
-
-        // SignalR ends the streams of a lost connection just before it changes the state. That is not a failure of the stream.
-        queueMicrotask(() => {
-          if (isStopped) return;
-          const isLost = connection.state !== "Connected";
-          if (isLost || performance.now() - startedAt >= stableTime) failures = 0;
-          timer = setTimeout(start, isLost ? 0 : delayAfter(failures++));
-          if (!isLost) fail(error);
-        });
-      };
-
-      try {
-        subscription = connection.stream(method, ...open()).subscribe({
-          next(item) {
-            try {
-              if (!isOver && !isStopped) receive(item);
-            } catch (error) {
-              subscription?.dispose();
-              end(error);
-            }
-          },
-          error: end,
-          complete: () => end(new Error(`The server ended the stream of ${method}.`)),
-        });
-      } catch (error) {
-        end(error);
-      }
-    }
-
-    start();
-    return () => {
-      isStopped = true;
-      clearTimeout(timer);
-      subscription?.dispose();
-      subscription = undefined;
-    };
-  }
-
+  // Calls back and reports a failure. If that is asynchronous, it returns a promise that never rejects.
   function guard(onError, method, callback) {
     try {
-      callback();
+      const result = callback();
+      if (typeof result?.then === "function") return Promise.resolve(result).catch(error => report(onError, method, error));
     } catch (error) {
-      report(onError, method, error);
+      return report(onError, method, error);
     }
   }
 
   function report(onError, method, error) {
-    if (onError) guard(undefined, method, () => onError(error));
-    else console.error(`ClusterActors: ${method} failed.`, error);
+    if (onError) return guard(undefined, method, () => onError(error));
+    console.error(`ClusterActors: ${method} failed.`, error);
   }
+
+  // Patches
 
   // Applies a JSON Patch (RFC 6902) with the extra operation "append". Views are frozen, and share the parts that have not changed.
   function applyPatch(view, patch) {
@@ -205,5 +587,5 @@ globalThis.ClusterActors = (() => {
     return node;
   }
 
-  return { watch, follow, retryForever, startWithRetry };
+  return { watch, follow, watchStatus, retryForever, startWithRetry, withConnectTimeout };
 })();

@@ -7,7 +7,11 @@ namespace ClusterActors.SignalR.Client;
 public sealed class RetryForever : IRetryPolicy
 {
     /// <inheritdoc/>
-    public TimeSpan? NextRetryDelay(RetryContext retryContext) => DelayAfter(retryContext.PreviousRetryCount);
+    public TimeSpan? NextRetryDelay(RetryContext retryContext)
+    {
+        ConnectionMonitor.RecordRetry(retryContext);
+        return DelayAfter(retryContext.PreviousRetryCount);
+    }
 
     internal static TimeSpan DelayAfter(long failures) => TimeSpan.FromSeconds(Random.Shared.NextDouble() * Math.Min(5, 0.5 * Math.Pow(2, failures)));
 }

@@ -40,6 +40,8 @@ public sealed class LiveClientSpecs : IAsyncLifetime, IDisposable
     private readonly ConcurrentQueue<string> _errors = new();
     private readonly CancellationTokenSource _limit = new(Eventually.Limit);
     private WebApplication _app = null!;
+    private volatile bool _isLoginExpired;
+    private int _requestsToIgnore;
 
     private LiveOptions Options => new() { OnError = failure => _errors.Enqueue(failure.Message) };
 
@@ -50,7 +52,10 @@ public sealed class LiveClientSpecs : IAsyncLifetime, IDisposable
         _app = builder.Build();
         _app.Use((http, next) =>
         {
-            if (!_refusals.TryDequeue(out var status))
+            if (Interlocked.Decrement(ref _requestsToIgnore) >= 0)
+                return Task.Delay(Timeout.Infinite, http.RequestAborted);
+            var status = HttpStatusCode.Unauthorized;
+            if (!_isLoginExpired && !_refusals.TryDequeue(out status))
                 return next(http);
             http.Response.StatusCode = (int)status;
             return Task.CompletedTask;
@@ -163,7 +168,7 @@ public sealed class LiveClientSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task An_entry_of_another_type_is_an_error_and_is_not_skipped()
+    public async Task An_entry_of_another_type_is_reported_and_the_next_one_arrives()
     {
         await using var connection = CreateConnection();
         await connection.StartAsync();
@@ -171,7 +176,120 @@ public sealed class LiveClientSpecs : IAsyncLifetime, IDisposable
 
         (await AcceptAsync()).Send(new FollowedEntry<string>(1, "text"), new FollowedEntry<int>(2, 2));
 
-        await Assert.ThrowsAsync<JsonException>(() => first);
+        Assert.Equal(new(2, 2), await first);
+        Assert.StartsWith("Entry 1 of Read does not fit Int32", Assert.Single(_errors), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_follower_begins_with_the_last_entries_and_gets_edits(bool messagePack)
+    {
+        FollowedChange<string>[] changes =
+            [new(7, FollowedChangeKind.Appended, "a"), new(3, FollowedChangeKind.Replaced, "b"), new(7, FollowedChangeKind.Erased, null)];
+        await using var connection = CreateConnection(messagePack);
+        await connection.StartAsync();
+        var reading = connection.FollowChangesAsync<string>("Read", [], new() { Last = 50 }).Take(3).ToListAsync(_limit.Token).AsTask();
+
+        if (messagePack)
+            (await AcceptAsync()).Send(changes[0]);
+        var stream = await AcceptAsync();
+        stream.Send(changes);
+
+        Assert.Equal(-50, stream.After);
+        Assert.Equal(changes, await reading);
+    }
+
+    [Fact]
+    public async Task The_stream_of_a_slow_follower_is_closed_until_it_has_caught_up()
+    {
+        await using var connection = CreateConnection();
+        await connection.StartAsync();
+        await using var entries = connection.FollowAsync<int>("Read", [], Options).GetAsyncEnumerator(_limit.Token);
+        var next = entries.MoveNextAsync().AsTask();
+        var stream = await AcceptAsync();
+        stream.Send(new FollowedEntry<int>(1, 0));
+        await next;
+
+        stream.Send([.. Enumerable.Range(2, 1500).Select(number => new FollowedEntry<int>(number, 0))]);
+        await Eventually.HoldsAsync(() => stream.Cancelled.IsCancellationRequested, "the server's stream is cancelled");
+        for (var number = 2; number <= 1001; number++)
+            Assert.True(await entries.MoveNextAsync() && entries.Current.Number == number);
+        next = entries.MoveNextAsync().AsTask();
+        stream = await AcceptAsync();
+        stream.Send(new FollowedEntry<int>(1002, 0));
+
+        Assert.True(await next);
+        Assert.Equal((1001, 1002), (stream.After, entries.Current.Number));
+        Assert.Empty(_errors);
+    }
+
+    [Fact]
+    public async Task Patches_are_applied_while_the_reader_pauses_and_it_then_gets_the_newest_view()
+    {
+        await using var connection = CreateConnection();
+        await connection.StartAsync();
+        await using var views = connection.WatchAsync<int>("Read", [0], Options).GetAsyncEnumerator(_limit.Token);
+        var next = views.MoveNextAsync().AsTask();
+        var stream = await AcceptAsync();
+        stream.Patch("""[{"op":"replace","path":"","value":0}]""");
+        await next;
+
+        for (var view = 1; view <= 100; view++)
+            stream.Patch($$"""[{"op":"replace","path":"","value":{{view}}}]""");
+        stream.Items.Complete();
+        await AcceptAsync();
+
+        Assert.True(await views.MoveNextAsync());
+        Assert.Equal(100, views.Current);
+    }
+
+    [Fact]
+    public async Task The_status_follows_a_refused_stream_an_expired_login_and_a_final_close()
+    {
+        await using var connection = CreateConnection();
+        var reading = connection.WatchAsync<int>("Read", [0], Options).CountAsync(_limit.Token).AsTask();
+        await StatusAsync(LiveState.Reconnecting);
+        await connection.StartAsync();
+
+        (await AcceptAsync()).Items.Complete(new HubException("You were removed."));
+        Assert.EndsWith("You were removed.", (await StatusAsync(LiveState.Refused)).Error!.Message, StringComparison.Ordinal);
+        var stream = await GoLiveAsync();
+
+        _isLoginExpired = true;
+        stream.Context.Features.Get<IConnectionLifetimeNotificationFeature>()!.RequestClose();
+        Assert.Equal(HttpStatusCode.Unauthorized, Assert.IsType<HttpRequestException>((await StatusAsync(LiveState.Refused)).Error).StatusCode);
+        await Eventually.HoldsAsync(() => _errors.Any(error => error.Contains("401", StringComparison.Ordinal)), "the denial is reported");
+        _isLoginExpired = false;
+        stream = await GoLiveAsync();
+
+        stream.Context.Abort();
+        await StatusAsync(LiveState.Refused);
+        await connection.DisposeAsync();
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => reading);
+
+        ValueTask<LiveStatus> StatusAsync(LiveState state) => connection.WatchStatusAsync().FirstAsync(status => status.State == state, _limit.Token);
+
+        async Task<OpenedStream> GoLiveAsync()
+        {
+            var opened = await AcceptAsync();
+            opened.Patch("""[{"op":"replace","path":"","value":1}]""");
+            await StatusAsync(LiveState.Live);
+            return opened;
+        }
+    }
+
+    [Fact]
+    public async Task An_attempt_that_gets_no_reply_is_given_up_and_silence_is_noticed_after_20_seconds()
+    {
+        await using var connection = new HubConnectionBuilder()
+            .WithUrl($"{_app.Urls.Single()}/scripted").WithConnectTimeout(TimeSpan.FromMilliseconds(500)).Build();
+        _requestsToIgnore = 1;
+
+        await connection.StartWithRetryAsync(Options, _limit.Token);
+
+        Assert.StartsWith("The server has not accepted the connection", _errors.First(), StringComparison.Ordinal);
+        Assert.Equal(TimeSpan.FromSeconds(20), connection.ServerTimeout);
     }
 
     [Fact]

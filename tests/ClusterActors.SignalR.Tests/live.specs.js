@@ -7,13 +7,17 @@ const { test } = require("node:test");
 globalThis.self = globalThis;
 const { HubConnection, JsonHubProtocol, NullLogger } = require(resolve(process.argv[2]));
 require(resolve(process.argv[3]));
-const { watch, follow, retryForever, startWithRetry } = ClusterActors;
+const { watch, follow, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
 
 const [streamItem, completion, streamInvocation, cancelInvocation] = [2, 3, 4, 5];
 const snapshot = value => [{ op: "replace", path: "", value }];
 
 // Retries do not wait.
 Math.random = () => 0;
+
+// Callbacks take no time, also on a busy machine, unless a test moves this clock.
+let now = 0;
+performance.now = () => now;
 
 async function until(condition) {
   while (!condition()) await new Promise(resolve => setTimeout(resolve, 1));
@@ -40,6 +44,8 @@ function createServer(context, ...refusals) {
   return {
     connection,
     streams,
+    refusals,
+    close: (error, allowReconnect) => receive({ type: 7, error, allowReconnect }),
     lose: () => transport.onclose(new Error("The connection was reset.")),
     async accept() {
       await until(() => streams().length > accepted);
@@ -59,12 +65,15 @@ async function begin(context, read, { callback, ...options } = {}) {
   const [server, values, errors] = [createServer(context), [], []];
   const onValue = (value, number) => {
     values.push(number ? `${number} ${value}` : value);
-    callback?.(value);
+    return callback?.(value);
   };
   const stop = read(server.connection, "Read", ["id"], onValue, { onError: error => errors.push(error.message), ...options });
   context.after(stop);
+  const statuses = [];
+  context.after(watchStatus(server.connection, (status, error) => statuses.push(error ? `${status}: ${error.message}` : status)));
+  const shows = status => until(() => statuses.at(-1) === status);
   await server.connection.start();
-  return { server, values, errors, stop, stream: await server.accept() };
+  return { server, values, errors, statuses, shows, stop, stream: await server.accept() };
 }
 
 test("A patch changes the view", async context => {
@@ -151,6 +160,133 @@ test("After a trim or a deletion, entries continue at the first one that is stor
   assert.deepEqual([firsts, values, errors], [[8, 1], ["8 a", "1 a"], []]);
 });
 
+test("A follower begins with the last entries, and after a trim lets the server choose the oldest one", async context => {
+  let { server, stream } = await begin(context, follow, { last: 50, onTrimmed() {} });
+  assert.deepEqual(stream.args, ["id", -50]);
+  stream.send({ number: 71, value: "a" });
+  server.lose();
+  stream = await server.accept();
+  assert.deepEqual(stream.args, ["id", 71]);
+  stream.end("The history begins at entry 90. (trimmed)");
+  assert.deepEqual((await server.accept()).args, ["id", 0]);
+});
+
+test("Edits reach their callbacks, and do not move the position", async context => {
+  const edits = [];
+  const { server, stream, values } = await begin(context, follow, {
+    onReplaced: (value, number) => edits.push(`${number} ${value}`),
+    onErased: number => edits.push(`${number} erased`),
+  });
+  stream.send(
+    { number: 3, kind: "Appended", value: "a" }, { number: 1, kind: "replaced", value: "b" }, { Number: 2, Kind: 2, Value: null },
+    { number: 9, kind: "Unknown" }, { number: 5, kind: 0, value: "c" }, { number: 3, kind: 1, value: "d" });
+  server.lose();
+  assert.deepEqual([(await server.accept()).args, values, edits], [["id", 5], ["3 a", "5 c"], ["1 b", "2 erased", "3 d"]]);
+});
+
+test("The callbacks of a follower never overlap, and a rejection is reported", async context => {
+  const steps = [];
+  const slowly = async name => {
+    steps.push(`${name} begins`);
+    await new Promise(resolve => setTimeout(resolve, 1));
+    steps.push(`${name} ends`);
+    if (name === "a") throw new Error("error");
+  };
+  const { stream } = await begin(context, follow, { callback: slowly, onTrimmed: () => slowly("trim"), onError: error => slowly(error.message) });
+  stream.send({ number: 1, value: "a" }, { number: 2, value: "b" });
+  stream.end("The history begins at entry 9.");
+  await until(() => steps.length === 8);
+  assert.deepEqual(steps, ["a", "error", "b", "trim"].flatMap(name => [`${name} begins`, `${name} ends`]));
+});
+
+test("The stream of a slow follower is closed until it has caught up, but not for edits", async context => {
+  let release;
+  const gate = new Promise(resolve => { release = resolve; });
+  const edits = [];
+  const { server, stream, values } = await begin(context, follow, { callback: () => gate, onReplaced: value => edits.push(value) });
+  stream.send({ number: 1, value: "a" });
+  for (let edit = 1; edit <= 2000; edit++) stream.send({ number: 1, kind: "Replaced", value: edit });
+  for (let number = 2; number <= 2000; number++) stream.send({ number, value: "a" });
+  await stream.cancelled();
+  assert.deepEqual([values.length, server.streams().length], [1, 1]);
+  release();
+  assert.deepEqual([(await server.accept()).args, values.length, edits], [["id", 1001], 1001, [2000]]);
+});
+
+test("A slow watcher skips to the newest view", async context => {
+  for (const callback of [() => { now += 20; }, async () => {}]) {
+    const { stream, values } = await begin(context, watch, { callback });
+    stream.send(...[1, 2, 3, 4].map(snapshot));
+    await until(() => values.at(-1) === 4);
+    assert.deepEqual(values, [1, 4]);
+    now += 1000;
+    await new Promise(resolve => setTimeout(resolve, 50));
+  }
+});
+
+test("The status follows the connection and its streams", async context => {
+  let { server, stream, statuses, shows } = await begin(context, watch);
+  for (const [fail, status] of [
+    [() => server.lose(), "reconnecting: The connection was reset."],
+    [() => stream.end("You were removed. (removed)"), "refused: You were removed. (removed)"],
+    [() => stream.end("An error occurred on the server while streaming results."), "reconnecting: An error occurred on the server while streaming results."],
+  ]) {
+    assert.notEqual(statuses.at(-1), "live");
+    stream.send(snapshot(1));
+    await shows("live");
+    fail();
+    stream = await server.accept();
+    assert.ok(statuses.includes(status), statuses.join());
+  }
+  await server.connection.stop();
+  await shows("refused: The connection is closed.");
+});
+
+test("An expired login is reported once and to its own connection, and a new login ends the refusal", async context => {
+  const expired = await begin(context, follow);
+  const other = await begin(context, follow);
+  other.server.refusals.push(...Array(1e4).fill("down"));
+  other.server.lose();
+  await new Promise(resolve => setTimeout(resolve, 50));
+  expired.server.refusals.push(...Array(5).fill("Status code '401'"), "down");
+  expired.server.lose();
+  (await expired.server.accept()).send({ number: 1, value: "a" });
+  await expired.shows("live");
+  assert.deepEqual([expired.errors, other.errors], [["Status code '401'"], []]);
+  assert.ok(expired.statuses.includes("refused: Status code '401'"));
+});
+
+test("A close by the server is reported, and is final only if the server says so", async context => {
+  const { server, errors, shows } = await begin(context, watch);
+  server.close("Try again.", true);
+  await server.accept();
+  server.close("You are banned.", false);
+  await shows("refused: Server returned an error on close: You are banned.");
+  assert.deepEqual(errors.map(error => error.split(": ")[1]), ["Try again.", "You are banned."]);
+});
+
+test("Only the default server timeout is lowered", context => {
+  const connections = [createServer(context).connection, createServer(context).connection];
+  connections[1].serverTimeoutInMilliseconds = 60000;
+  for (const connection of connections) watchStatus(connection, () => {})();
+  assert.deepEqual(connections.map(connection => connection.serverTimeoutInMilliseconds), [20000, 60000]);
+});
+
+test("A transport that does not open is closed, and the next one gets more time", context => {
+  const timers = context.mock.method(globalThis, "setTimeout", () => {});
+  class Socket extends EventTarget {
+    close() { this.isClosed = true; }
+  }
+  const options = withConnectTimeout({ WebSocket: Socket, withCredentials: false });
+  const first = new options.WebSocket();
+  timers.mock.calls[0].arguments[0]();
+  new options.WebSocket().dispatchEvent(new Event("open"));
+  new options.WebSocket();
+  assert.deepEqual(timers.mock.calls.map(call => call.arguments[1]), [5000, 10000, 5000]);
+  timers.mock.restore();
+  assert.deepEqual([first.isClosed, options.timeout, options.withCredentials], [true, 10000, false]);
+});
+
 test("Without onTrimmed, a trim is an error", async context => {
   const { server, stream, errors } = await begin(context, follow);
   stream.end("The history begins at entry 3.");
@@ -170,6 +306,7 @@ test("Wrong arguments throw", context => {
   assert.throws(() => watch(connection, "Watch", "id", () => {}), /array/);
   assert.throws(() => watch(connection, "Watch", []), /function/);
   assert.throws(() => follow(connection, "Lines", [], () => {}, { after: "7" }), /"after" must be a whole number/);
+  assert.throws(() => follow(connection, "Lines", [], () => {}, { last: 0 }), /"last" must be a whole number from 1 to 1000/);
 });
 
 test("The first start is retried until it succeeds, is denied or is aborted", async context => {

@@ -1,0 +1,27 @@
+namespace ClusterActors.SignalR.Client;
+
+/// <summary>What has happened to an entry of a room's history.</summary>
+public enum FollowedChangeKind
+{
+    /// <summary>The room has added the entry.</summary>
+    Appended,
+
+    /// <summary>The entry has a new value.</summary>
+    Replaced,
+
+    /// <summary>The entry is gone. Its number is not used again.</summary>
+    Erased,
+}
+
+/// <summary>An entry of a room's history.</summary>
+/// <typeparam name="T">The type of the value.</typeparam>
+/// <param name="Number">Its position in the history, from 1.</param>
+/// <param name="Value">The value that the room has appended.</param>
+public sealed record FollowedEntry<T>(long Number, T Value);
+
+/// <summary>A new entry of a room's history, or an edit of an earlier one.</summary>
+/// <typeparam name="T">The type of the value.</typeparam>
+/// <param name="Number">The entry's position in the history, from 1.</param>
+/// <param name="Kind">What has happened to the entry.</param>
+/// <param name="Value">The entry's value, or the default of its type if it is erased.</param>
+public sealed record FollowedChange<T>(long Number, FollowedChangeKind Kind, T? Value);

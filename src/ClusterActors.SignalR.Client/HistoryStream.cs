@@ -1,0 +1,124 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Microsoft.AspNetCore.SignalR.Client;
+
+namespace ClusterActors.SignalR.Client;
+
+/// <summary>Follows a history. Each stream continues after the last entry that has found room in the backlog.</summary>
+internal sealed partial class HistoryStream<T>(HubConnection connection, string method, object?[] args, LiveOptions options) : LiveStream(connection, options)
+{
+    private sealed record JsonItem(long Number, JsonElement Kind, JsonElement Value);
+
+    // The value is deserialized by the reader, so that the stream is read quickly.
+    private sealed record Change(long Number, FollowedChangeKind Kind, Func<T?> ReadValue);
+
+    private sealed record EditNotice(ConcurrentDictionary<long, Change> Edits, long Number);
+
+    // Edits do not count against the backlog, because the next stream would send them all again. Only the newest of each entry waits.
+    private ConcurrentDictionary<long, Change> _edits = new();
+    private int _waitingEntries;
+
+    // The last argument of the hub method: the last number seen, 0 for the oldest entry, or the negative count of the newest ones.
+    private long _after = options.After == 0 && options.Last is { } last ? -last : options.After;
+    private bool _isJson = true;
+
+    protected override bool MayBeSilent => true;
+
+    public async IAsyncEnumerable<FollowedChange<T>> ReadAsync([EnumeratorCancellation] CancellationToken cancel)
+    {
+        await foreach (var item in ReadBacklogAsync(cancel).ConfigureAwait(false))
+        {
+            if (Take(item) is not { } change)
+                continue;
+            T? value;
+            try
+            {
+                value = change.Kind == FollowedChangeKind.Erased ? default : change.ReadValue();
+            }
+            catch (Exception failure) when (failure is JsonException or NotSupportedException)
+            {
+                Options.OnError(new JsonException($"Entry {change.Number} of {method} does not fit {typeof(T).Name}, and is skipped. {failure.Message}", failure));
+                continue;
+            }
+
+            yield return new(change.Number, change.Kind, value);
+        }
+    }
+
+    // SignalR skips an item that does not fit its type, so JSON is read without one. Another protocol needs a second stream with the type.
+    protected override async IAsyncEnumerable<object?> Open([EnumeratorCancellation] CancellationToken close)
+    {
+        var untyped = _isJson ? Connection.StreamAsyncCore<object?>(method, [.. args, _after], close) : AsyncEnumerable.Empty<object?>();
+        await foreach (var item in untyped.TakeWhile(each => _isJson = each is JsonElement).ConfigureAwait(false))
+            yield return item;
+        if (_isJson)
+            yield break;
+        await foreach (var change in Connection.StreamAsyncCore<FollowedChange<T>>(method, [.. args, _after], close).ConfigureAwait(false))
+            yield return change;
+    }
+
+    protected override bool TryReceive(object? item)
+    {
+        switch (Parse(item))
+        {
+            case { Kind: FollowedChangeKind.Appended } entry when entry.Number > _after:
+                if (Volatile.Read(ref _waitingEntries) >= MaxBacklog)
+                    return false;
+                Interlocked.Increment(ref _waitingEntries);
+                _after = entry.Number;
+                Enqueue(entry);
+                break;
+            case { Kind: FollowedChangeKind.Replaced or FollowedChangeKind.Erased } edit:
+                if (!_edits.TryGetValue(edit.Number, out var older) || !_edits.TryUpdate(edit.Number, edit, older))
+                {
+                    _edits[edit.Number] = edit;
+                    Enqueue(new EditNotice(_edits, edit.Number));
+                }
+
+                break;
+        }
+
+        return true;
+    }
+
+    protected override Action? Recover(Exception failure)
+    {
+        if (!long.TryParse(FirstEntry().Match(failure.Message).Groups[1].ValueSpan, CultureInfo.InvariantCulture, out var first))
+            return null;
+
+        // A busy history soon trims that entry too, so the server chooses the oldest one. Only version 0.9 refuses that.
+        _after = _after == 0 ? first - 1 : 0;
+        _edits = new();
+        return Options.OnTrimmed is { } onTrimmed ? () => onTrimmed(first) : () => Options.OnError(failure);
+    }
+
+    // A kind is missing, a name or a number. A later version may send one that is unknown here.
+    private static FollowedChangeKind? KindOf(JsonElement kind) =>
+        kind.ValueKind == JsonValueKind.Undefined ? FollowedChangeKind.Appended
+        : Enum.TryParse<FollowedChangeKind>(kind.ToString(), ignoreCase: true, out var known) ? known
+        : null;
+
+    [GeneratedRegex(@"begins at entry (\d+)\D*$")]
+    private static partial Regex FirstEntry();
+
+    private Change? Parse(object? item) => item switch
+    {
+        FollowedChange<T> { Number: > 0 } typed => new(typed.Number, typed.Kind, () => typed.Value),
+        JsonElement { ValueKind: JsonValueKind.Object } json when json.Deserialize<JsonItem>(JsonSerializerOptions.Web) is { Number: > 0 } parsed =>
+            KindOf(parsed.Kind) is { } kind ? new(parsed.Number, kind, () => ValueOf(parsed)) : null,
+        _ => throw new InvalidDataException($"An item has no number. {method} must return the result of WatchHistoryAsync."),
+    };
+
+    private T? ValueOf(JsonItem item) => item.Value.ValueKind == JsonValueKind.Undefined ? default : item.Value.Deserialize<T>(Options.Json);
+
+    private Change? Take(object item)
+    {
+        if (item is EditNotice notice)
+            return notice.Edits.TryRemove(notice.Number, out var edit) ? edit : null;
+        Interlocked.Decrement(ref _waitingEntries);
+        return (Change)item;
+    }
+}
