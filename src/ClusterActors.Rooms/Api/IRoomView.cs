@@ -6,7 +6,7 @@ using ClusterActors.Rooms.Json;
 namespace ClusterActors.Rooms;
 
 /// <summary>Gives a room a view, which is all that its watchers see. See <see cref="IRoomRef.WatchAsync"/>.</summary>
-/// <typeparam name="TView">The view. It is serialized as a published value is, and is limited by <see cref="RoomOptions.MaxCallBytes"/>.</typeparam>
+/// <typeparam name="TView">The view. It is serialized as a published value is, and is limited by <see cref="RoomOptions.MaxStateBytes"/>.</typeparam>
 public interface IRoomView<out TView>
 {
     /// <summary>
@@ -21,7 +21,7 @@ public interface IRoomView<out TView>
 /// <summary>A change of a room's view. Return these from a hub method, for the <c>watch</c> function of the clients.</summary>
 /// <remarks>
 /// It is serialized as a JSON Patch (RFC 6902) with the operations <c>add</c>, <c>remove</c> and <c>replace</c>, and with <c>append</c>,
-/// which extends a string. A snapshot replaces the path <c>""</c>.
+/// which extends a string. A snapshot replaces the path <c>""</c>. An <c>add</c> to an object can name the member that follows in <c>before</c>.
 /// </remarks>
 [EditorBrowsable(Advanced)]
 [JsonConverter(typeof(Converter))]

@@ -1,41 +1,64 @@
-using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using ClusterActors.Rooms.Json;
+using Items = System.ArraySegment<System.Text.Json.JsonElement>;
 
 namespace ClusterActors.Rooms.Watching;
 
 /// <summary>Finds the operations of a <see cref="RoomChange"/>. Values are equal if their JSON is, because one serializer has written both.</summary>
+/// <remarks>Clients of version 0.9 know no <c>move</c>, so a moved item is removed and added. The time is linear for each level of nesting.</remarks>
 internal sealed class JsonDiff
 {
-    private readonly Utf8JsonWriter _output;
-    private readonly int _maxBytes;
-
-    private JsonDiff(Utf8JsonWriter output, int maxBytes)
+    /// <summary>How the items of two lists find each other. Each way handles what the one before has left.</summary>
+    private enum Pairing
     {
-        _output = output;
-        _maxBytes = maxBytes;
+        ByValue,
+        ById,
+        ByPosition,
     }
+
+    private sealed class RawComparer : IEqualityComparer<JsonElement>
+    {
+        public bool Equals(JsonElement x, JsonElement y) => AreEqual(x, y);
+
+        public int GetHashCode(JsonElement obj)
+        {
+            var hash = default(HashCode);
+            hash.AddBytes(Raw(obj));
+            return hash.ToHashCode();
+        }
+    }
+
+    // The operations in a value may be this much larger than its replacement, because a page keeps the parts that they leave alone.
+    private const int SpareBytes = 128;
+
+    // To put a member before another, a client may have to move all members of the object.
+    private const long MaxMovedMembers = 1_000_000;
+
+    private static readonly RawComparer SameJson = new();
+    private static readonly string[] IdNames = ["id", "Id", "key", "Key", "name", "Name"];
+
+    private readonly JsonPatch _patch = new();
+    private long _maxBytes;
 
     private static ReadOnlySpan<byte> SnapshotStart => """[{"op":"replace","path":"","value":"""u8;
 
-    private bool IsFull => _output.BytesCommitted + _output.BytesPending > _maxBytes;
+    /// <summary>Whether it is better to replace the value that is being compared.</summary>
+    private bool IsFull => _patch.Bytes > _maxBytes;
 
     /// <summary>Returns a patch, or a snapshot if that is smaller or there is no earlier value.</summary>
     public static byte[] Between(byte[]? before, byte[] after) =>
-        (before is null ? null : TryPatch(before, after)) ?? [.. SnapshotStart, .. after, .. "}]"u8];
+        before is not null && PatchOf(before, after) is var patch && patch.Length <= SnapshotStart.Length + after.Length
+            ? patch
+            : [.. SnapshotStart, .. after, .. "}]"u8];
 
-    private static byte[]? TryPatch(byte[] before, byte[] after)
+    private static byte[] PatchOf(byte[] before, byte[] after)
     {
-        var buffer = new ArrayBufferWriter<byte>();
-        using var output = new Utf8JsonWriter(buffer);
         using JsonDocument first = JsonDocument.Parse(before, RoomJson.Deep), second = JsonDocument.Parse(after, RoomJson.Deep);
-        var diff = new JsonDiff(output, SnapshotStart.Length + after.Length);
-        output.WriteStartArray();
-        diff.Compare("", first.RootElement, second.RootElement);
-        output.WriteEndArray();
-        output.Flush();
-        return diff.IsFull ? null : buffer.WrittenSpan.ToArray();
+        var diff = new JsonDiff();
+        if (!AreEqual(first.RootElement, second.RootElement))
+            diff.Change("", first.RootElement, second.RootElement);
+        return diff._patch.ToJson();
     }
 
     private static ReadOnlySpan<byte> Raw(JsonElement value) => JsonMarshal.GetRawUtf8Value(value);
@@ -47,63 +70,106 @@ internal sealed class JsonDiff
 
     private static string PathOf(string parent, int index) => FormattableString.Invariant($"{parent}/{index}");
 
-    private static Dictionary<string, JsonElement> MembersOf(JsonElement value)
+    /// <summary>Whether JavaScript may sort a member with this name to the front of its object.</summary>
+    private static bool IsNumber(string name) => name.Length > 0 && !name.AsSpan().ContainsAnyExceptInRange('0', '9');
+
+    /// <summary>Whether JavaScript certainly does so.</summary>
+    private static bool IsIndex(string name) => IsNumber(name) && name.Length < 10 && name is not ['0', _, ..];
+
+    /// <summary>Whether each client can add a member at its place. A .NET client of version 0.9 fails if metadata such as <c>$type</c> is last.</summary>
+    private static bool CanPlace(string name, string next) => !name.StartsWith('$') && (IsIndex(name) || !IsNumber(next));
+
+    private static JsonElement IdOf(JsonElement item)
     {
-        var members = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
-        foreach (var member in value.EnumerateObject())
-            members[member.Name] = member.Value;
-        return members;
+        foreach (var name in item.ValueKind == JsonValueKind.Object ? IdNames : [])
+        {
+            if (item.TryGetProperty(name, out var id))
+                return id;
+        }
+
+        return item;
     }
 
-    /// <summary>Returns how many items a list has lost at its start, if it has only grown at its end besides.</summary>
-    private static int ShiftOf(JsonElement[] before, JsonElement[] after)
+    private static List<(int Before, int After)> PairsOf(JsonElement[] before, JsonElement[] after)
     {
-        var shift = after.Length == 0 ? -1 : Array.FindIndex(before, item => AreEqual(item, after[0]));
-        return shift > 0 && before.Length - shift <= after.Length && before.Skip(shift).Zip(after).All(pair => AreEqual(pair.First, pair.Second)) ? shift : 0;
+        var common = CommonItems.Find(before, after, SameJson);
+        if (before.Length != after.Length)
+            return common;
+
+        // Many rows of a grid are equal. Those that have changed must be compared with the ones that had their places.
+        List<(int, int)> unmoved = [.. Enumerable.Range(0, after.Length).Where(index => AreEqual(before[index], after[index])).Select(index => (index, index))];
+        return unmoved.Count >= common.Count ? unmoved : common;
     }
 
-    private void Compare(string path, JsonElement before, JsonElement after)
+    /// <summary>Adds the operations for two values that differ.</summary>
+    private void Change(string path, JsonElement before, JsonElement after)
     {
-        if (AreEqual(before, after))
-            return;
+        var replacement = new PatchOperation("replace", path, after);
+        var count = _patch.Count;
+        var outerMaxBytes = _maxBytes;
+        _maxBytes = _patch.Bytes + replacement.Bytes + SpareBytes;
+        if (!TryChangeInside(path, before, after) || IsFull)
+        {
+            _patch.Truncate(count);
+            _patch.Add(replacement);
+        }
+
+        _maxBytes = outerMaxBytes;
+    }
+
+    private bool TryChangeInside(string path, JsonElement before, JsonElement after)
+    {
         switch (before.ValueKind == after.ValueKind ? after.ValueKind : JsonValueKind.Undefined)
         {
             case JsonValueKind.Object:
-                CompareObjects(path, MembersOf(before), MembersOf(after));
-                break;
+                return TryChangeMembers(path, [.. before.EnumerateObject()], [.. after.EnumerateObject()]);
             case JsonValueKind.Array:
-                CompareArrays(path, [.. before.EnumerateArray()], [.. after.EnumerateArray()]);
-                break;
+                ChangeList(path, [.. before.EnumerateArray()], [.. after.EnumerateArray()]);
+                return true;
             case JsonValueKind.String when Raw(before)[..^1] is var start && Raw(after).StartsWith(start):
-                Write("append", path, [(byte)'"', .. Raw(after)[start.Length..]]);
-                break;
+                _patch.Add(new("append", path, after) { Known = start.Length });
+                return true;
             default:
-                Write("replace", path, Raw(after));
-                break;
+                return false;
         }
     }
 
-    private void CompareObjects(string path, Dictionary<string, JsonElement> before, Dictionary<string, JsonElement> after)
+    /// <summary>Changes an object so that its members end up in the new order. A member that has moved is removed and added.</summary>
+    private bool TryChangeMembers(string path, JsonProperty[] before, JsonProperty[] after)
     {
-        foreach (var name in before.Keys.Where(name => !IsFull && !after.ContainsKey(name)))
-            Write("remove", PathOf(path, name), []);
-        foreach (var (name, value) in after.Where(_ => !IsFull))
+        var oldNames = Array.ConvertAll(before, member => member.Name);
+        var names = Array.ConvertAll(after, member => member.Name);
+        if (oldNames.ToHashSet(StringComparer.Ordinal).Count < before.Length || names.ToHashSet(StringComparer.Ordinal).Count < after.Length)
+            return false;
+        var kept = oldNames.AsSpan().SequenceEqual(names)
+            ? [.. Enumerable.Range(0, names.Length).Select(index => (index, index))]
+            : CommonItems.Find(oldNames, names, StringComparer.Ordinal);
+        foreach (var name in oldNames.Except(kept.Select(pair => oldNames[pair.Before]), StringComparer.Ordinal).TakeWhile(_ => !IsFull))
+            _patch.Add(new("remove", PathOf(path, name)));
+
+        var passed = 0;
+        var moved = 0L;
+        for (var index = 0; index < after.Length && !IsFull; index++)
         {
-            if (!before.TryGetValue(name, out var old))
-                Write("add", PathOf(path, name), Raw(value));
-            else if (!AreEqual(old, value))
-                Compare(PathOf(path, name), old, value);
+            var next = passed < kept.Count ? names[kept[passed].After] : null;
+            if (next == names[index])
+            {
+                var old = before[kept[passed++].Before].Value;
+                if (!AreEqual(old, after[index].Value))
+                    Change(PathOf(path, next), old, after[index].Value);
+                continue;
+            }
+
+            if (next is not null && (!CanPlace(names[index], next) || (moved += after.Length) > MaxMovedMembers))
+                return false;
+            _patch.Add(new("add", PathOf(path, names[index]), after[index].Value) { Before = next });
         }
+
+        return true;
     }
 
-    private void CompareArrays(string path, JsonElement[] before, JsonElement[] after)
+    private void ChangeList(string path, JsonElement[] before, JsonElement[] after)
     {
-        var shift = ShiftOf(before, after);
-        for (var count = 0; count < shift && !IsFull; count++)
-            Write("remove", PathOf(path, 0), []);
-        before = before[shift..];
-
-        // Equal items at the start and the end stay, so an insertion or a removal anywhere is one operation.
         var start = 0;
         var end = 0;
         var shorter = Math.Min(before.Length, after.Length);
@@ -111,28 +177,43 @@ internal sealed class JsonDiff
             start++;
         while (start + end < shorter && AreEqual(before[^(end + 1)], after[^(end + 1)]))
             end++;
-        for (var index = start; index < Math.Max(before.Length, after.Length) - end && !IsFull; index++)
-        {
-            if (index >= before.Length - end)
-                Write("add", PathOf(path, index), Raw(after[index]));
-            else if (index >= after.Length - end)
-                Write("remove", PathOf(path, after.Length - end), []);
-            else if (!AreEqual(before[index], after[index]))
-                Compare(PathOf(path, index), before[index], after[index]);
-        }
+        ChangeItems(path, new Items(before)[start..^end], new Items(after)[start..^end], Pairing.ByValue);
     }
 
-    private void Write(string operation, string path, ReadOnlySpan<byte> value)
+    /// <summary>Changes a part of a list. The earlier parts are done, so an index in the new list is also the one in the reader's.</summary>
+    private void ChangeItems(string path, Items before, Items after, Pairing pairing)
     {
-        _output.WriteStartObject();
-        _output.WriteString("op"u8, operation);
-        _output.WriteString("path"u8, path);
-        if (!value.IsEmpty)
+        if (pairing == Pairing.ByPosition || before.Count * (long)after.Count <= 1)
         {
-            _output.WritePropertyName("value"u8);
-            _output.WriteRawValue(value, skipInputValidation: true);
+            ChangeByPosition(path, before, after);
+            return;
         }
 
-        _output.WriteEndObject();
+        var pairs = pairing == Pairing.ByValue ? PairsOf([.. before], [.. after]) : PairsOf([.. before.Select(IdOf)], [.. after.Select(IdOf)]);
+        var oldStart = 0;
+        var start = 0;
+        foreach (var (oldIndex, index) in pairs.TakeWhile(_ => !IsFull))
+        {
+            ChangeItems(path, before[oldStart..oldIndex], after[start..index], pairing + 1);
+            ChangeByPosition(path, before.Slice(oldIndex, 1), after.Slice(index, 1));
+            oldStart = oldIndex + 1;
+            start = index + 1;
+        }
+
+        if (!IsFull)
+            ChangeItems(path, before[oldStart..], after[start..], pairing + 1);
+    }
+
+    private void ChangeByPosition(string path, Items before, Items after)
+    {
+        for (var index = 0; index < Math.Max(before.Count, after.Count) && !IsFull; index++)
+        {
+            if (index >= before.Count)
+                _patch.Add(new("add", PathOf(path, after.Offset + index), after[index]));
+            else if (index >= after.Count)
+                _patch.Add(new("remove", PathOf(path, after.Offset + after.Count)));
+            else if (!AreEqual(before[index], after[index]))
+                Change(PathOf(path, after.Offset + index), before[index], after[index]);
+        }
     }
 }
