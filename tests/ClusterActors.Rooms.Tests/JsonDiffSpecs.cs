@@ -21,6 +21,18 @@ public class JsonDiffSpecs
     [InlineData("[1,2,3]", "[1,3]", """{"op":"remove","path":"/v/1"}""")]
     [InlineData("[1,2,3,4]", "[2,3,4,5]", """{"op":"remove","path":"/v/0"},{"op":"add","path":"/v/3","value":5}""")]
     [InlineData("""[{"t":"a"}]""", """[{"t":"ab"}]""", """{"op":"append","path":"/v/0/t","value":"b"}""")]
+    [InlineData("[1,2,3,4]", "[0,1,2,3]", """{"op":"add","path":"/v/0","value":0},{"op":"remove","path":"/v/4"}""")]
+    [InlineData("[1,2,3,4]", "[4,1,2,3]", """{"op":"add","path":"/v/0","value":4},{"op":"remove","path":"/v/4"}""")]
+    [InlineData("[1,2,3,4,5,6]", "[1,3,4,6]", """{"op":"remove","path":"/v/1"},{"op":"remove","path":"/v/3"}""")]
+    [InlineData("[[0],[0],[0]]", "[[1],[0],[2]]", """{"op":"replace","path":"/v/0/0","value":1},{"op":"replace","path":"/v/2/0","value":2}""")]
+    [InlineData(
+        """[{"id":1,"n":1}]""",
+        """[{"id":2},{"id":1,"n":2}]""",
+        """{"op":"add","path":"/v/0","value":{"id":2}},{"op":"replace","path":"/v/1/n","value":2}""")]
+    [InlineData("""{"a":1,"c":3}""", """{"a":1,"b":2,"c":3}""", """{"op":"add","path":"/v/b","before":"c","value":2}""")]
+    [InlineData("""{"7":1}""", """{"a":2,"7":1}""", """{"op":"replace","path":"/v","value":{"a":2,"7":1}}""")]
+    [InlineData("""{"a":1}""", """{"$type":"B","a":1}""", """{"op":"replace","path":"/v","value":{"$type":"B","a":1}}""")]
+    [InlineData("[1,2,3,4,5,6,7,8,9]", "[]", """{"op":"replace","path":"/v","value":[]}""")]
     public void A_change_is_a_few_operations(string before, string after, string operations) =>
         Assert.Equal($"[{operations}]", Between($$"""{"v":{{before}},"w":{{Long}}}""", $$"""{"v":{{after}},"w":{{Long}}}"""));
 
@@ -39,7 +51,63 @@ public class JsonDiffSpecs
 
             var patched = Apply(before.DeepClone(), Between(before.ToJsonString(), after.ToJsonString()));
 
-            Assert.True(JsonNode.DeepEquals(after, patched), $"{before[0]?.ToJsonString()} to {after[0]?.ToJsonString()}");
+            Assert.Equal(after.ToJsonString(), patched!.ToJsonString());
+        }
+    }
+
+    [Theory]
+    [InlineData(4)]
+    [InlineData(1_000_000)]
+    public void A_few_edits_of_a_long_list_are_as_few_operations(int distinctItems)
+    {
+        var random = new Random(distinctItems);
+        for (var round = 0; round < 50; round++)
+        {
+            List<int> list = [.. Enumerable.Range(0, 2000).Select(_ => random.Next(distinctItems))];
+            var before = JsonSerializer.Serialize(list);
+            var moves = random.Next(1, 20);
+            for (var move = 0; move < moves; move++)
+            {
+                list.RemoveAt(random.Next(list.Count));
+                list.Insert(random.Next(list.Count), random.Next(distinctItems));
+            }
+
+            var after = JsonSerializer.Serialize(list);
+            var patch = Between(before, after);
+
+            Assert.InRange(patch.Length, 0, 2 * moves * 50);
+            Assert.Equal(after, Apply(JsonNode.Parse(before), patch)!.ToJsonString());
+        }
+    }
+
+    [Fact]
+    public void The_search_for_common_items_gives_up_if_a_long_list_is_shuffled()
+    {
+        int[] before = [.. Enumerable.Range(0, 100_000)], after = [.. before];
+        new Random(3).Shuffle(after);
+
+        Assert.Empty(CommonItems.Find(before, after, EqualityComparer<int>.Default));
+    }
+
+    [Fact]
+    public void A_large_value_arrives_in_parts_that_fit_into_a_frame()
+    {
+        var random = new Random(11);
+        var known = new TopicValue([]);
+        for (var round = 0; round < 20; round++)
+        {
+            var edges = known.Bytes.Length / 5;
+            var value = new TopicValue([.. known.Bytes[..edges], .. random.GetItems<byte>([1, 2], random.Next(300_000)), .. known.Bytes[^edges..]]);
+            do
+            {
+                var reply = WatchReply.Write(sender: 1, [(9, known, value)], out var written);
+                known = Assert.Single(WatchReply.Read(reply, _ => known.Bytes)).Value;
+
+                Assert.InRange(reply.Length, 0, WatchReply.MaxPartBytes + 100);
+                Assert.True(written[0].IsSameAs(known));
+            }
+            while (known.IsIncomplete);
+            Assert.True(value.IsSameAs(known));
         }
     }
 
@@ -80,6 +148,10 @@ public class JsonDiffSpecs
             {
                 Assert.True(parent.AsObject().Remove(name));
             }
+            else if (operation["before"] is { } next)
+            {
+                parent.AsObject().Insert(parent.AsObject().IndexOf((string)next!), name, given);
+            }
             else
             {
                 parent[name] = given;
@@ -112,7 +184,8 @@ public class JsonDiffSpecs
         (_, JsonArray items) => new JsonArray(
             [.. items.Where(_ => random.Next(5) > 0).SelectMany(item => random.Next(5) > 0 ? [Mutate(random, item)] : new[] { item?.DeepClone(), 1 })]),
         (_, JsonObject members) => new JsonObject(
-            members.Where(_ => random.Next(5) > 0).Select(member => KeyValuePair.Create(member.Key, Mutate(random, member.Value)))),
+            members.Where(_ => random.Next(5) > 0).Select(member => KeyValuePair.Create(member.Key, Mutate(random, member.Value)))
+                .Append(new(Words[random.Next(Words.Length)], 1)).DistinctBy(member => member.Key).OrderBy(_ => random.Next(4) > 0)),
         _ when node?.GetValueKind() == JsonValueKind.String => (string)node! + Words[random.Next(Words.Length)],
         _ => node?.DeepClone(),
     };

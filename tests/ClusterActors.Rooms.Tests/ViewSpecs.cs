@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Watching;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
@@ -11,6 +12,26 @@ namespace ClusterActors.Rooms.Tests;
 
 public class ViewSpecs
 {
+    private sealed record Open : IRoomCall;
+
+    private sealed record Close : IRoomCall;
+
+    private record Seat(string Name);
+
+    private sealed record Hand(string Name, string Cards) : Seat(Name);
+
+    [Room("table", WatchOnlyIfExists = true)]
+    private sealed class TableRoom : Room<int>, IRoomView<Seat>
+    {
+        public Seat View(string? viewer) => new Hand($"seat {State}", "two aces");
+
+        public void Handle(Open call) => Save(State + 1);
+
+        public void Handle(Close call) => Delete();
+
+        protected override int Initial() => 0;
+    }
+
     [Fact]
     public async Task A_watcher_gets_the_view_and_then_each_one_that_differs()
     {
@@ -116,6 +137,80 @@ public class ViewSpecs
         await fast.UntilAsync(view => view.Text.EndsWith('c'));
 
         Assert.Equal("""[{"op":"append","path":"/text","value":"abc"}]""", JsonSerializer.Serialize(await slow.NextAsync()));
+    }
+
+    [Fact]
+    public async Task A_slow_reader_of_whole_views_skips_to_the_newest()
+    {
+        await using var rooms = new RoomHarness();
+        await using var slow = rooms.Room.WatchAsync<Tally>().Read();
+        await using var fast = rooms.Room.WatchAsync<Tally>().Read();
+        await slow.NextAsync();
+
+        for (var count = 1; count <= 20; count++)
+        {
+            await rooms.Room.CallAsync(new Increment());
+            await fast.UntilAsync(view => view.Count == count);
+        }
+
+        Assert.Equal(20, (await slow.NextAsync()).Count);
+    }
+
+    [Fact]
+    public async Task A_view_as_large_as_a_state_arrives_whole_although_the_room_changes_between_its_parts()
+    {
+        await using var host = new RoomHarness();
+        host.Script.OnView = (room, _) => new Tally { Count = room.State.Count, Text = new string((char)('a' + (room.State.Count % 26)), 500_000) };
+        await using var rooms = new RoomHarness(route: _ => new Relay(
+            request => host.Room.CallAsync(new Increment()).ContinueWith(_ => host.Router.Send(request), TaskScheduler.Default)));
+        await using var views = rooms.Room.WatchAsync<Tally>().Read();
+
+        foreach (var view in new[] { await views.NextAsync(), await views.NextAsync() })
+            Assert.Equal(new string((char)('a' + (view.Count % 26)), 500_000), view.Text);
+    }
+
+    [Fact]
+    public async Task A_worker_that_takes_no_parts_is_told_that_a_view_is_too_large_for_it()
+    {
+        await using var rooms = new RoomHarness(route: router => new Relay(
+            request => router.Send(request with { Body = new WatchRequest(request.Body.Wire.ReadJson<WatchPoll>() with { TakesParts = false }) })));
+        rooms.Script.OnView = (_, _) => new Tally { Text = new string('x', 200_000) };
+
+        var failure = await Assert.ThrowsAsync<RoomException>(async () => await rooms.Room.WatchAsync<Tally>().FirstAsync());
+
+        Assert.Contains("version 0.9", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_room_that_must_exist_is_not_started_by_a_watch_and_its_deletion_ends_the_watch(bool deletesItself)
+    {
+        await using var rooms = new RoomHarness(services: services => services.AddRoom<TableRoom>());
+        var room = rooms.Runtime.Get<TableRoom>("a");
+
+        Assert.Equal("not-found", (await Assert.ThrowsAsync<RoomException>(async () => await room.WatchChangesAsync().FirstAsync())).Code);
+        Assert.Equal("not-found", (await Assert.ThrowsAsync<RoomException>(async () => await room.WatchHistoryAsync<int>().FirstAsync())).Code);
+        Assert.Empty(rooms.Runtime.LiveRooms);
+        Assert.Equal(0, rooms.Store.Writes);
+
+        await room.CallAsync(new Open());
+        Assert.True(await room.ExistsAsync());
+        await using var views = room.WatchAsync<Seat>().Read();
+        Assert.Equal("seat 1", (await views.NextAsync()).Name);
+
+        await (deletesItself ? room.CallAsync(new Close()) : room.DeleteAsync());
+        Assert.Equal("not-found", (await Assert.ThrowsAsync<RoomException>(views.NextAsync)).Code);
+        Assert.False(await room.ExistsAsync());
+    }
+
+    [Fact]
+    public async Task A_base_class_with_members_hides_those_of_its_derived_class()
+    {
+        await using var room = TestRoom.Start<TableRoom>();
+        await room.CallAsync(new Open());
+
+        Assert.Equal("""{"name":"seat 1"}""", (await room.GetViewAsync<JsonElement>()).GetRawText());
     }
 
     [Fact]
@@ -264,7 +359,7 @@ public class ViewSpecs
     [Theory]
     [InlineData("throws", RoomError.Failed, null, "The view of script/a threw FormatException")]
     [InlineData("refuses", RoomError.Refused, "private", "Players only.")]
-    [InlineData("large", RoomError.Refused, "too-large", "has 70021 bytes; RoomOptions.MaxCallBytes is 65536")]
+    [InlineData("large", RoomError.Refused, "too-large", "has 600021 bytes; the limit is 524288 (RoomOptions.MaxStateBytes)")]
     [InlineData("saves", RoomError.Failed, null, "A view cannot change its room")]
     public async Task A_view_that_fails_ends_only_the_watches_of_its_viewer(string viewer, RoomError error, string? code, string message)
     {
@@ -273,7 +368,7 @@ public class ViewSpecs
         {
             (1, "throws") => throw new FormatException(),
             (1, "refuses") => throw new RoomException(RoomError.Refused, "Players only.") { Code = "private" },
-            (1, "large") => new Tally { Text = new string('x', 70_000) },
+            (1, "large") => new Tally { Text = new string('x', 600_000) },
             (1, "saves") => new Tally { Count = room.Add() },
             _ => room.State,
         };

@@ -35,6 +35,10 @@ public sealed class RoomAttribute(string name) : Attribute
 {
     /// <summary>The name of the room type.</summary>
     public string Name { get; } = name;
+
+    /// <summary>Whether a watch of a room that does not exist is refused with the code <c>not-found</c>, without starting the room.</summary>
+    /// <remarks>Set it if clients choose the ids. A deletion then ends the watches of the view. See <see cref="IRoomRef.ExistsAsync"/>.</remarks>
+    public bool WatchOnlyIfExists { get; set; }
 }
 
 /// <summary>Sets the name of a call between workers. The default is the name of its type, without the namespace.</summary>

@@ -27,6 +27,12 @@ public interface IRoomRef
     /// <exception cref="RoomException">The deletion failed. See <see cref="RoomException.MayHaveHappened"/>.</exception>
     Task DeleteAsync(CancellationToken cancellation = default);
 
+    /// <summary>Returns whether the room has a saved state, a history, an alarm or a job. It reads the store, and does not start the room.</summary>
+    /// <param name="cancellation">Stops waiting.</param>
+    /// <exception cref="RoomException">The store cannot be read within <see cref="RoomOptions.CallTimeout"/>.</exception>
+    Task<bool> ExistsAsync(CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement IRoomRef.ExistsAsync.");
+
     /// <summary>Sends a client everything that the room publishes from now on, until it unsubscribes or disconnects.</summary>
     /// <remarks>If a message may have been lost, the client and the handler learn of a gap, as for any group. Subscribing again has no effect.</remarks>
     /// <param name="client">A client of this worker.</param>

@@ -18,11 +18,16 @@ public sealed class RoomOptions
     /// <summary>How many calls may wait for one room, 1 to 10,000. The default is 1,000.</summary>
     public int MailboxSize { get; set; } = 1000;
 
-    /// <summary>The maximum size of a call, reply, view, history entry or job input as JSON, 1 to 100,000 bytes. The default is 64 KiB.</summary>
+    /// <summary>The maximum size of a call, reply, history entry or job input as JSON, 1 to 100,000 bytes. The default is 64 KiB.</summary>
     public int MaxCallBytes { get; set; } = 64 * 1024;
 
-    /// <summary>The maximum size of a room's state as JSON, 1 byte to 512 KiB. The default is 512 KiB.</summary>
+    /// <summary>The maximum size of a room's state or view as JSON, 1 byte to 512 KiB. The default is 512 KiB.</summary>
+    /// <remarks>A view may always have <see cref="MaxCallBytes"/>.</remarks>
     public int MaxStateBytes { get; set; } = 512 * 1024;
+
+    /// <summary>How many streams, such as watches, one hub connection may have open, at least 1. The default is 2,000.</summary>
+    /// <remarks>A further stream is refused with the code <c>too-many</c>.</remarks>
+    public int MaxStreamsPerConnection { get; set; } = 2000;
 
     /// <summary>How often a one-way call may fail in its target before it is set aside, at least 1. The default is 10, which takes about 9 minutes.</summary>
     /// <remarks>Attempts that do not reach the target are not counted. With <see cref="int.MaxValue"/>, later calls always keep their order.</remarks>
@@ -41,7 +46,7 @@ public sealed class RoomOptions
     /// </remarks>
     public JsonSerializerOptions Json { get; set; } = new(JsonSerializerOptions.Web);
 
-    /// <summary>Serializes published values and views, exactly as you set it. It has no effect on what is stored.</summary>
+    /// <summary>Serializes published values and views. Only derived types are added to it. It has no effect on what is stored.</summary>
     /// <remarks>
     /// The default, <see langword="null"/>, stands for the options of the hubs' JSON protocol. Without hubs, or if you have changed
     /// <see cref="Json"/>, it stands for <see cref="Json"/>. Public fields are added to both.
@@ -62,6 +67,7 @@ public sealed class RoomOptions
         Check(nameof(MailboxSize), MailboxSize, 1, 10_000),
         Check(nameof(MaxCallBytes), MaxCallBytes, 1, 100_000),
         Check(nameof(MaxStateBytes), MaxStateBytes, 1, 512 * 1024),
+        Check(nameof(MaxStreamsPerConnection), MaxStreamsPerConnection, 1, int.MaxValue),
         Check(nameof(MaxSendAttempts), MaxSendAttempts, 1, int.MaxValue),
         Check(nameof(MaxJobFailures), MaxJobFailures, 1, int.MaxValue),
         Check(nameof(MaxRunningJobs), MaxRunningJobs, 1, int.MaxValue),

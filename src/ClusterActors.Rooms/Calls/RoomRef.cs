@@ -11,6 +11,7 @@ using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Turns;
 using ClusterActors.Rooms.Types;
@@ -72,6 +73,8 @@ internal sealed class RoomRef : IRoomRef
     public Task CallAsync(IRoomCall call, CancellationToken cancellation = default) => Call<NoReply>(call, cancellation);
 
     public Task DeleteAsync(CancellationToken cancellation = default) => Send<NoReply>(new DeleteRequest(Attempt), cancellation);
+
+    public Task<bool> ExistsAsync(CancellationToken cancellation = default) => StoreReads.ExistsAsync(_runtime, Key, cancellation);
 
     public Task SubscribeAsync(IClient client) => SubscribeAsync(client, client?.Admission.User);
 

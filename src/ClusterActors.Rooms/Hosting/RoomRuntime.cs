@@ -74,7 +74,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
             throw new InvalidOperationException(problems);
         Options.Json.MakeReadOnly(populateMissingResolver: true);
         Json = new RoomJson(Options.Json, classes);
-        Published = new PublishedJson(Options);
+        Published = new PublishedJson(Options, Json.Contracts);
         _byName = classes.ToFrozenDictionary(room => room.Name, room => new RoomType(room, Json), StringComparer.Ordinal);
         _byClass = _byName.Values.ToFrozenDictionary(type => type.Class);
         Caller = new RoomCaller(this);

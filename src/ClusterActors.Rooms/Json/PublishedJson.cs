@@ -1,47 +1,37 @@
 using System.Reflection;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 
 namespace ClusterActors.Rooms.Json;
 
 /// <summary>Writes the values that rooms publish, and their views. See <see cref="RoomOptions.PublishJson"/>. Thread-safe.</summary>
 internal sealed class PublishedJson
 {
-    private readonly JsonSerializerOptions _options;
-    private readonly JsonSerializerOptions? _withFields;
+    private readonly ValueWriter _writer;
+    private readonly ValueReader _reader;
 
     /// <param name="rooms">The options, whose <see cref="RoomOptions.Json"/> must be read-only.</param>
-    public PublishedJson(RoomOptions rooms)
+    /// <param name="contracts">Finds derived types.</param>
+    public PublishedJson(RoomOptions rooms, RoomContracts contracts)
     {
         var chosen = rooms.PublishJson ?? (rooms.HubJson is { } hub && IsDefault(rooms.Json) ? hub : rooms.Json);
-        _options = new(chosen) { TypeInfoResolver = JsonTypeInfoResolver.Combine(chosen.TypeInfoResolver, new DefaultJsonTypeInfoResolver()) };
-        _withFields = rooms.PublishJson is not null || chosen.IncludeFields ? null : new(_options) { IncludeFields = true };
+        _writer = new ValueWriter(chosen, contracts, isExact: rooms.PublishJson is not null);
+        _reader = new ValueReader(chosen, contracts);
     }
 
-    public byte[] Write<T>(T value)
-    {
-        // A base class or an interface may be meant to hide members, but the members of an abstract class are rarely all that is meant.
-        var type = typeof(T) is { IsAbstract: true, IsInterface: false } ? typeof(object) : typeof(T);
-        try
-        {
-            return JsonSerializer.SerializeToUtf8Bytes(value, type, _withFields ?? _options);
-        }
-        catch (Exception failure) when (_withFields is not null && failure is InvalidOperationException or NotSupportedException or JsonException)
-        {
-            // A field can be a delegate, close a cycle or share its name with a property. Such a type is published without its fields.
-            return JsonSerializer.SerializeToUtf8Bytes(value, type, _options);
-        }
-    }
+    /// <summary>Writes a message. If it is declared with an abstract class, it is written as its own class, without that name.</summary>
+    public byte[] Write<T>(T value) => _writer.Write(value, typeof(T) is { IsAbstract: true, IsInterface: false } ? typeof(object) : typeof(T));
 
-    public T Read<T>(byte[] json)
+    public byte[] WriteView<TView>(TView view) => _writer.Write(view, typeof(TView));
+
+    public TView ReadView<TView>(byte[] json)
     {
         try
         {
-            return JsonSerializer.Deserialize<T>(json, _withFields ?? _options)!;
+            return _reader.Read<TView>(json);
         }
         catch (Exception failure) when (failure is InvalidOperationException or NotSupportedException or JsonException)
         {
-            throw new RoomException(RoomError.Failed, $"The view cannot be read as {typeof(T).Name}: {failure.Message}");
+            throw new RoomException(RoomError.Failed, $"The view cannot be read as {typeof(TView).Name}: {failure.Message}");
         }
     }
 

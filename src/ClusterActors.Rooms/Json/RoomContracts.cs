@@ -59,6 +59,28 @@ internal sealed class RoomContracts(IReadOnlyCollection<Assembly> assemblies)
         TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, new DefaultJsonTypeInfoResolver()).WithAddedModifier(Extend),
     };
 
+    /// <summary>Returns the derived types with their names; <see langword="null"/> if there are none.</summary>
+    public JsonPolymorphismOptions? FindDerivedTypes(Type parent)
+    {
+        var derived = assemblies.Append(parent.Assembly).Distinct().SelectMany(TypesOf)
+            .Where(type => !type.IsAbstract && !type.IsByRefLike && !type.Name.StartsWith('<'))
+            .Select(type => Close(type, parent))
+            .OfType<Type>()
+            .Where(type => type != parent && parent.IsAssignableFrom(type) && !typeof(IEnumerable).IsAssignableFrom(type))
+            .Where(type => !type.IsDefined(typeof(JsonConverterAttribute), inherit: false))
+            .ToLookup(type => type.Name);
+
+        // The check after writing names the member that holds a type from elsewhere.
+        var options = new JsonPolymorphismOptions { UnknownDerivedTypeHandling = JsonUnknownDerivedTypeHandling.FallBackToBaseType };
+        foreach (var namesakes in derived)
+        {
+            foreach (var type in namesakes)
+                options.DerivedTypes.Add(new JsonDerivedType(type, namesakes.Count() == 1 ? type.Name : type.ToString()));
+        }
+
+        return derived.Count == 0 ? null : options;
+    }
+
     private static Action<object, object?>? SetterOf(MemberInfo member, Type type)
     {
         if (member is PropertyInfo { SetMethod: { } setter })
@@ -133,26 +155,5 @@ internal sealed class RoomContracts(IReadOnlyCollection<Assembly> assemblies)
             contract.CreateObject = () => hidden.Invoke(null);
         if (!type.IsSealed)
             contract.PolymorphismOptions ??= FindDerivedTypes(type);
-    }
-
-    private JsonPolymorphismOptions? FindDerivedTypes(Type parent)
-    {
-        var derived = assemblies.Append(parent.Assembly).Distinct().SelectMany(TypesOf)
-            .Where(type => !type.IsAbstract && !type.IsByRefLike && !type.Name.StartsWith('<'))
-            .Select(type => Close(type, parent))
-            .OfType<Type>()
-            .Where(type => type != parent && parent.IsAssignableFrom(type) && !typeof(IEnumerable).IsAssignableFrom(type))
-            .Where(type => !type.IsDefined(typeof(JsonConverterAttribute), inherit: false))
-            .ToLookup(type => type.Name);
-
-        // The check after writing names the member that holds a type from elsewhere.
-        var options = new JsonPolymorphismOptions { UnknownDerivedTypeHandling = JsonUnknownDerivedTypeHandling.FallBackToBaseType };
-        foreach (var namesakes in derived)
-        {
-            foreach (var type in namesakes)
-                options.DerivedTypes.Add(new JsonDerivedType(type, namesakes.Count() == 1 ? type.Name : type.ToString()));
-        }
-
-        return derived.Count == 0 ? null : options;
     }
 }

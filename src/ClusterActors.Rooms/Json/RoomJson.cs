@@ -26,15 +26,16 @@ internal sealed class RoomJson
     private readonly ConcurrentDictionary<Type, JsonCarrier> _entries = new();
 
     /// <param name="configured">The user's options, which must be read-only.</param>
-    /// <param name="rooms">The room classes. Derived types are looked for in their assemblies and in those of their states and calls.</param>
+    /// <param name="rooms">The room classes.</param>
     public RoomJson(JsonSerializerOptions configured, IEnumerable<RoomClass> rooms)
-        : this(configured, new RoomContracts(AssembliesOf(rooms)))
+        : this(configured, ContractsOf(rooms))
     {
     }
 
     private RoomJson(JsonSerializerOptions configured, RoomContracts contracts)
     {
         Configured = configured;
+        Contracts = contracts;
         Options = contracts.Extend(configured);
         Options.MakeReadOnly();
         Strict = new JsonSerializerOptions(Options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
@@ -47,6 +48,8 @@ internal sealed class RoomJson
     /// <summary>The user's options, with which version 0.7 stored its states.</summary>
     public JsonSerializerOptions Configured { get; }
 
+    public RoomContracts Contracts { get; }
+
     /// <summary>The options with <see cref="RoomContracts"/>. They skip unknown members.</summary>
     public JsonSerializerOptions Options { get; }
 
@@ -58,6 +61,9 @@ internal sealed class RoomJson
     public ImmutableTypes Immutable { get; }
 
     public JsonDialects Dialects { get; }
+
+    /// <summary>Returns the contracts that find derived types in the assemblies of rooms, and in those of their states and calls.</summary>
+    public static RoomContracts ContractsOf(IEnumerable<RoomClass> rooms) => new(AssembliesOf(rooms));
 
     public static JsonNode? Parse(byte[] json) => JsonNode.Parse(json, documentOptions: Deep);
 

@@ -48,6 +48,9 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     /// <summary>Completes when the user's last object has been disposed of. It never fails.</summary>
     public Task ObjectEnded { get; private set; } = Task.CompletedTask;
 
+    /// <inheritdoc cref="RoomRecord.IsEmpty"/>
+    public bool IsEmpty => _record.IsEmpty;
+
     /// <inheritdoc cref="RoomRecord.NeedsWake"/>
     public bool NeedsWake => _record.NeedsWake;
 

@@ -10,6 +10,14 @@ internal static class StoreReads
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LastRetry = TimeSpan.FromSeconds(1);
 
+    /// <inheritdoc cref="IRoomRef.ExistsAsync"/>
+    public static Task<bool> ExistsAsync(RoomRuntime runtime, RoomKey room, CancellationToken cancellation) => RetryAsync(
+        runtime,
+        room.Type,
+        $"look for {room}",
+        async token => await runtime.Node.Store.ReadAsync(room, token).ConfigureAwait(false) is { } stored && !RoomRecordJson.Read(stored.Json, out _).IsEmpty,
+        cancellation);
+
     /// <summary>Repeats a read, and so waits for the node and the store as long as a call would.</summary>
     /// <param name="runtime">The worker's rooms.</param>
     /// <param name="type">The room type, for the metric.</param>

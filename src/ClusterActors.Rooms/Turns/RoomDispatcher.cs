@@ -132,12 +132,18 @@ internal sealed class RoomDispatcher : IDisposable
         _turns.AbandonForDeletion();
         Instance.Delete(isForced);
         WatchNextDue(force: false);
-        MarkViewsStale();
         Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);
+        MarkViewsStale();
     }
 
     /// <summary>Has the watched views computed again, after a change that they may show.</summary>
-    public void MarkViewsStale() => _watchers?.MarkStale();
+    public void MarkViewsStale()
+    {
+        if (Instance is { Type.WatchOnlyIfExists: true, IsEmpty: true })
+            _watchers?.EndViews(RoomFeeds.NotFound(Instance.Key), Outbox.Durable);
+        else
+            _watchers?.MarkStale();
+    }
 
     /// <summary>Notes any request that has arrived.</summary>
     public void Note(RoomRequest request)

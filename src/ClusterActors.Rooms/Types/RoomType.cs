@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
+using System.Reflection;
 using Akka.Actor;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms.Json;
@@ -59,6 +60,7 @@ internal sealed class RoomType
         _factory = ActivatorUtilities.CreateFactory(room.Type, []);
         State = new StateFormat(room, json);
         View = room.View is null ? null : new ViewMethod(room.View);
+        WatchOnlyIfExists = room.Type.GetCustomAttribute<RoomAttribute>() is { WatchOnlyIfExists: true };
     }
 
     /// <summary>Stands for a type whose code this worker does not have. Its rooms can only be deleted.</summary>
@@ -73,6 +75,9 @@ internal sealed class RoomType
 
     /// <summary>Computes the views; <see langword="null"/> if its rooms have none.</summary>
     public ViewMethod? View { get; }
+
+    /// <inheritdoc cref="RoomAttribute.WatchOnlyIfExists"/>
+    public bool WatchOnlyIfExists { get; }
 
     /// <summary>Whether the constructor has parameters, so that an object needs a scope.</summary>
     public bool NeedsServices { get; }

@@ -80,7 +80,10 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
         {
             var length = 0;
             var added = _added.TakeWhile(topic => (length += topic.Name.Length + 4) <= MaxAddedLength).ToList();
-            var poll = new WatchPoll(_id, ++_sequence, added.ToDictionary(topic => topic.Number, topic => topic.Name), [.. _removed.Take(MaxRemoved)]);
+            var poll = new WatchPoll(_id, ++_sequence, added.ToDictionary(topic => topic.Number, topic => topic.Name), [.. _removed.Take(MaxRemoved)])
+            {
+                TakesParts = true,
+            };
             _added.ExceptWith(added);
             _removed.ExceptWith(poll.Removed);
             var now = RoomRuntime.RealNow;
@@ -104,7 +107,7 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
             _replies[ended.Poll.Sequence] = reply;
             for (; _replies.Remove(_applied + 1, out var next); _applied++)
             {
-                foreach (var (number, value) in WatchReply.Read(next, number => _byNumber.GetValueOrDefault(number)?.Current.Value.Bytes))
+                foreach (var (number, value) in WatchReply.Read(next, number => _byNumber.GetValueOrDefault(number)?.Received))
                     Show(_byNumber[number], value);
             }
         }

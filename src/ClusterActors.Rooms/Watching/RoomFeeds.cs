@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Watching;
 
@@ -17,6 +18,8 @@ internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
 
     public static RoomException Stopped() => new(RoomError.Unavailable, "The watch has ended, because this node has stopped.");
 
+    public static RoomException NotFound(RoomKey room) => new(RoomError.Refused, $"The room {room} does not exist.") { Code = "not-found" };
+
     public void Attach(ActorSystem system) => _actor.TrySetResult(system.ActorOf(RoomFeedsActor.Props(runtime, this)));
 
     public void Count(RoomKey room, int watchers)
@@ -31,7 +34,7 @@ internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
     public async IAsyncEnumerable<TView> WatchViewsAsync<TView>(RoomKey room, string? viewer, [EnumeratorCancellation] CancellationToken cancellation)
     {
         await foreach (var version in WatchAsync(room, Topics.OfViewer(viewer), cancellation).ConfigureAwait(false))
-            yield return runtime.Published.Read<TView>(version.Value.Bytes);
+            yield return runtime.Published.ReadView<TView>(version.Value.Bytes);
     }
 
     /// <inheritdoc cref="IRoomRef.WatchChangesAsync"/>
@@ -48,19 +51,31 @@ internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
     /// <summary>Gives the newest version of a topic whenever it differs from the one before.</summary>
     public async IAsyncEnumerable<TopicVersion> WatchAsync(RoomKey room, string name, [EnumeratorCancellation] CancellationToken cancellation)
     {
+        using var inResponse = ResponseScope.Current is { } response ? new ResponseScope.Watch(response) : null;
+
+        // The room ends the watches of its view when it is deleted, so those that remain save a read.
+        if (runtime.FindType(room.Type) is { WatchOnlyIfExists: true } && !_watchers.ContainsKey(room)
+            && !await StoreReads.ExistsAsync(runtime, room, cancellation).ConfigureAwait(false))
+        {
+            throw NotFound(room);
+        }
+
         var (actor, topic) = await JoinAsync(room, name, cancellation).ConfigureAwait(false);
         try
         {
             for (TopicValue? seen = null; ;)
             {
                 cancellation.ThrowIfCancellationRequested();
+                if (inResponse is { Stopped.IsCompleted: true })
+                    throw new RoomException(RoomError.Unavailable, "The watch has ended, because this instance is stopping.");
                 var version = topic.Current;
                 if (version.Value.Error is not null)
                     throw version.Value.ToException();
                 if (version.Number > 0 && !version.Value.IsSameAs(seen))
                     yield return version;
                 seen = version.Value;
-                await version.Replaced.Task.WaitAsync(cancellation).ConfigureAwait(false);
+                var news = inResponse is null ? version.Replaced.Task : Task.WhenAny(version.Replaced.Task, inResponse.Stopped);
+                await news.WaitAsync(cancellation).ConfigureAwait(false);
             }
         }
         finally

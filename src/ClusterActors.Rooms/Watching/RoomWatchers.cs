@@ -40,12 +40,19 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
     {
         public Topic Topic => topic;
 
+        /// <summary>The value that the feed has, or is receiving in parts.</summary>
         public TopicValue? Sent { get; set; }
+
+        /// <summary>What the feed has of it.</summary>
+        public TopicValue? Received { get; set; }
 
         /// <summary>The poll that has carried it. Topics that did not fit into a reply are first in the next.</summary>
         public long SentIn { get; set; }
 
-        public bool IsDue => topic.ShownAt > addedAt && !ReferenceEquals(topic.Value, Sent);
+        /// <summary>A value that travels in parts is completed first. Otherwise a busy room might never deliver one.</summary>
+        public TopicValue Next => Received is { IsIncomplete: true } ? Sent! : topic.Value!;
+
+        public bool IsDue => topic.ShownAt > addedAt && (Received is { IsIncomplete: true } || !ReferenceEquals(topic.Value, Sent));
     }
 
     private sealed class Feed
@@ -56,10 +63,19 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
 
         public long Sequence { get; set; }
 
+        /// <inheritdoc cref="WatchPoll.TakesParts"/>
+        public bool TakesParts { get; set; }
+
         public RoomRequest? Held { get; set; }
 
         /// <summary>When to answer the held poll or, if there is none, to forget the feed.</summary>
         public long Due { get; set; }
+
+        /// <summary>Returns a value, or a failure if the worker cannot receive it.</summary>
+        public TopicValue Fit(TopicValue value) => TakesParts || value.Bytes.Length <= WatchReply.MaxPartBytes
+            ? value
+            : TopicValue.Of(new RoomException(
+                RoomError.Failed, $"The view has {value.Bytes.Length} bytes, but an instance of version 0.9 takes {WatchReply.MaxPartBytes}. Upgrade it."));
     }
 
     private readonly Dictionary<long, Feed> _feeds = [];
@@ -95,6 +111,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
         Answer(feed, []);
         _feeds[poll.Feed] = feed;
         feed.Sequence = poll.Sequence;
+        feed.TakesParts = poll.TakesParts;
         feed.Held = request;
         feed.Due = RoomRuntime.RealNow + WatchPoll.MaxHold;
         _hasNews = true;
@@ -112,6 +129,13 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
     {
         _stale.UnionWith(_topics.Keys);
         _stale.Remove(Topics.History);
+    }
+
+    /// <summary>Ends the watches of all views, once the changes before are durable.</summary>
+    public void EndViews(RoomException reason, Task durable)
+    {
+        MarkStale();
+        Hold(TakeStale().ToDictionary(name => name, _ => TopicValue.Of(reason), StringComparer.Ordinal), durable);
     }
 
     /// <summary>Returns the views to compute.</summary>
@@ -212,10 +236,11 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
     {
         if (feed.Held is not { } held)
             return;
-        var reply = WatchReply.Write(feed.Sender, due.Select(each => (each.Key, each.Value.Sent, each.Value.Topic.Value!)), out var count);
-        foreach (var (_, watch) in due.Take(count))
+        var reply = WatchReply.Write(feed.Sender, due.Select(each => (each.Key, each.Value.Received, feed.Fit(each.Value.Next))), out var written);
+        foreach (var (watch, received) in due.Select(each => each.Value).Zip(written))
         {
-            watch.Sent = watch.Topic.Value;
+            watch.Sent = watch.Next;
+            watch.Received = received;
             watch.SentIn = feed.Sequence;
         }
 

@@ -46,8 +46,14 @@ internal sealed class WatchedTopic(long number, string name)
 
     public int Watchers { get; set; }
 
+    /// <summary>The bytes on which the room's next reply builds.</summary>
+    public byte[] Received { get; private set; } = [];
+
     public void Show(TopicValue value)
     {
+        Received = value.Bytes;
+        if (value.IsIncomplete)
+            return;
         var before = _current;
         _current = new TopicVersion(before.Number + 1, value);
         before.Replaced.SetResult();

@@ -29,9 +29,10 @@ internal sealed class ViewMethod(Type type)
         try
         {
             var json = _write(turn.Room!, Topics.ViewerOf(topic), runtime.Published);
-            if (json.Length <= runtime.Options.MaxCallBytes)
+            var maxBytes = Math.Max(runtime.Options.MaxStateBytes, runtime.Options.MaxCallBytes);
+            if (json.Length <= maxBytes)
                 return new TopicValue(json);
-            var problem = $"The view of {turn.Key} has {json.Length} bytes; RoomOptions.MaxCallBytes is {runtime.Options.MaxCallBytes}. "
+            var problem = $"The view of {turn.Key} has {json.Length} bytes; the limit is {maxBytes} (RoomOptions.MaxStateBytes). "
                 + "Show less, or keep a growing list in the history.";
             runtime.Monitor!.Failed(roomType, turn.Key.Id, "view", problem);
             return TopicValue.Of(new RoomException(RoomError.Refused, problem) { Code = "too-large" });
@@ -47,5 +48,5 @@ internal sealed class ViewMethod(Type type)
         }
     }
 
-    private static byte[] Write<TView>(Room room, string? viewer, PublishedJson json) => json.Write(((IRoomView<TView>)room).View(viewer));
+    private static byte[] Write<TView>(Room room, string? viewer, PublishedJson json) => json.WriteView(((IRoomView<TView>)room).View(viewer));
 }

@@ -23,6 +23,9 @@ internal sealed record TopicValue(byte[] Bytes, RoomError? Error = null, string?
 {
     private const int MaxMessageLength = 2000;
 
+    /// <summary>Whether the bytes are only a step towards a large value. See <see cref="WatchReply"/>.</summary>
+    public bool IsIncomplete { get; init; }
+
     public static TopicValue Of(RoomException failure) =>
         new(Encoding.UTF8.GetBytes(failure.Message[..Math.Min(failure.Message.Length, MaxMessageLength)]), failure.Error, failure.Code);
 
@@ -43,4 +46,7 @@ internal sealed record WatchPoll(long Feed, long Sequence, Dictionary<long, stri
 
     /// <summary>How many milliseconds a worker waits for the reply, and a room for the next poll.</summary>
     public const long Timeout = 30_000;
+
+    /// <summary>Whether the worker takes a value in several replies. One of version 0.9 does not.</summary>
+    public bool TakesParts { get; init; }
 }

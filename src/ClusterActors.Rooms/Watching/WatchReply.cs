@@ -6,21 +6,26 @@ namespace ClusterActors.Rooms.Watching;
 /// <remarks>
 /// The reply is empty if the feed must begin again. Otherwise it has its sender, and for each changed topic, as <see cref="BinaryWriter"/>
 /// writes them: its number, its error plus 1, its code, the lengths of the unchanged start and end and of the new middle, and that middle.
+/// A middle that is too long for one reply is cut, and has <see cref="Incomplete"/> as its error. The next difference builds on that result.
 /// </remarks>
 internal static class WatchReply
 {
+    /// <summary>The longest middle, which leaves room in a frame of Akka.Remote. A worker of version 0.9 takes no larger value.</summary>
+    public const int MaxPartBytes = 100_000;
+
     private const int MaxBytes = 64 * 1024;
+    private const byte Incomplete = byte.MaxValue;
 
     /// <summary>Writes the first of the changes, and as many more as fit.</summary>
     /// <param name="sender">A random number for the room's side of the feed. Two instances of a room can both answer a feed's first poll.</param>
     /// <param name="changes">The number of each topic, the value that the feed has, and the new one.</param>
-    /// <param name="count">How many were written.</param>
-    public static byte[] Write(long sender, IEnumerable<(long Number, TopicValue? Before, TopicValue After)> changes, out int count)
+    /// <param name="written">What the feed then has of each topic that was written.</param>
+    public static byte[] Write(long sender, IEnumerable<(long Number, TopicValue? Before, TopicValue After)> changes, out List<TopicValue> written)
     {
         using var stream = new MemoryStream();
         using var writer = new BinaryWriter(stream);
         writer.Write(sender);
-        count = 0;
+        written = [];
         foreach (var (number, known, value) in changes)
         {
             ReadOnlySpan<byte> before = known?.Bytes, after = value.Bytes;
@@ -29,15 +34,17 @@ internal static class WatchReply
             while (end < Math.Min(before.Length, after.Length) - start && before[^(end + 1)] == after[^(end + 1)])
                 end++;
             var middle = after[start..^end];
-            if (count > 0 && stream.Length + middle.Length > MaxBytes)
+            if (written.Count > 0 && stream.Length + middle.Length > MaxBytes)
                 break;
+            var isCut = middle.Length > MaxPartBytes;
+            middle = isCut ? middle[..MaxPartBytes] : middle;
             writer.Write7BitEncodedInt64(number);
-            writer.Write((byte)((int?)value.Error + 1 ?? 0));
+            writer.Write(isCut ? Incomplete : (byte)((int?)value.Error + 1 ?? 0));
             writer.Write(value.Code ?? "");
             foreach (var length in (ReadOnlySpan<int>)[start, end, middle.Length])
                 writer.Write7BitEncodedInt(length);
             writer.Write(middle);
-            count++;
+            written.Add(isCut ? new TopicValue([.. after[..start], .. middle, .. after[^end..]]) { IsIncomplete = true } : value);
         }
 
         return stream.ToArray();
@@ -62,7 +69,8 @@ internal static class WatchReply
             if (known(number) is not { } before)
                 continue;
             byte[] bytes = [.. before.AsSpan(0, start), .. middle, .. before.AsSpan(^end)];
-            yield return (number, new TopicValue(bytes, error == 0 ? null : (RoomError)(error - 1), code.Length == 0 ? null : code));
+            var failure = error is 0 or Incomplete ? default(RoomError?) : (RoomError)(error - 1);
+            yield return (number, new TopicValue(bytes, failure, code.Length == 0 ? null : code) { IsIncomplete = error == Incomplete });
         }
     }
 }

@@ -1,0 +1,70 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ClusterActors.Rooms.Json;
+
+/// <summary>Writes values for readers outside their room, with the shapes that a state can have. <see cref="ValueReader"/> reads them. Thread-safe.</summary>
+internal sealed class ValueWriter
+{
+    private readonly ConcurrentDictionary<Type, bool> _hasDerivedTypes = new();
+    private readonly JsonSerializerOptions _declared;
+    private readonly DerivedTypeWriter _derived;
+    private readonly JsonSerializerOptions _options;
+    private readonly JsonSerializerOptions? _withFields;
+
+    /// <param name="chosen">The user's options.</param>
+    /// <param name="contracts">Finds derived types.</param>
+    /// <param name="isExact">Whether to add only derived types to the options, and neither fields nor numbers such as NaN.</param>
+    public ValueWriter(JsonSerializerOptions chosen, RoomContracts contracts, bool isExact = false)
+    {
+        _declared = new(chosen) { TypeInfoResolver = JsonTypeInfoResolver.Combine(chosen.TypeInfoResolver, new DefaultJsonTypeInfoResolver()) };
+        if (!isExact)
+            _declared.NumberHandling |= JsonNumberHandling.AllowNamedFloatingPointLiterals;
+        _declared.MakeReadOnly();
+        _derived = new DerivedTypeWriter(_declared, contracts);
+        _options = new(_declared) { Converters = { _derived } };
+        if (isExact || chosen.IncludeFields)
+            return;
+        var withFields = new JsonSerializerOptions(_declared) { IncludeFields = true };
+        withFields.MakeReadOnly();
+        _withFields = new(withFields) { Converters = { new DerivedTypeWriter(withFields, contracts) } };
+    }
+
+    public byte[] Write(object? value, Type type)
+    {
+        try
+        {
+            return JsonSerializer.SerializeToUtf8Bytes(value, type, _withFields ?? _options);
+        }
+        catch (Exception failure) when (_withFields is not null && failure is InvalidOperationException or NotSupportedException or JsonException)
+        {
+            // A field can be a delegate, close a cycle or share its name with a property. Such a type is written without its fields.
+            return JsonSerializer.SerializeToUtf8Bytes(value, type, _options);
+        }
+    }
+
+    /// <summary>Whether a value of a type can be or contain one whose class is named in its JSON.</summary>
+    public bool HasDerivedTypes(Type type) => _hasDerivedTypes.GetOrAdd(type, static (type, writer) => writer.HasDerivedTypes(type, []), this);
+
+    private bool HasDerivedTypes(Type type, HashSet<Type> seen)
+    {
+        try
+        {
+            // MessagePack has a way of its own to carry derived types.
+            return seen.Add(type)
+                && !type.CustomAttributes.Any(attribute => attribute.AttributeType.FullName == "MessagePack.UnionAttribute")
+                && _declared.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type) is var contract
+                && (contract.PolymorphismOptions is not null
+                    || _derived.CanConvert(type)
+                    || (contract.ElementType is { } item && HasDerivedTypes(item, seen))
+                    || contract.Properties.Any(property => property.Get is not null && HasDerivedTypes(property.PropertyType, seen)));
+        }
+        catch (Exception failure) when (failure is InvalidOperationException or NotSupportedException or ArgumentException)
+        {
+            // The type has no JSON contract. That is reported when a value of it is written.
+            return false;
+        }
+    }
+}

@@ -1,0 +1,85 @@
+namespace ClusterActors.Rooms.Watching;
+
+/// <summary>An HTTP response that may contain watches. A web server waits for its responses when it stops, so these must end. Thread-safe.</summary>
+/// <param name="abort">Closes the connection of the response.</param>
+/// <param name="stopping">Cancelled when the application begins to stop.</param>
+internal sealed class ResponseScope(Action abort, CancellationToken stopping) : IDisposable
+{
+    /// <summary>One watch in the response, until it is disposed of.</summary>
+    public sealed class Watch : IDisposable
+    {
+        private readonly CancellationTokenSource _ended = new();
+        private readonly CancellationTokenRegistration _stop;
+        private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Watch(ResponseScope scope) => _stop = scope.Stopping.UnsafeRegister(_ => _ = StopAsync(scope, _ended.Token), null);
+
+        /// <summary>Completes when the watch must end.</summary>
+        public Task Stopped => _stopped.Task;
+
+        public void Dispose()
+        {
+            _stop.Dispose();
+            _ended.Cancel();
+            _ended.Dispose();
+        }
+
+        private async Task StopAsync(ResponseScope scope, CancellationToken ended)
+        {
+            await Task.Delay(Grace, TimeProvider.System, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (ended.IsCancellationRequested || !scope.TryStop())
+                return;
+            _stopped.SetResult();
+
+            // A client that does not read blocks the response in a write, where the watch cannot end it.
+            await Task.Delay(2 * Grace, TimeProvider.System, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!ended.IsCancellationRequested)
+                scope.Abort();
+        }
+    }
+
+    // It lets a request that needs only the first view complete.
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
+    private static readonly AsyncLocal<ResponseScope?> Ambient = new();
+
+    private readonly Lock _lock = new();
+    private bool _isOver;
+
+    /// <summary>The response that the calling code belongs to. A task that a request has started can still see it after its end.</summary>
+    public static ResponseScope? Current
+    {
+        get => Ambient.Value;
+        set => Ambient.Value = value;
+    }
+
+    /// <summary>Whether the stop has ended a watch of this response.</summary>
+    public bool HasStopped { get; private set; }
+
+    private CancellationToken Stopping => stopping;
+
+    /// <summary>Notes the end of the response. Its remaining watches continue until the node stops.</summary>
+    public void Dispose()
+    {
+        lock (_lock)
+            _isOver = true;
+    }
+
+    private bool TryStop()
+    {
+        lock (_lock)
+        {
+            HasStopped |= !_isOver;
+            return !_isOver;
+        }
+    }
+
+    // After the response, the connection may serve another request.
+    private void Abort()
+    {
+        lock (_lock)
+        {
+            if (!_isOver)
+                abort();
+        }
+    }
+}
