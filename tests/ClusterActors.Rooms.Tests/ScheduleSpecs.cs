@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Text;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
@@ -13,7 +14,7 @@ public sealed class Runs
 {
     public ConcurrentQueue<DateTimeOffset> Times { get; } = new();
 
-    public Func<Task> OnRun { get; set; } = () => Task.CompletedTask;
+    public Func<CancellationToken, Task> OnRun { get; set; } = _ => Task.CompletedTask;
 }
 
 public sealed class Cleanup(Runs runs) : IScheduledJob
@@ -21,7 +22,7 @@ public sealed class Cleanup(Runs runs) : IScheduledJob
     public Task RunAsync(DateTimeOffset due, CancellationToken cancel)
     {
         runs.Times.Enqueue(due);
-        return runs.OnRun();
+        return runs.OnRun(cancel);
     }
 }
 
@@ -66,7 +67,7 @@ public class ScheduleSpecs
     public async Task Runs_do_not_overlap()
     {
         var gate = RoomHarness.Gate();
-        _runs.OnRun = () => gate.Task;
+        _runs.OnRun = _ => gate.Task;
         await using var rooms = await StartAsync("0 * * * *");
         await AdvanceAsync(rooms, TimeSpan.FromHours(1), runs: 1, waitsForEnd: false);
 
@@ -80,7 +81,7 @@ public class ScheduleSpecs
     [Fact]
     public async Task A_run_that_is_given_up_is_reported_and_the_schedule_goes_on()
     {
-        _runs.OnRun = () => throw new FormatException();
+        _runs.OnRun = _ => throw new FormatException();
         await using var rooms = await StartAsync("0 * * * *");
 
         await AdvanceAsync(rooms, TimeSpan.FromHours(1), runs: 1);
@@ -102,20 +103,121 @@ public class ScheduleSpecs
     }
 
     [Fact]
-    public async Task A_schedule_that_is_no_longer_registered_is_reported_and_then_deleted()
+    public async Task A_schedule_that_no_instance_has_is_reported_and_deleted_after_a_week()
     {
         await (await StartAsync("0 * * * *")).DisposeAsync();
         await using var rooms = await StartAsync("0 0 1 1 *", name: "other");
 
-        _clock.Advance(TimeSpan.FromHours(1));
-        await rooms.Runtime.WakeAsync(Key, 0);
-        await Eventually.HoldsAsync(() => rooms.Failures.Contains("alarm"), "the schedule is reported");
-        await rooms.Runtime.WakeAsync(Key, 0);
-        _clock.Advance(TimeSpan.FromHours(1));
-        await rooms.Runtime.WakeAsync(Key, 0);
+        await AdvanceAsync(rooms, TimeSpan.FromHours(1), runs: 0);
+        Assert.Empty(rooms.Failures);
+        await AdvanceAsync(rooms, TimeSpan.FromDays(6), runs: 0);
+        Assert.Equal(["schedule"], rooms.Failures);
+        Assert.Equal(SchedulePhase.Unregistered, (await StatusAsync(rooms)).Phase);
+        Assert.Equal("unregistered", (await Assert.ThrowsAsync<RoomException>(() => rooms.Runtime.Schedules.RunNowAsync(Key.Id, default))).Code);
 
+        _clock.Advance(TimeSpan.FromDays(2));
+        await rooms.Runtime.WakeAsync(Key, 0);
         await UntilAsync(async () => await rooms.Runtime.InspectAsync(Key, default) is null);
-        Assert.Empty(Times);
+    }
+
+    [Fact]
+    public async Task A_schedule_that_was_rolled_back_for_days_makes_up_its_run()
+    {
+        await (await StartAsync("0 3 1 * *")).DisposeAsync();
+        await using (var older = new RoomHarness(_store, clock: _clock))
+        {
+            await AdvanceAsync(older, TimeSpan.FromHours(4), runs: 0);
+            await AdvanceAsync(older, TimeSpan.FromDays(3), runs: 0);
+        }
+
+        await using var rooms = await StartAsync("0 3 1 * *");
+        await AdvanceAsync(rooms, TimeSpan.Zero, runs: 1);
+
+        Assert.Equal(["01 03:00:00"], Times);
+    }
+
+    [Theory]
+    [InlineData("*/10 * * * *", 10, 11)]
+    [InlineData("0 1 1 * *", 60, 61)]
+    public async Task A_run_that_outlasts_its_next_time_or_an_hour_is_reported_once(string cron, int minutesToRun, int minutesInRun)
+    {
+        _runs.OnRun = cancel => Task.Delay(Timeout.Infinite, cancel);
+        await using var rooms = await StartAsync(cron);
+        await AdvanceAsync(rooms, TimeSpan.FromMinutes(minutesToRun), runs: 1, waitsForEnd: false);
+        await rooms.Runtime.Schedules.RefreshAsync();
+        Assert.Empty(rooms.Failures);
+
+        _clock.Advance(TimeSpan.FromMinutes(minutesInRun));
+        await rooms.Runtime.Schedules.RefreshAsync();
+        await rooms.Runtime.Schedules.RefreshAsync();
+
+        Assert.Equal(["schedule"], rooms.Failures);
+        var status = Assert.Single(rooms.Runtime.Schedules.Registered);
+        Assert.Equal((SchedulePhase.Overrunning, TimeSpan.FromMinutes(1)), (status.Phase, status.Lateness));
+        Assert.Contains("schedule Cleanup", status.Warning(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_paused_schedule_runs_only_on_request_and_skips_its_times()
+    {
+        await using var rooms = await StartAsync("0 * * * *");
+        var schedules = rooms.Runtime.Schedules;
+
+        Assert.Equal(SchedulePhase.Paused, (await schedules.PauseAsync(Key.Id, default)).Phase);
+        await AdvanceAsync(rooms, TimeSpan.FromHours(2.5), runs: 0);
+        await schedules.RunNowAsync(Key.Id, default);
+        await AdvanceAsync(rooms, TimeSpan.Zero, runs: 1);
+        Assert.True(await StatusAsync(rooms) is { Phase: SchedulePhase.Paused, Next: null } paused && paused.LastSuccess == _clock.GetUtcNow());
+        await schedules.ResumeAsync(Key.Id, default);
+        await AdvanceAsync(rooms, TimeSpan.FromHours(0.5), runs: 2);
+
+        Assert.Equal(["01 02:30:00", "01 03:00:00"], Times);
+    }
+
+    [Fact]
+    public async Task A_request_for_an_unknown_or_a_running_schedule_is_refused()
+    {
+        _runs.OnRun = cancel => Task.Delay(Timeout.Infinite, cancel);
+        await using var rooms = await StartAsync("0 * * * *");
+        var schedules = rooms.Runtime.Schedules;
+        await schedules.RunNowAsync(Key.Id, default);
+
+        Assert.Equal("running", (await Assert.ThrowsAsync<RoomException>(() => schedules.RunNowAsync(Key.Id, default))).Code);
+        Assert.Equal("no-schedule", (await Assert.ThrowsAsync<RoomException>(() => schedules.PauseAsync("other", default))).Code);
+        Assert.Equal("no-schedule", (await Assert.ThrowsAsync<RoomException>(() => schedules.RunNowAsync("", default))).Code);
+        Assert.Single(await schedules.ListAsync(default));
+    }
+
+    [Fact]
+    public async Task The_last_error_stays_after_a_success()
+    {
+        _runs.OnRun = _ => throw new FormatException("No table.");
+        await using var rooms = await StartAsync("0 * * * *");
+        await AdvanceAsync(rooms, TimeSpan.FromHours(1), runs: 1);
+        Assert.True(await StatusAsync(rooms) is { HasFailed: true, LastSuccess: null });
+
+        _runs.OnRun = _ => Task.CompletedTask;
+        await AdvanceAsync(rooms, TimeSpan.FromHours(1), runs: 2);
+
+        var status = await StatusAsync(rooms);
+        Assert.Equal((false, "FormatException: No table.", TimeSpan.FromHours(1)), (status.HasFailed, status.LastError, status.LastSuccess - status.LastFailure));
+    }
+
+    [Fact]
+    public async Task A_record_of_version_0_9_goes_on_with_its_run()
+    {
+        const string Record = """
+            {"format":3,"stateVersion":1,"naming":"highScore",
+             "state":{"cron":"0 * * * *","zone":"UTC","next":"2000-01-01T01:00:00+00:00","lastDue":"2000-01-01T00:00:00+00:00","lastProblem":null},
+             "jobs":{"run":{"type":"fleet.schedule","input":{"due":"2000-01-01T00:00:00+00:00"},"run":7,"attempt":0}}}
+            """;
+        await _store.TryWriteAsync(Key, Encoding.UTF8.GetBytes(Record), expected: null, lifetime: null, default);
+
+        await using var rooms = await StartAsync("0 * * * *");
+        await AdvanceAsync(rooms, TimeSpan.Zero, runs: 1);
+        await AdvanceAsync(rooms, TimeSpan.FromHours(1), runs: 2);
+
+        Assert.Equal(["01 00:00:00", "01 01:00:00"], Times);
     }
 
     [Theory]
@@ -150,6 +252,9 @@ public class ScheduleSpecs
             await Task.Delay(5, timeout.Token);
     }
 
+    private static async Task<ScheduleStatus> StatusAsync(RoomHarness rooms) =>
+        (await rooms.Runtime.Schedules.ListAsync(default)).Single(status => status.Name == Key.Id);
+
     private async Task<RoomHarness> StartAsync(string cron, TimeZoneInfo? zone = null, string? name = null)
     {
         var rooms = new RoomHarness(
@@ -157,7 +262,7 @@ public class ScheduleSpecs
             options => options.MaxJobFailures = 1,
             _clock,
             services: services => services.AddSingleton(_runs).AddFleetSchedule<Cleanup>(cron, zone, name));
-        await ScheduleRoom.RefreshAllAsync(rooms.Runtime);
+        await rooms.Runtime.Schedules.RefreshAsync();
         return rooms;
     }
 
@@ -166,6 +271,6 @@ public class ScheduleSpecs
         _clock.Advance(time);
         await rooms.Runtime.WakeAsync(Key, 0);
         await Eventually.EqualsAsync(runs, () => _runs.Times.Count, "the runs");
-        await UntilAsync(async () => !waitsForEnd || (await rooms.Runtime.InspectAsync(Key, default))!.Record.Jobs.IsEmpty);
+        await UntilAsync(async () => !waitsForEnd || (await StatusAsync(rooms)).RunningSince is null);
     }
 }

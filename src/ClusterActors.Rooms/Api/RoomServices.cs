@@ -26,7 +26,11 @@ public static class RoomServices
         services.AddOptions();
         services.TryAddSingleton<RoomRuntime>();
         services.TryAddSingleton<IRooms>(provider => provider.GetRequiredService<RoomRuntime>());
-        return services;
+
+        // The room of a schedule can be placed on any worker that has rooms, also on one that registers no schedule.
+        return Registered<RoomClass>(services).Any(other => other.Type == typeof(ScheduleRoom))
+            ? services.AddRoomJob<ScheduleRoom.RunJob>()
+            : services.AddRoom<ScheduleRoom>();
     }
 
     /// <summary>Registers a job that rooms can start. Register the same jobs on every worker of the fleet.</summary>
@@ -50,7 +54,7 @@ public static class RoomServices
         return services;
     }
 
-    /// <summary>Runs a job on one instance of the fleet at the times of a cron expression. Register the same schedules on every instance.</summary>
+    /// <summary>Runs a job on one instance of the fleet at the times of a cron expression. It is enough that one instance registers it.</summary>
     /// <remarks>Runs do not overlap. The times that pass during an outage or a long run become one run.</remarks>
     /// <typeparam name="TJob">The job. Its constructor can take any service.</typeparam>
     /// <param name="services">The services of the host, or those passed to the <c>ConfigureServices</c> of a loaded assembly.</param>
@@ -70,7 +74,7 @@ public static class RoomServices
         else if (namesake != schedule)
             throw new ArgumentException($"Two schedules are named {schedule.Name}. Pass another name for one of them.", nameof(name));
         services.TryAddScoped<TJob>();
-        return services.AddRoom<ScheduleRoom>().AddRoomJob<ScheduleRoom.RunJob>();
+        return services.AddRoom<ScheduleRoom>();
     }
 
     private static IEnumerable<T> Registered<T>(IServiceCollection services) =>

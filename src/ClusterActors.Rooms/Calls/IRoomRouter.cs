@@ -11,6 +11,9 @@ internal interface IRoomRouter
     /// <summary>Whether it is this worker's turn to restart the alarm scanners that have moved. One worker is enough for a fleet.</summary>
     bool KeepsScanners => true;
 
+    /// <summary>Whether no other worker can have taken over this one's rooms. It needs no thread of the pool to become false.</summary>
+    bool HoldsLease => true;
+
     /// <summary>
     /// Delivers a request at most once, and its reply at most once. Either may be lost, because the caller sends the request
     /// again. Called on any thread, also on event loops. Must not block or throw.

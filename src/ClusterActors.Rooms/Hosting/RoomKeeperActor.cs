@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
@@ -30,7 +29,6 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
     // A pass does not start while the previous one is running.
     private Task _stopping = Task.CompletedTask;
     private Task _starting = Task.CompletedTask;
-    private Task _refreshing = Task.CompletedTask;
     private int _keepAlives;
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -45,8 +43,8 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
             Timers.StartPeriodicTimer(nameof(StartSubscribed), new StartSubscribed(), SubscribedRooms.StartInterval);
         if (runtime.Types.Any(type => type.KnowsSubscribers))
             Timers.StartPeriodicTimer(nameof(FindDisconnected), new FindDisconnected(), DisconnectedInterval);
-        if (runtime.FindType(ScheduleRoom.TypeName) is not null)
-            Timers.StartPeriodicTimer(nameof(RefreshSchedules), new RefreshSchedules(), TimeSpan.Zero, ScheduleRoom.RefreshInterval);
+        if (runtime.Schedules.HasOwn)
+            Timers.StartPeriodicTimer(nameof(RefreshSchedules), new RefreshSchedules(), TimeSpan.Zero, runtime.Schedules.Timing.Refresh);
     }
 
     protected override void OnReceive(object message)
@@ -66,7 +64,7 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
                 _starting = _starting.IsCompleted ? SubscribedRooms.StartAllAsync(runtime) : _starting;
                 break;
             case RefreshSchedules:
-                _refreshing = _refreshing.IsCompleted ? ScheduleRoom.RefreshAllAsync(runtime) : _refreshing;
+                _ = runtime.Schedules.RefreshAsync();
                 break;
             case FindDisconnected:
                 _ = runtime.Subscriptions.RemoveDisconnectedAsync();

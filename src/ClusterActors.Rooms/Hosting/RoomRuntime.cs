@@ -82,6 +82,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         Feeds = new RoomFeeds(this);
         Segments = new SegmentStore(this);
         Jobs = new JobRunner(this, services.GetServices<JobClass>());
+        Schedules = new Schedules(this, services.GetServices<Schedule>());
     }
 
     /// <summary>The real time in Unix milliseconds, as in the deadlines of requests.</summary>
@@ -104,6 +105,13 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public SegmentStore Segments { get; }
 
     public JobRunner Jobs { get; }
+
+    public Schedules Schedules { get; }
+
+    public LeaseBoundWork LeaseBound { get; } = new();
+
+    /// <inheritdoc cref="IRoomRouter.HoldsLease"/>
+    public bool HoldsLease => _router is { HoldsLease: true };
 
     /// <summary>Whether a room here is delivering one-way calls or storing its history. Calls that wait after a failure do not count.</summary>
     public bool IsBusy => Volatile.Read(ref _busy) > 0;
@@ -210,7 +218,8 @@ internal sealed class RoomRuntime : IRooms, IDisposable
 
     public bool IsLive(RoomKey room) => FindLive(room) is not null;
 
-    public IReadOnlyList<RoomTypeCounts> Counts() => [.. Types.Select(type => type.Counts).OrderBy(counts => counts.Type, StringComparer.Ordinal)];
+    public IReadOnlyList<RoomTypeCounts> Counts() =>
+        [.. Types.Select(type => type.Counts).Where(Schedules.IsShown).OrderBy(counts => counts.Type, StringComparer.Ordinal)];
 
     public void ReportOverdue(int shard, int count) => Volatile.Write(ref _overdue[shard], count);
 
@@ -241,6 +250,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         _isStopped = true;
         Caller.Dispose();
         Feeds.Dispose();
+        _ = Schedules.StopAsync();
         Monitor?.Dispose();
     }
 

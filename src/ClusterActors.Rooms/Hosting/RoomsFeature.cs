@@ -91,6 +91,8 @@ internal sealed class RoomsFeature : INodeFeature
         runtime.Start(membership is null ? StartLocalParent(node.System, runtime) : StartShards(node, runtime, membership));
         var keeper = node.System.ActorOf(RoomKeeperActor.Props(runtime), "room-keeper");
         host.Stopping.Register(() => node.System.Stop(keeper));
+        node.System.OnStop(StopStage.HandOver, "hand-over-schedules", () =>
+            Task.WhenAny(runtime.Schedules.StopAsync(), Task.Delay(node.Settings.FleetStore.HandOverTimeout / 2, TimeProvider.System)));
         node.Get<WorkerAdditions>().BeforeFlush.Insert(
             0, () => Task.WhenAny(runtime.Subscriptions.RemoveDisconnectedAsync(), Task.Delay(FarewellTimeout, TimeProvider.System)));
         WatchStore(node, runtime, isAlone: membership is null);

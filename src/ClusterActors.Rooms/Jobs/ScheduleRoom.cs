@@ -1,113 +1,284 @@
+using System.Diagnostics;
 using ClusterActors.Rooms.Hosting;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Jobs;
 
-/// <summary>What is stored for a schedule. The names of all members are part of the stored format.</summary>
-/// <param name="Cron">The expression with which <paramref name="Next"/> was found.</param>
-/// <param name="Zone">The id of its time zone.</param>
-/// <param name="Next">When the next run is due.</param>
-/// <param name="LastDue">The time of the last run that has begun.</param>
-/// <param name="LastProblem">Why the last run that has ended was given up; <see langword="null"/> if it has succeeded.</param>
-internal sealed record ScheduleState(string Cron, string Zone, DateTimeOffset? Next, DateTimeOffset? LastDue, string? LastProblem);
-
 /// <summary>Runs a schedule: an alarm starts a job, and the end of the job sets the next alarm. Its id is the schedule's name.</summary>
-/// <remarks>It follows the expression that its own worker has registered, so the new one applies when a deployment has ended.</remarks>
+/// <remarks>
+/// It follows the expression that its own worker has registered. If that worker has none, other workers run it as <see cref="ScheduleGuests"/>.
+/// Every turn ends with <see cref="Settle"/>, so the offers of the workers also repair a schedule whose job was cancelled or whose clock was wrong.
+/// </remarks>
 [Room(TypeName)]
-internal sealed class ScheduleRoom(IEnumerable<Schedule> schedules) : Room<ScheduleState>
+internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
 {
-    /// <summary>Creates the schedule, or applies a changed expression. Each worker repeats it, which costs no write.</summary>
+    /// <summary>Creates the schedule, or applies a changed expression. Each worker that has it repeats this, which costs no write.</summary>
+    /// <param name="Cron">The caller's expression.</param>
+    /// <param name="Zone">The id of its time zone.</param>
+    /// <param name="Rules">The serialized time zone, if it is not one of the system's; otherwise empty.</param>
+    public sealed record Offer(string Cron, string Zone, string Rules) : IRoomCall<Standing>;
+
+    public sealed record Standing(ScheduleStatus Status, bool NeedsGuest);
+
+    /// <summary>What version 0.9 sends and understands instead of <see cref="Offer"/>.</summary>
     public sealed record Refresh : IRoomCall;
 
+    public sealed record RunNow : IRoomCall<ScheduleStatus>;
+
+    public sealed record SetPaused(bool IsPaused) : IRoomCall<ScheduleStatus>;
+
+    /// <summary>The job asks how to go on.</summary>
+    public sealed record Attend(DateTimeOffset Due) : IRoomCall<Duty>;
+
+    public enum DutyKind
+    {
+        RunHere,
+        Wait,
+        Finish,
+        Fail,
+    }
+
+    public sealed record Duty(DutyKind Kind, string Error = "");
+
     public sealed record Finish : IRoomCall;
+
+    /// <summary>A guest asks for a run.</summary>
+    public sealed record Claim(string Id) : IRoomCall<Grant>;
+
+    /// <param name="Due">The run that the guest now has.</param>
+    /// <param name="Pause">Without a run, when to ask again. Without either, the room needs no guest.</param>
+    public sealed record Grant(DateTimeOffset? Due = null, TimeSpan? Pause = null);
+
+    /// <summary>A guest asks whether it may go on.</summary>
+    public sealed record Renew(string Id) : IRoomCall<bool>;
+
+    /// <summary>A guest's run has ended. With <see cref="GuestOutcome.Running"/> it was cancelled, and is free again.</summary>
+    public sealed record Release(string Id, GuestOutcome Outcome, string Error) : IRoomCall;
 
     [RoomCall("fleet.schedule")]
     public sealed record Run(DateTimeOffset Due);
 
-    /// <summary>Runs the user's job.</summary>
-    public sealed class RunJob(IEnumerable<Schedule> schedules, IServiceProvider services) : IRoomJob<Run>
+    /// <summary>Runs the user's job, or waits for the guest that does.</summary>
+    public sealed class RunJob(RoomRuntime runtime, IServiceProvider services) : IRoomJob<Run>
     {
         public async Task RunAsync(Run input, RoomJobContext job, CancellationToken cancel)
         {
-            var schedule = schedules.FirstOrDefault(each => each.Name == job.Room.Id) ?? throw NotRegistered(job.Room.Id);
-            await ((IScheduledJob)services.GetRequiredService(schedule.Type)).RunAsync(input.Due, cancel).ConfigureAwait(false);
-            await job.Room.CallAsync(new Finish(), cancel).ConfigureAwait(false);
+            var duty = new Duty(DutyKind.Wait);
+            await RepeatAsync(async () => (duty = await job.Room.CallAsync(new Attend(input.Due), cancel).ConfigureAwait(false)).Kind != DutyKind.Wait, cancel)
+                .ConfigureAwait(false);
+            if (duty.Kind == DutyKind.Fail)
+                throw new GuestRunException(duty.Error);
+            if (duty.Kind == DutyKind.RunHere)
+                await runtime.Schedules.Find(job.Room.Id)!.RunAsync(services, input.Due, cancel).ConfigureAwait(false);
+            await RepeatAsync(FinishAsync, cancel).ConfigureAwait(false);
+
+            async Task<bool> FinishAsync()
+            {
+                await job.Room.CallAsync(new Finish(), cancel).ConfigureAwait(false);
+                return true;
+            }
+        }
+
+        // An outage of the store is no failure of the run, and must not repeat one that has succeeded.
+        private async Task RepeatAsync(Func<Task<bool>> isDone, CancellationToken cancel)
+        {
+            while (true)
+            {
+                try
+                {
+                    if (await isDone().ConfigureAwait(false))
+                        return;
+                }
+                catch (RoomException failure) when (failure.Error is RoomError.Timeout or RoomError.Overloaded)
+                {
+                    // The call is counted as an error, and the schedule is reported if it gets late.
+                }
+
+                await Task.Delay(runtime.Schedules.Timing.Poll, TimeProvider.System, cancel).ConfigureAwait(false);
+            }
         }
     }
 
     public const string TypeName = "fleet.schedule";
 
-    public static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(10);
+    /// <summary>The name of its job and of its alarm.</summary>
+    public const string RunName = "run";
 
-    private const string RunName = "run";
+    private static readonly TimeSpan WarnEvery = TimeSpan.FromMinutes(10);
 
-    // During a deployment, the room can be on a worker that does not have the schedule yet.
-    private static readonly TimeSpan ForgetAfter = TimeSpan.FromHours(1);
+    private ScheduleGuests _guests = new(runtime.Schedules.Timing, Elapsed);
+    private (string Text, TimeSpan At)? _warned;
 
-    private Schedule? Schedule => schedules.FirstOrDefault(each => each.Name == Id);
+    private static TimeSpan Elapsed => Stopwatch.GetElapsedTime(0);
 
-    /// <summary>Refreshes the schedules of this worker. A failure is counted, and the next pass repeats the call.</summary>
-    public static async Task RefreshAllAsync(RoomRuntime runtime) =>
-        await Task.WhenAll(runtime.Services.GetServices<Schedule>().Select(schedule => runtime.Get<ScheduleRoom>(schedule.Name).CallAsync(new Refresh())))
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private Schedule? Own => runtime.Schedules.Find(Id);
 
-    public void Handle(Refresh call)
+    private Schedule? Current => Own ?? _guests.Offered(Elapsed);
+
+    private bool IsRunning => Jobs.IsActive(RunName);
+
+    // As precise as an alarm, so that one that is set can be compared with the one that is needed.
+    private DateTimeOffset Time => DateTimeOffset.FromUnixTimeMilliseconds(Now.ToUnixTimeMilliseconds());
+
+    private ScheduleStatus Status => State.StatusOf(Id, Time, IsRunning);
+
+    public Standing Handle(Offer offer)
     {
-        if (Schedule is not { } schedule || (schedule.Cron, schedule.Zone.Id) == (State.Cron, State.Zone))
-            return;
+        if (Own is null)
+            _guests = _guests.WithOffer(new Schedule(Id, Type: null, offer.Cron, ZoneOf(offer)), Elapsed);
+        Settle();
+        return new Standing(Status, NeedsGuest: Own is null);
+    }
 
-        // A time that has come under the old expression is not lost.
-        Save(State with { Cron = schedule.Cron, Zone = schedule.Zone.Id, Next = State.Next <= Now ? State.Next : schedule.NextAfter(Now) });
-        if (!Jobs.IsActive(RunName))
-            SetAlarm();
+    public void Handle(Refresh call) => Settle();
+
+    public ScheduleStatus Handle(RunNow call)
+    {
+        RequireSchedule();
+        Settle();
+        if (Status.Phase == SchedulePhase.Unregistered)
+            throw Refuse($"No instance has the schedule {Id}. Deploy one that calls AddFleetSchedule for it.", "unregistered");
+        if (IsRunning)
+            throw Refuse($"The schedule {Id} is running, and runs do not overlap. Wait for its end, or cancel its job.", "running");
+        Jobs.Start(RunName, new Run(Time));
+        Save(State with { Began = Time });
+        Settle();
+        return Status;
+    }
+
+    // It saves even if nothing changes. Only a write notices that an import has replaced the record.
+    public ScheduleStatus Handle(SetPaused call)
+    {
+        RequireSchedule();
+        Save(State with { IsPaused = call.IsPaused });
+        Settle();
+        return Status;
+    }
+
+    public Duty Handle(Attend call)
+    {
+        var duty = DutyFor(call.Due);
+        _guests = _guests.WithWanted(duty.Kind == DutyKind.Wait ? call.Due : null, Elapsed);
+
+        // A success stays until the job has finished, in case the job is interrupted before.
+        if (State.Guest is not null && duty.Kind != DutyKind.Finish && !_guests.IsAlive(State.Guest, Elapsed))
+            Save(State with { Guest = null });
+        SettleOrForget();
+        return duty;
     }
 
     public void Handle(Finish call)
     {
+        Warn(Status.Warning());
         Jobs.Stop(RunName);
-        EndRun(problem: null);
+        Save(State.Ended(Time, error: null));
+        Settle();
     }
 
-    protected override ScheduleState Initial() => new("", "", null, null, null);
+    public Grant Handle(Claim claim)
+    {
+        var timing = _guests.Timing;
+        if (Own is not null)
+            return new Grant();
+        if (!IsRunning)
+            return new Grant(Pause: TimeSpan.FromTicks(Math.Clamp((State.Next - Now ?? timing.Refresh).Ticks, timing.Poll.Ticks, timing.Refresh.Ticks)));
+        if (State.Guest is not null || _guests.WantedRun(Elapsed) is not { } due)
+            return new Grant(Pause: State.Guest is null ? timing.Poll : timing.Renewal);
+        _guests = _guests.WithRenewal(Elapsed);
+        Save(State with { Guest = new GuestRun(claim.Id, due) });
+        return new Grant(due);
+    }
+
+    public bool Handle(Renew call)
+    {
+        if (State.Guest is not { } run || run.Claim != call.Id)
+            return false;
+        _guests = _guests.WithRenewal(Elapsed);
+        return IsRunning && _guests.Needs(run, Elapsed);
+    }
+
+    public void Handle(Release call)
+    {
+        if (State.Guest is { } run && run.Claim == call.Id)
+            Save(State with { Guest = call.Outcome == GuestOutcome.Running ? null : run with { Outcome = call.Outcome, Error = call.Error } });
+    }
+
+    protected override ScheduleState Initial() => ScheduleState.None;
 
     protected override ValueTask OnAlarmAsync(string name, CancellationToken cancel)
     {
-        if (Schedule is { } schedule && State.Next is { } next)
+        if (Current is { } schedule && !IsRunning)
         {
-            var due = schedule.LastUpTo(Now) is { } last && last > next ? last : next;
-            Jobs.Start(RunName, new Run(due));
-            Save(new ScheduleState(schedule.Cron, schedule.Zone.Id, schedule.NextAfter(due), due, State.LastProblem));
-        }
-        else if (Now - State.Next < ForgetAfter)
-        {
-            throw NotRegistered(Id);
-        }
-        else
-        {
-            Delete();
+            var (state, due) = State.Settled(schedule, Time, isRunning: false).TakeDue(schedule, Time);
+            Save(state);
+            if (due is { } time)
+                Jobs.Start(RunName, new Run(time));
         }
 
+        SettleOrForget();
         return default;
     }
 
     protected override ValueTask OnJobFailedAsync(string name, string error, CancellationToken cancel)
     {
-        EndRun(error);
+        Save(State.Ended(Time, error));
+        Settle();
         return default;
     }
 
-    private static InvalidOperationException NotRegistered(string name) => new(
-        $"The schedule {name} is not registered on its worker. Call AddFleetSchedule on every worker. Otherwise it is deleted an hour after its time.");
+    private static TimeZoneInfo ZoneOf(Offer offer) =>
+        offer.Rules.Length > 0 ? TimeZoneInfo.FromSerializedString(offer.Rules) : TimeZoneInfo.FindSystemTimeZoneById(offer.Zone);
 
-    private void EndRun(string? problem)
+    private Duty DutyFor(DateTimeOffset due) => State.Guest switch
     {
-        Save(State with { LastProblem = problem });
-        SetAlarm();
+        { } run when _guests.IsAlive(run, Elapsed) => new(DutyKind.Wait),
+        { Outcome: GuestOutcome.Succeeded } run when run.Due == due => new(DutyKind.Finish),
+        { } run when run.Due == due => new(DutyKind.Fail, run.Error ?? "The instance that was running it has stopped replying."),
+        _ => new(Own is null ? DutyKind.Wait : DutyKind.RunHere),
+    };
+
+    private void RequireSchedule()
+    {
+        if (State == ScheduleState.None && Current is null)
+            throw Refuse($"The fleet has no schedule named {Id}.", "no-schedule");
     }
 
-    private void SetAlarm()
+    private void SettleOrForget()
     {
-        if (State.Next is { } next)
-            Alarms.Set(RunName, next);
+        if (Current is null && Time - State.MissingSince >= ScheduleState.ForgetAfter)
+        {
+            Warn($"The schedule {Id} is deleted, because no instance has had it for {ScheduleState.ForgetAfter.Days} days.");
+            Delete();
+        }
+        else
+        {
+            Settle();
+        }
+    }
+
+    /// <summary>Brings the state and the alarm in line with the expression, the clock and the job, and reports what is wrong.</summary>
+    private void Settle()
+    {
+        var now = Time;
+        var state = State.Settled(Current, now, IsRunning);
+        if (state.Next < State.Next && (state.Cron, state.Zone) == (State.Cron, State.Zone))
+            Warn(FormattableString.Invariant($"The clock was set back, so the schedule {Id} is next due at {state.Next:u} instead of {State.Next:u}."));
+        if (state != State)
+            Save(State.Cron.Length == 0 ? state with { Origin = Guid.NewGuid().ToString("N") } : state);
+        if (state.AlarmAt(now, IsRunning) is not { } alarm)
+            Alarms.Cancel(RunName);
+        else if (Alarms.Get(RunName) != alarm)
+            Alarms.Set(RunName, alarm);
+        Warn(Status.Warning());
+    }
+
+    private void Warn(string? text)
+    {
+        if (text is null || (_warned is var (last, at) && last == text && Elapsed - at < WarnEvery))
+            return;
+        _warned = (text, Elapsed);
+        runtime.Schedules.Warn(Id, text);
     }
 }
+
+/// <summary>Fails the job of a schedule whose run has failed on another worker, which has logged the exception.</summary>
+internal sealed class GuestRunException(string message) : Exception(message);

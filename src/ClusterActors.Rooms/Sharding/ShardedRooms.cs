@@ -57,6 +57,9 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
     public bool KeepsScanners => Volatile.Read(ref _running)?.Hosts().KeepsScanners == true;
 
     /// <inheritdoc/>
+    public bool HoldsLease => Volatile.Read(ref _running) is { Lease.IsHeld: true };
+
+    /// <inheritdoc/>
     public void Send(RoomRequest request)
     {
         // The caller's thread writes the JSON, because all calls of this worker share the link.

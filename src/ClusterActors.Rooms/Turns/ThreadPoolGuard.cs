@@ -3,9 +3,10 @@ using ClusterActors.Rooms.Hosting;
 namespace ClusterActors.Rooms.Turns;
 
 /// <summary>
-/// Adds threads to the pool when all of them are blocked. The pool itself adds one or two a second, so a few rooms that block
+/// Adds threads to the pool when all of them are blocked. The pool itself adds one or two a second, so a few rooms or jobs that block
 /// would hold up all others, and the node's heartbeats. It has a thread of its own, because timers need the pool.
 /// </summary>
+/// <remarks>The application can starve the pool all the same. The worker then loses its lease, and this thread has its jobs cancelled.</remarks>
 internal sealed class ThreadPoolGuard(RoomRuntime runtime)
 {
     private const int MaxThreads = 1000;
@@ -27,6 +28,8 @@ internal sealed class ThreadPoolGuard(RoomRuntime runtime)
     {
         for (var completed = -1L; !stop.WaitHandle.WaitOne(Interval);)
         {
+            if (!runtime.HoldsLease)
+                runtime.LeaseBound.Cancel();
             var before = completed;
             completed = ThreadPool.PendingWorkItemCount > 0 ? ThreadPool.CompletedWorkItemCount : -1;
             if (completed >= 0 && completed == before)
@@ -38,12 +41,13 @@ internal sealed class ThreadPoolGuard(RoomRuntime runtime)
         Restore();
     }
 
-    // Each room blocks at most one thread. As many rooms again may be waiting for a thread to start.
+    // Each room and each job blocks one thread. As many again may be waiting for a thread to start.
     private void Raise()
     {
         ThreadPool.GetMinThreads(out var minimum, out var forIo);
         var present = ThreadPool.ThreadCount;
-        var wanted = Math.Min(2 * present, Math.Min(minimum - _raisedBy + (2 * runtime.Types.Sum(type => type.Live.Count)), MaxThreads));
+        var mayBlock = runtime.Types.Sum(type => type.Live.Count) + runtime.LeaseBound.Count;
+        var wanted = Math.Min(2 * present, Math.Min(minimum - _raisedBy + (2 * mayBlock), MaxThreads));
         if (wanted <= Math.Max(present, minimum) || (Interlocked.CompareExchange(ref _raising, this, null) ?? this) != this)
             return;
         if (ThreadPool.SetMinThreads(wanted, forIo))

@@ -1,0 +1,99 @@
+using System.Diagnostics;
+using ClusterActors.Rooms.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.Rooms.Jobs;
+
+/// <summary>Runs a schedule of this worker for a room whose own worker lacks it. <see cref="ScheduleGuests"/> lists the steps.</summary>
+internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
+{
+    private const int MaxErrorLength = 1000;
+
+    private readonly IRoomRef _room = runtime.Get<ScheduleRoom>(schedule.Name);
+    private readonly ScheduleTiming _timing = runtime.Schedules.Timing;
+
+    /// <summary>Claims runs until the room needs no guest or cannot be reached, or this worker stops. It never throws.</summary>
+    public async Task ServeAsync(CancellationToken stop)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
+        {
+            while (!runtime.Node.Gate.IsOpen)
+                await Task.Delay(_timing.Renewal, TimeProvider.System, stop).ConfigureAwait(false);
+            while (!stop.IsCancellationRequested)
+            {
+                var claim = Guid.NewGuid().ToString("N");
+                var askedAt = Stopwatch.GetTimestamp();
+                var grant = await _room.CallAsync(new ScheduleRoom.Claim(claim), CancellationToken.None).ConfigureAwait(false);
+                if (grant.Due is { } due)
+                    await _room.CallAsync(await RunAsync(claim, due, askedAt, stop).ConfigureAwait(false), CancellationToken.None).ConfigureAwait(false);
+                else if (grant.Pause is { } pause)
+                    await Task.Delay(pause, TimeProvider.System, stop).ConfigureAwait(false);
+                else
+                    return;
+            }
+        }
+        catch (Exception failure) when (failure is RoomException or OperationCanceledException)
+        {
+            // The next offer starts this again, or reports that the room cannot be reached. A claim that is left behind lapses.
+        }
+    }
+
+    private async Task<ScheduleRoom.Release> RunAsync(string claim, DateTimeOffset due, long askedAt, CancellationToken stop)
+    {
+        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        using var ended = new CancellationTokenSource();
+        using var bound = runtime.LeaseBound.Add(cancel);
+        var renewing = RenewAsync(claim, askedAt, cancel, ended.Token);
+        try
+        {
+            cancel.Token.ThrowIfCancellationRequested();
+            var scope = runtime.Services.CreateAsyncScope();
+            await using (scope.ConfigureAwait(false))
+                await schedule.RunAsync(scope.ServiceProvider, due, cancel.Token).ConfigureAwait(false);
+
+            // A run can return early because it was cancelled, so that does not complete it.
+            cancel.Token.ThrowIfCancellationRequested();
+            return new(claim, GuestOutcome.Succeeded, "");
+        }
+        catch (Exception) when (cancel.IsCancellationRequested)
+        {
+            return new(claim, GuestOutcome.Running, "");
+        }
+        catch (Exception failure)
+        {
+            runtime.Monitor!.Failed(runtime.TypeOf(typeof(ScheduleRoom)), schedule.Name, "job", failure);
+            return new(claim, GuestOutcome.Failed, string.Concat($"{failure.GetType().Name}: {failure.Message}".EnumerateRunes().Take(MaxErrorLength)));
+        }
+        finally
+        {
+            await ended.CancelAsync().ConfigureAwait(false);
+            await renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Renews a claim until its run has ended, also after a cancellation, so that the next run waits for this one.</summary>
+    private async Task RenewAsync(string claim, long askedAt, CancellationTokenSource run, CancellationToken ended)
+    {
+        for (var isHeld = true; ;)
+        {
+            var left = _timing.Trust - Stopwatch.GetElapsedTime(askedAt);
+            if (isHeld && left > TimeSpan.Zero)
+                run.CancelAfter(left);
+            else
+                _ = run.CancelAsync();
+            await Task.Delay(_timing.Renewal, TimeProvider.System, ended).ConfigureAwait(false);
+            try
+            {
+                var now = Stopwatch.GetTimestamp();
+                isHeld = await _room.CallAsync(new ScheduleRoom.Renew(claim), ended).ConfigureAwait(false);
+                askedAt = now;
+            }
+            catch (RoomException failure)
+            {
+                // Version 0.9 does not know the claim, and may start the run itself.
+                isHeld &= failure.Error != RoomError.Unknown;
+            }
+        }
+    }
+}

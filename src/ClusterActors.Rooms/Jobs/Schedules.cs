@@ -1,0 +1,179 @@
+using System.Collections.Concurrent;
+using System.Collections.Frozen;
+using System.Diagnostics.CodeAnalysis;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Protocol;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Types;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.Rooms.Jobs;
+
+/// <summary>Keeps this worker's schedules going, and lets an operator see and control those of the whole fleet. Thread-safe.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and guests use its token until they have ended.")]
+internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> registered)
+{
+    private static readonly TimeSpan ReportLateAfter = TimeSpan.FromSeconds(30);
+
+    private readonly FrozenDictionary<string, Schedule> _own = registered.ToFrozenDictionary(schedule => schedule.Name, StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, ScheduleStatus> _latest = new(StringComparer.Ordinal);
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, Task> _refreshing = [];
+    private readonly Dictionary<string, Task> _guests = [];
+
+    public ScheduleTiming Timing { get; } = runtime.Services.GetService<ScheduleTiming>() ?? new();
+
+    /// <summary>Whether this worker has registered a schedule.</summary>
+    public bool HasOwn => _own.Count > 0;
+
+    /// <summary>The schedules of this worker, as of their last refresh.</summary>
+    public IReadOnlyList<ScheduleStatus> Registered => [.. _latest.Values.OrderBy(status => status.Name, StringComparer.Ordinal)];
+
+    private RoomType Type => runtime.TypeOf(typeof(ScheduleRoom));
+
+    private DateTimeOffset Now => runtime.Node.Clock.GetUtcNow();
+
+    public Schedule? Find(string name) => _own.GetValueOrDefault(name);
+
+    /// <summary>Whether operators see a room type. Every worker has that of schedules, which is of no interest until it is used.</summary>
+    public bool IsShown(RoomTypeCounts counts) => counts.Type != ScheduleRoom.TypeName || HasOwn || counts.Live + counts.Calls + counts.Failures > 0;
+
+    /// <summary>Reads all schedules of the fleet from the store, ordered by name. It starts no room.</summary>
+    public async Task<IReadOnlyList<ScheduleStatus>> ListAsync(CancellationToken cancellation)
+    {
+        var found = new SortedDictionary<string, ScheduleStatus>(StringComparer.Ordinal);
+        foreach (var schedule in _own.Values)
+            found[schedule.Name] = new ScheduleStatus(schedule.Name, schedule.Cron, schedule.Zone.Id, SchedulePhase.Waiting);
+        try
+        {
+            await foreach (var (name, stored) in runtime.Node.Store.ListRoomsAsync(ScheduleRoom.TypeName, "", null, cancellation).ConfigureAwait(false))
+            {
+                if (StatusOf(name, stored) is { } status)
+                    found[name] = status;
+            }
+        }
+        catch (NotSupportedException)
+        {
+            // An application's own store need not list rooms.
+            foreach (var name in _own.Keys)
+                found[name] = await ReadAsync(name, cancellation).ConfigureAwait(false) ?? found[name];
+        }
+
+        return [.. found.Values];
+    }
+
+    /// <summary>Begins a run for the current time, also while the schedule is paused. Its next time stays.</summary>
+    /// <exception cref="RoomException">It is refused with the code <c>no-schedule</c>, <c>running</c> or <c>unregistered</c>, or the call has failed.</exception>
+    public Task<ScheduleStatus> RunNowAsync(string name, CancellationToken cancellation) => CommandAsync(name, new ScheduleRoom.RunNow(), cancellation);
+
+    /// <summary>Lets no further run begin. A run in progress goes on.</summary>
+    /// <exception cref="RoomException">It is refused with the code <c>no-schedule</c>, or the call has failed.</exception>
+    public Task<ScheduleStatus> PauseAsync(string name, CancellationToken cancellation) => CommandAsync(name, new ScheduleRoom.SetPaused(true), cancellation);
+
+    /// <summary>Ends a pause. The times that have passed meanwhile are skipped.</summary>
+    /// <inheritdoc cref="PauseAsync" path="/exception"/>
+    public Task<ScheduleStatus> ResumeAsync(string name, CancellationToken cancellation) => CommandAsync(name, new ScheduleRoom.SetPaused(false), cancellation);
+
+    /// <summary>Offers this worker's schedules to their rooms. One that does not reply holds up no other. It never throws.</summary>
+    public Task RefreshAsync() => Task.WhenAll(_own.Values.Select(schedule => StartUnlessRunning(_refreshing, schedule, RefreshAsync)));
+
+    /// <summary>Cancels the runs that this worker has as a guest. It completes when they have ended, and their rooms know that.</summary>
+    public Task StopAsync()
+    {
+        _ = _stop.CancelAsync();
+        lock (_lock)
+            return Task.WhenAll(_guests.Values);
+    }
+
+    /// <summary>Counts and logs a problem of a schedule, unless this worker holds its schedules on purpose.</summary>
+    public void Warn(string name, string problem)
+    {
+        if (runtime.Node.Gate.IsOpen)
+            runtime.Monitor!.Stuck(Type, name, "schedule", problem);
+    }
+
+    private static ScheduleRoom.Offer OfferOf(Schedule schedule) =>
+        new(schedule.Cron, schedule.Zone.Id, TimeZoneInfo.TryFindSystemTimeZoneById(schedule.Zone.Id, out _) ? "" : schedule.Zone.ToSerializedString());
+
+    // The work yields before it does anything, so none of it runs under the lock.
+    private Task StartUnlessRunning(Dictionary<string, Task> tasks, Schedule schedule, Func<Schedule, Task> work)
+    {
+        lock (_lock)
+            return tasks.GetValueOrDefault(schedule.Name) is { IsCompleted: false } running ? running : tasks[schedule.Name] = work(schedule);
+    }
+
+    private async Task<ScheduleStatus> CommandAsync(string name, IRoomCall<ScheduleStatus> command, CancellationToken cancellation)
+    {
+        if (!RoomRef.IsId(name))
+            throw new RoomException(RoomError.Refused, $"The fleet has no schedule named {Wording.Quote(name)}.") { Code = "no-schedule" };
+        try
+        {
+            return Note(await runtime.Get<ScheduleRoom>(name).CallAsync(command, cancellation).ConfigureAwait(false));
+        }
+        catch (RoomException failure) when (failure.Error == RoomError.Unknown)
+        {
+            throw new RoomException(RoomError.Unknown, $"The schedule {name} is on an instance of version 0.9. Try again when all instances are upgraded.");
+        }
+    }
+
+    private async Task RefreshAsync(Schedule schedule)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var room = runtime.Get<ScheduleRoom>(schedule.Name);
+        try
+        {
+            var standing = await room.CallAsync(OfferOf(schedule)).ConfigureAwait(false);
+            Note(standing.Status);
+            if (standing.NeedsGuest)
+                _ = StartUnlessRunning(_guests, schedule, own => new ScheduleGuest(runtime, own).ServeAsync(_stop.Token));
+        }
+        catch (RoomException failure) when (failure.Error == RoomError.Unknown)
+        {
+            await room.CallAsync(new ScheduleRoom.Refresh()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await WatchFromOutsideAsync(schedule, "Its room is on an instance of version 0.9, which lacks it or is still busy with a run.").ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            await WatchFromOutsideAsync(schedule, failure.Message).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Reports a schedule that is late, if its room cannot do that.</summary>
+    private async Task WatchFromOutsideAsync(Schedule schedule, string cause)
+    {
+        if (_stop.IsCancellationRequested)
+            return;
+        var status = _latest.GetValueOrDefault(schedule.Name);
+        try
+        {
+            using var timeout = new CancellationTokenSource(Timing.Refresh);
+            status = await ReadAsync(schedule.Name, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception)
+        {
+            // The store's outage is reported elsewhere. The last known time still passes.
+            status = status?.Next < Now ? status with { Lateness = Now - status.Next.Value } : status;
+        }
+
+        if (status is null)
+            Warn(schedule.Name, $"The schedule {schedule.Name} cannot be set up, which is tried again. {cause}");
+        else if (Note(status).Lateness >= ReportLateAfter)
+            Warn(schedule.Name, $"The schedule {schedule.Name} is late. {cause}");
+    }
+
+    private ScheduleStatus Note(ScheduleStatus status) => _own.ContainsKey(status.Name) ? _latest[status.Name] = status : status;
+
+    private async Task<ScheduleStatus?> ReadAsync(string name, CancellationToken cancellation) =>
+        await runtime.Node.Store.ReadAsync(new RoomKey(ScheduleRoom.TypeName, name), cancellation).ConfigureAwait(false) is { } stored
+            ? StatusOf(name, stored)
+            : null;
+
+    private ScheduleStatus? StatusOf(string name, StoredRoom stored) => InspectedRoom.Of(name, stored, Type) switch
+    {
+        { State: ScheduleState state } room => state.StatusOf(name, Now, isRunning: room.Record.Jobs.ContainsKey(ScheduleRoom.RunName)),
+        { Problem: { } problem } => new ScheduleStatus(name, "", "", SchedulePhase.Waiting) { HasFailed = true, LastError = problem },
+        _ => null,
+    };
+}

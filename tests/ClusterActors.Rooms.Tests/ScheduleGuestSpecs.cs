@@ -1,0 +1,143 @@
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Testing;
+using ClusterActors.TestSupport;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+
+namespace ClusterActors.Rooms.Tests;
+
+/// <summary>The room of a schedule is on a worker that has no schedule at all.</summary>
+public sealed class ScheduleGuestSpecs : IAsyncLifetime
+{
+    private sealed class Link(ScheduleGuestSpecs test) : IRoomRouter
+    {
+        public void Send(RoomRequest request)
+        {
+            if (test._isCut)
+                request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Retry, "The link is cut."));
+            else
+                test._host.Router.Send(request);
+        }
+    }
+
+    private const string Name = nameof(Cleanup);
+
+    private readonly FakeTimeProvider _clock = new();
+    private readonly MemoryRoomStore _store = new();
+    private readonly Runs _runs = new();
+    private readonly List<RoomHarness> _guests = [];
+    private ScheduleTiming _timing = new() { Poll = TimeSpan.FromMilliseconds(10), Refresh = TimeSpan.FromMilliseconds(50) };
+    private volatile RoomHarness _host = null!;
+    private volatile bool _isCut;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        foreach (var rooms in _guests.Append(_host))
+            await rooms.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task One_of_the_workers_that_have_the_schedule_runs_it_in_its_time_zone()
+    {
+        await StartAsync(guests: 2);
+
+        _clock.Advance(TimeSpan.FromHours(1));
+
+        await UntilAsync(status => status.LastSuccess is not null);
+        Assert.Equal(_clock.GetUtcNow(), Assert.Single(_runs.Times));
+        Assert.Empty(_host.Failures);
+    }
+
+    [Fact]
+    public async Task A_run_that_throws_on_a_guest_is_given_up_with_its_error()
+    {
+        _runs.OnRun = _ => throw new FormatException("No table.");
+        await StartAsync(guests: 1);
+
+        _clock.Advance(TimeSpan.FromHours(1));
+
+        await UntilAsync(status => status is { Phase: SchedulePhase.Waiting, LastError: { } error } && error.Contains("No table.", StringComparison.Ordinal));
+        Assert.Single(_runs.Times);
+    }
+
+    [Fact]
+    public async Task A_run_goes_on_when_its_room_moves()
+    {
+        var gate = RoomHarness.Gate();
+        _runs.OnRun = gate.Task.WaitAsync;
+        await StartAsync(guests: 2);
+        _clock.Advance(TimeSpan.FromHours(1));
+        await Eventually.EqualsAsync(1, () => _runs.Times.Count, "the runs");
+
+        _isCut = true;
+        await _host.StopRoomsAsync();
+        _isCut = false;
+        await _guests[0].Runtime.Schedules.RefreshAsync();
+        gate.SetResult();
+
+        await UntilAsync(status => status.LastSuccess is not null);
+        Assert.Single(_runs.Times);
+    }
+
+    [Fact]
+    public async Task A_guest_that_stops_leaves_its_run_to_another_without_a_failure()
+    {
+        _runs.OnRun = cancel => Task.Delay(_runs.Times.Count == 1 ? Timeout.Infinite : 0, cancel);
+        await StartAsync(guests: 1);
+        _clock.Advance(TimeSpan.FromHours(1));
+        await Eventually.EqualsAsync(1, () => _runs.Times.Count, "the runs");
+
+        await _guests[0].Runtime.Schedules.StopAsync();
+        await AddGuestAsync();
+
+        await UntilAsync(status => status is { LastSuccess: not null, LastFailure: null });
+        Assert.Equal(2, _runs.Times.Count);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_guest_that_is_cut_off_cancels_its_run_before_the_room_gives_up_on_it()
+    {
+        var token = CancellationToken.None;
+        _runs.OnRun = cancel => Task.Delay(Timeout.Infinite, token = cancel);
+        _timing = _timing with { Silence = TimeSpan.FromSeconds(4) };
+        await StartAsync(guests: 1);
+        _clock.Advance(TimeSpan.FromHours(1));
+        await Eventually.HoldsAsync(() => token.CanBeCanceled, "the run begins");
+
+        _isCut = true;
+
+        await UntilAsync(status => status.HasFailed);
+        Assert.True(token.IsCancellationRequested);
+    }
+
+    private async Task StartAsync(int guests)
+    {
+        _host = new RoomHarness(_store, options => options.MaxJobFailures = 1, _clock, services: services => services.AddSingleton(_timing).AddRoom<ScriptRoom>());
+        while (_guests.Count < guests)
+            await AddGuestAsync();
+    }
+
+    private async Task AddGuestAsync()
+    {
+        var zone = TimeZoneInfo.CreateCustomTimeZone("Shop", TimeSpan.FromHours(2), "Shop", "Shop");
+        var guest = new RoomHarness(
+            _store,
+            clock: _clock,
+            route: _ => new Link(this),
+            services: services => services.AddSingleton(_timing).AddSingleton(_runs).AddFleetSchedule<Cleanup>("0 3 * * *", zone));
+        _guests.Add(guest);
+        await guest.Runtime.Schedules.RefreshAsync();
+    }
+
+    private async Task UntilAsync(Func<ScheduleStatus, bool> condition)
+    {
+        using var timeout = new CancellationTokenSource(Eventually.Limit);
+        while (!(await _host.Runtime.Schedules.ListAsync(timeout.Token)).Any(status => status.Name == Name && condition(status)))
+            await Task.Delay(5, timeout.Token);
+    }
+}
