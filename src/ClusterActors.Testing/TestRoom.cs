@@ -6,6 +6,7 @@ using ClusterActors.Actors.Rooms;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Alarms;
+using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Operations;
@@ -149,18 +150,20 @@ public sealed class TestRoom : IAsyncDisposable
         return await _views.WatchViewsAsync<TView>(_key, viewer, CancellationToken.None).FirstAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Reads all entries that the history keeps, oldest first.</summary>
+    /// <summary>Reads all entries that the history keeps, oldest first. It leaves out those that are erased.</summary>
+    /// <exception cref="RoomException">An entry cannot be read as <typeparamref name="T"/>.</exception>
     public async Task<IReadOnlyList<T>> GetHistoryAsync<T>()
     {
-        var history = (await ReadRecordAsync().ConfigureAwait(false)).History;
-        List<T> values = [];
-        if (history.First <= history.Last)
+        var first = (await ReadRecordAsync().ConfigureAwait(false)).History.First;
+        List<HistoryEntry<T>> entries = [];
+        for (var before = long.MaxValue; before > first; before = entries[^1].Number)
         {
-            await foreach (var entry in _room.WatchHistoryAsync<T>(history.First - 1).Take((int)(history.Last - history.First + 1)).ConfigureAwait(false))
-                values.Add(entry.Value);
+            if (await _room.ReadHistoryAsync<T>(before, HistoryReader.MaxLimit).ConfigureAwait(false) is not [_, ..] page)
+                break;
+            entries.AddRange(page);
         }
 
-        return values;
+        return [.. entries.Select(entry => entry.Value).Reverse()];
     }
 
     /// <summary>Returns the names of the room's active jobs, in order. They run in the background, as in a fleet.</summary>

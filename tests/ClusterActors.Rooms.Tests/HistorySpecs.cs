@@ -121,10 +121,65 @@ public class HistorySpecs
         Assert.Equal(Numbers(last - count + 1, last).Reverse(), ValuesOf(await rooms.Room.ReadHistoryAsync<long>(limit: 1000)));
         Assert.All(await SegmentsAsync(rooms), segment => Assert.InRange(segment.First, last - count - HistoryLog.BlockSize, last));
         var older = await Assert.ThrowsAsync<RoomException>(() => rooms.Room.ReadHistoryAsync<long>(before: last - count + 1));
-        var all = await Assert.ThrowsAsync<RoomException>(async () => await rooms.Room.WatchHistoryAsync<long>().FirstAsync());
+        var all = await Assert.ThrowsAsync<RoomException>(async () => await rooms.Room.WatchHistoryAsync<long>(after: 1).FirstAsync());
         Assert.All([older, all], failure => Assert.Equal("trimmed", failure.Code));
         Assert.Contains($"begins at entry {last - count + 1}.", all.Message, StringComparison.Ordinal);
         Assert.Equal(last - count + 1, (await rooms.Room.WatchHistoryAsync<long>(last - count).FirstAsync()).Value);
+        Assert.Equal(last - count + 1, (await rooms.Room.WatchHistoryAsync<long>().FirstAsync()).Value);
+    }
+
+    [Fact]
+    public async Task New_followers_of_a_full_history_begin_with_its_oldest_entry_while_appends_trim_it()
+    {
+        await using var rooms = new RoomHarness();
+        await rooms.RunAsync(room => room.History.Keep(100));
+        await AppendAsync(rooms, 300);
+
+        for (var round = 0; round < 20; round++)
+        {
+            var first = rooms.Room.WatchHistoryAsync<long>().FirstAsync().AsTask();
+            var appending = AppendAsync(rooms, 40);
+            Assert.InRange((await first).Number, 201 + (40 * round), 241 + (40 * round));
+            await appending;
+        }
+    }
+
+    [Theory]
+    [InlineData(0, 50, 1)]
+    [InlineData(20, 50, 1)]
+    [InlineData(300, 50, 251)]
+    [InlineData(300, 1, 300)]
+    public async Task A_negative_position_gives_that_many_of_the_newest_entries_and_then_the_new_ones(int stored, int last, long first)
+    {
+        await using var rooms = new RoomHarness();
+        await AppendAsync(rooms, stored);
+        await using var follower = rooms.Room.WatchHistoryAsync<long>(after: -last).Read();
+        var oldest = follower.NextAsync();
+        if (stored > 0)
+            await oldest;
+
+        await AppendAsync(rooms, 2);
+
+        Assert.Equal(first, (await oldest).Value);
+        foreach (var number in Numbers(first + 1, stored + 2))
+            Assert.Equal(number, (await follower.NextAsync()).Value);
+        Assert.Throws<ArgumentOutOfRangeException>(() => rooms.Room.WatchHistoryAsync<long>(after: -1001));
+    }
+
+    [Fact]
+    public async Task A_follower_goes_past_an_entry_of_another_type_and_a_lost_segment_and_reports_them()
+    {
+        await using var rooms = new RoomHarness();
+        await AppendAsync(rooms, 1);
+        await rooms.RunAsync(room => room.History.Append("no number"));
+        await AppendAsync(rooms, 198);
+        await SettleAsync(rooms);
+        await rooms.Runtime.Segments.RemoveAsync(RoomHarness.Key, new HistoryRange((await SegmentsAsync(rooms))[0].Id, 65, 128), default);
+
+        var entries = await rooms.Room.WatchHistoryAsync<long>().Take(135).ToListAsync();
+
+        Assert.Equal([1, .. Numbers(3, 64), .. Numbers(129, 200)], ValuesOf(entries));
+        Assert.Equal(Enumerable.Repeat("entry", 65), rooms.Failures);
     }
 
     [Fact]
@@ -233,7 +288,7 @@ public class HistorySpecs
         Assert.Equal([new Left(), new Said("hello")], (await rooms.Room.ReadHistoryAsync<Event>()).Select(entry => entry.Value));
         Assert.Equal("hello", Assert.Single(await rooms.Room.ReadHistoryAsync<Said>(before: 2)).Value.Text);
         var failure = await Assert.ThrowsAsync<RoomException>(() => rooms.Room.ReadHistoryAsync<int>());
-        Assert.Contains("Entry 1 of the history of script/a cannot be read as Int32", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("Entry 2 of the history of script/a cannot be read as Int32", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -276,7 +331,9 @@ public class HistorySpecs
             room.History.Append(room.History.Last + 1);
     }
 
-    private static Task<string> AppendAsync(RoomHarness rooms, int count) => rooms.RunAsync(room => Append(room, count));
+    internal static Task<string> AppendAsync(RoomHarness rooms, int count) => rooms.RunAsync(room => Append(room, count));
+
+    internal static Task SettleAsync(RoomHarness rooms) => Eventually.HoldsAsync(() => !rooms.Runtime.IsBusy, "the history is stored");
 
     private static IEnumerable<long> Numbers(long first, long last) => Enumerable.Sequence(first, last, 1);
 
@@ -285,8 +342,6 @@ public class HistorySpecs
         Assert.All(page, entry => Assert.Equal(entry.Number, entry.Value));
         return page.Select(entry => entry.Value);
     }
-
-    private static Task SettleAsync(RoomHarness rooms) => Eventually.HoldsAsync(() => !rooms.Runtime.IsBusy, "the history is stored");
 
     private static async Task<List<HistorySegment>> SegmentsAsync(RoomHarness rooms) => await rooms.Store.ListRoomsAsync(SegmentStore.Type, "", null, default)
         .Select(each => JsonSerializer.Deserialize<HistorySegment>(each.Value.Json.Span, RoomRelations.Format)!)

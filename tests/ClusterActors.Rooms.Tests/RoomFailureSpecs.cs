@@ -257,7 +257,7 @@ public class RoomFailureSpecs
     [Theory]
     [InlineData("""{"format":1,"state":{"count":"many"}}""", "count")]
     [InlineData("""{"format":1,"state":null}""", "null")]
-    [InlineData("""{"format":4,"state":{}}""", "format 4")]
+    [InlineData("""{"format":99,"state":{}}""", "format 99")]
     [InlineData("""{"state":{}}""", "\"format\"")]
     [InlineData("""{"format":1,"alarms":{"a":[-1,0]}}""", "\"alarms\"")]
     [InlineData("""{"format":1,"indexed":[1]}""", "\"indexed\"")]

@@ -33,6 +33,26 @@ public abstract class RoomStoreContract
     }
 
     [Fact]
+    public async Task Replaced_erased_and_trimmed_entries_leave_the_store()
+    {
+        await using var rooms = new RoomHarness(await CreateAsync());
+        await HistoryEditSpecs.AppendTextsAsync(rooms, 200);
+        await HistorySpecs.SettleAsync(rooms);
+
+        await rooms.RunAsync(room =>
+        {
+            room.History.Keep(190);
+            room.History.Replace(20, "[new]");
+            room.History.Erase(100);
+        });
+        await HistorySpecs.SettleAsync(rooms);
+
+        string[] kept = [.. Enumerable.Range(11, 190).Where(number => number != 100).Select(number => number == 20 ? "[new]" : $"[{number}]")];
+        Assert.Equal(kept.Reverse(), (await rooms.Room.ReadHistoryAsync<string>(limit: 1000)).Select(entry => entry.Value));
+        Assert.Equal(kept.Order(), await HistoryEditSpecs.StoredTextsAsync(rooms.Store));
+    }
+
+    [Fact]
     public async Task A_write_succeeds_only_on_the_expected_version()
     {
         var store = await CreateAsync();

@@ -18,6 +18,9 @@ public sealed class LiveRoomSpecs(JavaScriptClient javaScript) : IClassFixture<J
 
     public sealed record Write(string Word) : IRoomCall;
 
+    /// <summary>Replaces a word, or erases it for <see langword="null"/>.</summary>
+    public sealed record Correct(long Number, string? Word) : IRoomCall;
+
     [Room("diary")]
     public sealed class DiaryRoom : Room<Diary>, IRoomView<Diary>
     {
@@ -30,6 +33,14 @@ public sealed class LiveRoomSpecs(JavaScriptClient javaScript) : IClassFixture<J
             Save(new(State.Text + write.Word, State.Lengths.SetItem(write.Word, write.Word.Length)));
         }
 
+        public void Handle(Correct correct)
+        {
+            if (correct.Word is null)
+                History.Erase(correct.Number);
+            else
+                History.Replace(correct.Number, correct.Word);
+        }
+
         protected override Diary Initial() => new("", []);
     }
 
@@ -39,6 +50,11 @@ public sealed class LiveRoomSpecs(JavaScriptClient javaScript) : IClassFixture<J
 
         public IAsyncEnumerable<HistoryEntry<string>> Words(string id, long after, CancellationToken cancel) =>
             rooms.Get<DiaryRoom>(id).WatchHistoryAsync<string>(after, cancel);
+
+        public IAsyncEnumerable<HistoryChange<string>> Changes(string id, long after, CancellationToken cancel) =>
+            rooms.Get<DiaryRoom>(id).WatchHistoryChangesAsync<string>(after, cancel);
+
+        public Task Correct(string id, long number, string? word) => rooms.Get<DiaryRoom>(id).CallAsync(new Correct(number, word));
 
         public Task Write(string id, string word) => rooms.Get<DiaryRoom>(id).CallAsync(new Write(word));
 
@@ -72,7 +88,7 @@ public sealed class LiveRoomSpecs(JavaScriptClient javaScript) : IClassFixture<J
         List<long> firsts = [];
 
         Assert.True(await views.MoveNextAsync());
-        foreach (var word in new[] { "a/b", "~c", "d" })
+        foreach (var word in new[] { "first", "a/b", "~c", "d" })
         {
             var expected = views.Current.Text + word;
             await client.CallAsync("Write", "mine", word);
@@ -80,10 +96,40 @@ public sealed class LiveRoomSpecs(JavaScriptClient javaScript) : IClassFixture<J
             Assert.Equal((expected, word.Length), (views.Current.Text, views.Current.Lengths[word]));
         }
 
-        var words = await client.Connection.FollowAsync<string>("Words", ["mine"], new() { OnTrimmed = firsts.Add }).Take(2).ToListAsync(limit.Token);
-        Assert.Equal([new(2, "~c"), new(3, "d")], words);
-        Assert.Equal([2], firsts);
+        var options = new LiveOptions { After = 1, OnTrimmed = firsts.Add };
+        var words = await client.Connection.FollowAsync<string>("Words", ["mine"], options).Take(2).ToListAsync(limit.Token);
+        Assert.Equal([new(3, "~c"), new(4, "d")], words);
+        Assert.Equal([3], firsts);
         await app.StopAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_dotnet_client_begins_with_the_last_entries_and_gets_the_edits_that_it_has_missed(bool messagePack)
+    {
+        using var data = new TemporaryFiles();
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        await using var app = await StartAsync(data);
+        await using var client = await HubClient.ConnectAsync($"{app.Urls.Single()}/diary", messagePack: messagePack);
+        var room = app.Services.GetRequiredService<IRooms>().Get<DiaryRoom>("mine");
+        await room.CallAsync(new Write("one"));
+        await room.CallAsync(new Write("two"));
+        await using var changes = client.Connection.FollowChangesAsync<string>("Changes", ["mine"], new() { Last = 1 }).GetAsyncEnumerator(limit.Token);
+
+        Assert.Equal(new(2, FollowedChangeKind.Appended, "two"), await NextAsync());
+        await room.CallAsync(new Correct(2, "too"));
+        Assert.Equal(new(2, FollowedChangeKind.Replaced, "too"), await NextAsync());
+        await client.Connection.StopAsync(limit.Token);
+        await room.CallAsync(new Correct(2, null));
+        await room.CallAsync(new Write("three"));
+        await client.Connection.StartAsync(limit.Token);
+
+        Assert.Equal(new(2, FollowedChangeKind.Erased, null), await NextAsync());
+        Assert.Equal(new(3, FollowedChangeKind.Appended, "three"), await NextAsync());
+        await app.StopAsync();
+
+        async Task<FollowedChange<string>?> NextAsync() => await changes.MoveNextAsync() ? changes.Current : null;
     }
 
     private static async Task<WebApplication> StartAsync(TemporaryFiles data)

@@ -170,7 +170,7 @@ public class RefusalSpecs
         }
 
         await json.CallAsync("Ring", 3);
-        Assert.EndsWith("(trimmed)", await ReadAsync(json, "Rings", 0), StringComparison.Ordinal);
+        Assert.EndsWith("(trimmed)", await ReadAsync(json, "Rings", 1), StringComparison.Ordinal);
         Assert.Equal("Go away. (private)", await ReadAsync(json, "Bell", "stranger"));
     }
 

@@ -34,6 +34,25 @@ async function main(url) {
     await hub.invoke("Write", id, "c");
     await until(() => view.text === "c" && seen.length === 4);
     assert.deepEqual(seen, ["1 a/b", "2 __proto__", "from 1", "1 c"]);
+
+    // A follower that was away gets the edits that it has missed.
+    const told = [];
+    await hub.invoke("Write", id, "d");
+    const listen = () => follow(hub, "Changes", [id], (word, number) => told.push(`${number} ${word}`), {
+      ...told.length === 0 ? { last: 1 } : { after: 2 },
+      onReplaced: (word, number) => told.push(`${number} is now ${word}`),
+      onErased: number => told.push(`${number} is gone`),
+    });
+    const leave = listen();
+    await until(() => told.length === 1);
+    await hub.invoke("Correct", id, 2, "e");
+    await until(() => told.length === 2);
+    leave();
+    await hub.invoke("Correct", id, 2, null);
+    await hub.invoke("Write", id, "f");
+    listen();
+    await until(() => told.length === 4);
+    assert.deepEqual(told, ["2 d", "2 is now e", "2 is gone", "3 f"]);
     await hub.stop();
   }
   console.log("all specs passed");

@@ -16,10 +16,26 @@ public interface IRoomHistory
     long Append<T>(T value)
         where T : notnull;
 
+    /// <summary>Gives an entry another value, in the same write as the state. Its number and its age stay.</summary>
+    /// <remarks>It has no effect on an entry that is erased or trimmed. See <see cref="IRoomRef.WatchHistoryChangesAsync"/>.</remarks>
+    /// <param name="number">The entry, from 1 to <see cref="Last"/>.</param>
+    /// <param name="value">The new value, with the limit of <see cref="Append"/>.</param>
+    /// <exception cref="ArgumentOutOfRangeException">No entry has had that number.</exception>
+    void Replace<T>(long number, T value)
+        where T : notnull => throw NotImplemented();
+
+    /// <summary>Removes an entry for good, in the same write as the state. Readers leave it out, and the other entries keep their numbers.</summary>
+    /// <remarks>It has no effect on an entry that is erased or trimmed. See <see cref="IRoomRef.WatchHistoryChangesAsync"/>.</remarks>
+    /// <param name="number">The entry, from 1 to <see cref="Last"/>.</param>
+    /// <exception cref="ArgumentOutOfRangeException">No entry has had that number.</exception>
+    void Erase(long number) => throw NotImplemented();
+
     /// <summary>Sets how much of the history is kept. Call it in <see cref="Room.OnStartAsync"/>. By default, everything is kept.</summary>
     /// <param name="count">The number of newest entries to keep, at least 1; <see langword="null"/> for any number.</param>
     /// <param name="age">How long to keep an entry, at least 1 s; <see langword="null"/> for ever. It can stay up to a minute longer.</param>
     void Keep(int? count = null, TimeSpan? age = null);
+
+    private NotSupportedException NotImplemented() => new($"{GetType().Name} does not implement Replace and Erase of IRoomHistory.");
 }
 
 /// <summary>An entry of a room's history.</summary>

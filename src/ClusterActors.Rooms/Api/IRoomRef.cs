@@ -59,7 +59,7 @@ public interface IRoomRef
     /// <inheritdoc cref="WatchAsync"/>
     IAsyncEnumerable<RoomChange> WatchChangesAsync(string? viewer = null, CancellationToken cancellation = default) => throw NotImplemented();
 
-    /// <summary>Reads a page of the room's history, newest first, without starting the room.</summary>
+    /// <summary>Reads a page of the room's history, newest first, without starting the room. It leaves out erased entries.</summary>
     /// <param name="before">Reads only entries with a lower number; <see langword="null"/> to begin with the newest.</param>
     /// <param name="limit">The maximum number of entries, 1 to 1,000.</param>
     /// <param name="cancellation">Stops waiting.</param>
@@ -68,10 +68,21 @@ public interface IRoomRef
         throw NotImplemented();
 
     /// <summary>Gives each entry after a number once and in order, and then the new ones, also through a move or a crash of the room.</summary>
-    /// <remarks>It ends with a <see cref="RoomException"/> of the code <c>trimmed</c> if the next entry was trimmed, or the room was deleted.</remarks>
-    /// <param name="after">The number of the last entry that the reader has; 0 for none.</param>
+    /// <remarks>
+    /// It leaves out erased entries, and those that cannot be read, which it logs. It ends with a <see cref="RoomException"/> of the code
+    /// <c>trimmed</c> if the entry after the reader's last one was trimmed, or the room was deleted.
+    /// </remarks>
+    /// <param name="after">
+    /// The number of the last entry that the reader has. 0 begins with the oldest entry that is left. A negative number, down to -1,000,
+    /// begins with that many of the newest entries.
+    /// </param>
     /// <param name="cancellation">Ends the watch.</param>
     IAsyncEnumerable<HistoryEntry<T>> WatchHistoryAsync<T>(long after = 0, CancellationToken cancellation = default) => throw NotImplemented();
+
+    /// <summary>Like <see cref="WatchHistoryAsync"/>, and also tells of each earlier entry that is replaced or erased.</summary>
+    /// <remarks>It begins with the edits that were made since the entry <paramref name="after"/> was appended, so it can repeat some.</remarks>
+    /// <inheritdoc cref="WatchHistoryAsync"/>
+    IAsyncEnumerable<HistoryChange<T>> WatchHistoryChangesAsync<T>(long after = 0, CancellationToken cancellation = default) => throw NotImplemented();
 
     private NotSupportedException NotImplemented() => new($"{GetType().Name} does not implement the views and the history of IRoomRef.");
 }

@@ -118,13 +118,19 @@ internal sealed class RoomRef : IRoomRef
         ArgumentOutOfRangeException.ThrowIfNegative(before ?? 0, nameof(before));
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, HistoryReader.MaxLimit);
-        return new HistoryReader(_runtime, _type, Key).ReadAsync<T>(before, limit, cancellation);
+        return new HistoryReader(_runtime, Key).ReadAsync<T>(before, limit, cancellation);
     }
 
     public IAsyncEnumerable<HistoryEntry<T>> WatchHistoryAsync<T>(long after = 0, CancellationToken cancellation = default)
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(after);
-        return new HistoryReader(_runtime, _type, Key).FollowAsync<T>(after, cancellation);
+        ArgumentOutOfRangeException.ThrowIfLessThan(after, -HistoryReader.MaxLimit);
+        return HistoryFollower<T>.EntriesAsync(_runtime, _type, Key, after, cancellation);
+    }
+
+    public IAsyncEnumerable<HistoryChange<T>> WatchHistoryChangesAsync<T>(long after = 0, CancellationToken cancellation = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(after, -HistoryReader.MaxLimit);
+        return HistoryFollower<T>.ChangesAsync(_runtime, _type, Key, after, cancellation);
     }
 
     /// <summary>Checks that the room has a view that can be read as a type, and that the viewer is valid.</summary>

@@ -5,15 +5,14 @@ using ClusterActors.Rooms.Lifecycle;
 
 namespace ClusterActors.Rooms.History;
 
-/// <summary>Moves a room's durable entries to segments, trims old entries and removes garbage. It belongs to one <see cref="RoomActor"/>.</summary>
+/// <summary>
+/// Moves a room's durable entries and edits to segments, trims and purges old entries, and removes garbage. It belongs to one <see cref="RoomActor"/>.
+/// </summary>
 /// <remarks>It takes one step at a time, so a segment is never removed before its write has ended. Each step is safe to repeat.</remarks>
 internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instance, IActorRef actor)
 {
     /// <summary>Tells the room's actor how a step changes the log; <see langword="null"/> if it has failed.</summary>
     public sealed record Ended(Func<HistoryLog, HistoryLog>? Change) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-    private const int MaxWrites = 64;
-    private const int MaxBlocks = 16;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
@@ -23,21 +22,12 @@ internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instanc
     public void Continue()
     {
         var log = instance.History;
-        var committed = instance.Committed.History;
         if (IsRunning || !log.IsInUse)
             return;
-        var durable = log.Id == committed.Id ? committed.Last : 0;
-        HistorySegment[] segments = [.. log.SegmentsToWrite().TakeWhile(segment => segment.Last <= durable).Take(MaxWrites)];
-        HistoryRange[] garbage =
-        [
-            .. log.Garbage.Where(range => committed.Garbage.Exists(each => (each.Id, each.To) == (range.Id, range.To)))
-                .SelectMany(range => range.Blocks())
-                .Take(MaxBlocks),
-        ];
-        var trims = log.Ages && log.First <= durable && log.TrimAt <= runtime.Node.Now;
-        IsRunning = segments.Length > 0 || garbage.Length > 0 || trims;
+        var step = ArchiveStep.Next(log, instance.Committed.History, runtime.Node.Now);
+        IsRunning = step.HasWork;
         if (IsRunning)
-            RunAsync(segments, garbage, trims ? log : null, durable).PipeTo(actor);
+            RunAsync(step).PipeTo(actor);
     }
 
     /// <returns>Whether the record has changed.</returns>
@@ -49,20 +39,25 @@ internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instanc
         return ended.Change is not null;
     }
 
-    private async Task<Ended> RunAsync(HistorySegment[] segments, HistoryRange[] garbage, HistoryLog? aging, long durable)
+    private async Task<Ended> RunAsync(ArchiveStep step)
     {
         try
         {
             using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
-            var writes = segments.Select(segment => runtime.Segments.WriteAsync(instance.Key, segment, timeout.Token));
-            var removals = garbage.Select(block => runtime.Segments.RemoveAsync(instance.Key, block, timeout.Token));
-            await Task.WhenAll(writes.Concat(removals)).ConfigureAwait(false);
-            var trim = aging is null ? null : await FindExpiredAsync(aging, durable).ConfigureAwait(false);
+            var store = runtime.Segments;
+            var writes = step.Segments.Select(segment => store.WriteAsync(instance.Key, segment, timeout.Token));
+            var removals = step.Garbage.Select(block => store.RemoveAsync(instance.Key, block, timeout.Token));
+            var edits = step.Edits.GroupBy(edit => HistoryLog.BlockOf(edit.Key)).Select(block => EditAsync(step.Log, block, timeout.Token));
+            await Task.WhenAll(writes.Concat(removals).Concat(edits)).ConfigureAwait(false);
+
+            // The copy must have the edits that this step has made.
+            if (step.EndsPurge)
+                await store.BeginSegmentAtAsync(instance.Key, step.Log, step.Log.NextOrigin, timeout.Token).ConfigureAwait(false);
+            var trim = step.Trims ? await FindExpiredAsync(step.Log, step.Durable).ConfigureAwait(false) : null;
             return new Ended(log =>
             {
-                log = segments.Aggregate(log, (all, segment) => all.WithWritten(segment));
-                log = garbage.Aggregate(log, (all, block) => all.WithRemoved(block));
-                return trim?.Invoke(log) ?? log;
+                log = step.Complete(log);
+                return (trim?.Invoke(log) ?? log).WithPurgeBegun(runtime.Node.Now);
             });
         }
         catch (Exception failure)
@@ -73,18 +68,24 @@ internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instanc
         }
     }
 
+    private async Task EditAsync(HistoryLog log, IEnumerable<KeyValuePair<long, HistoryItem>> edits, CancellationToken cancellation)
+    {
+        foreach (var number in await runtime.Segments.EditAsync(instance.Key, log, edits, cancellation).ConfigureAwait(false))
+            runtime.Monitor!.Failed(instance.Type, instance.Key.Id, "entry", $"The store has lost entry {number}, so it cannot be replaced or erased.");
+    }
+
     /// <summary>Reads the oldest entries until one is young enough, and returns the change that trims those before it.</summary>
     private async Task<Func<HistoryLog, HistoryLog>> FindExpiredAsync(HistoryLog log, long durable)
     {
-        var reader = new HistoryReader(runtime, instance.Type, instance.Key);
+        var cursor = new HistoryCursor(runtime.Segments, instance.Key);
         var expiredUpTo = runtime.Node.Now - log.KeepAge;
         var first = log.First;
-        var last = Math.Min(durable, log.First + (MaxBlocks * HistoryLog.BlockSize));
+        var last = Math.Min(durable, log.First + (ArchiveStep.MaxBlocks * HistoryLog.BlockSize));
         HistoryItem? kept = null;
         while (kept is null && first <= last)
         {
             // An entry that the store has lost must not stop the trimming.
-            var items = await reader.ReadFromAsync(log, first).ConfigureAwait(false);
+            var items = await cursor.ReadFromAsync(log, first).ConfigureAwait(false);
             var expired = items.TakeWhile(item => item.Time <= expiredUpTo).Count();
             kept = items.ElementAtOrDefault(expired);
             first = Math.Min(first + (items.Count == 0 ? 1 : expired), durable + 1);

@@ -1,43 +1,18 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
-using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.History;
-
-/// <summary>An entry as it is stored.</summary>
-/// <param name="Time">When it was appended, in Unix milliseconds.</param>
-/// <param name="Value">The entry as JSON.</param>
-internal sealed record HistoryItem(long Time, [property: JsonConverter(typeof(RawJson))] byte[] Value)
-{
-    /// <summary>About how many bytes it takes in a record.</summary>
-    [JsonIgnore]
-    public int Bytes => 32 + Value.Length;
-}
-
-/// <summary>Consecutive entries that are stored in a record of their own. It never changes.</summary>
-internal sealed record HistorySegment(string Id, long First, IReadOnlyList<HistoryItem> Items)
-{
-    [JsonIgnore]
-    public long Last => First + Items.Count - 1;
-}
-
-/// <summary>The segments that begin in a range of numbers. The first of them, if there is any, begins at <paramref name="From"/>.</summary>
-internal sealed record HistoryRange(string Id, long From, long To)
-{
-    /// <summary>Splits the range at the ends of blocks.</summary>
-    public IEnumerable<HistoryRange> Blocks()
-    {
-        for (var from = From; from <= To; from = HistoryLog.BlockOf(from) + HistoryLog.BlockSize)
-            yield return new(Id, from, Math.Min(To, HistoryLog.BlockOf(from) + HistoryLog.BlockSize - 1));
-    }
-}
 
 /// <summary>The part of a history that is in the room's record. The names of all members are part of the stored format.</summary>
 /// <remarks>
 /// New entries are saved in <see cref="Recent"/>, together with the state. Once they are durable, they are copied to segments, and then
 /// dropped from the record. A segment ends at the end of a block of 64 numbers, or with the entry that brings it to 8 KiB. Any instance
 /// therefore cuts the same segments, and a reader finds an entry by going from the start of its block to each next segment.
+/// <para>
+/// Trimmed entries become garbage in whole blocks. Those that are left in the first block are purged: the rest of their segment is copied
+/// to a segment that begins at the first entry that is kept, and that becomes the <see cref="Origin"/>.
+/// </para>
 /// </remarks>
 /// <param name="Id">Part of the keys of the segments. It is random, so that the history after a deletion has other keys.</param>
 /// <param name="Origin">The oldest entry that is not garbage. A segment or <see cref="Recent"/> begins with it.</param>
@@ -49,8 +24,10 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
     public const int BlockSize = 64;
 
     private const int SegmentBytes = 8 * 1024;
-    private const int MaxHeadBytes = 48 * 1024;
     private const int MaxGarbage = 100;
+
+    // A history that is limited by count trims an entry with each append. It waits for this many milliseconds, so that one purge covers many.
+    private const long PurgeDelay = 30_000;
 
     public static HistoryLog Empty { get; } = new("", 1, 1, 0, []);
 
@@ -66,11 +43,28 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
     /// <summary>The trimmed and deleted segments that are yet to be removed.</summary>
     public ImmutableList<HistoryRange> Garbage { get; init; } = [];
 
+    /// <summary>When to purge the trimmed entries before <see cref="First"/> that are not garbage, in Unix milliseconds.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long PurgeAt { get; init; }
+
+    /// <summary>Where a purge is writing its segment; 0 if none is. It is durable first, so that a crash leaves no segment that nothing knows.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long NextOrigin { get; init; }
+
+    /// <summary>The edits; <see langword="null"/> if no entry has ever been replaced or erased.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HistoryEdits? Edits { get; init; }
+
+    /// <inheritdoc cref="HistoryEdits.Revision"/>
+    [JsonIgnore]
+    public long Revision => Edits?.Revision ?? 0;
+
     [JsonIgnore]
     public long Last => Archived + Recent.Count;
 
+    /// <summary>The size of the entries and edits that are in the record.</summary>
     [JsonIgnore]
-    public int RecentBytes => Recent.IsEmpty ? 0 : Recent.Sum(item => item.Bytes);
+    public int RecentBytes => (Recent.IsEmpty ? 0 : Recent.Sum(item => item.Bytes)) + (Edits?.PendingBytes ?? 0);
 
     /// <summary>Whether anything would be lost or left behind if the record expired.</summary>
     [JsonIgnore]
@@ -82,13 +76,21 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
 
     /// <summary>Whether the room has work to do even if nothing calls it.</summary>
     [JsonIgnore]
-    public bool NeedsWake => Ages || !Garbage.IsEmpty;
+    public bool NeedsWake => Ages || !Garbage.IsEmpty || HasLeftovers || HasEditsToWrite;
 
     /// <summary>Whether so much waits to be written or removed that the room must not add more.</summary>
     [JsonIgnore]
     public bool IsLagging => Garbage.Count > MaxGarbage || RecentBytes > 4 * SegmentBytes;
 
-    private bool HasSegmentsToWrite => Recent.Count > BlockSize || RecentBytes >= SegmentBytes;
+    private bool HasSegmentsToWrite => Recent.Count > BlockSize || Recent.Sum(item => item.Bytes) >= SegmentBytes || HasEditedSegments;
+
+    // The store may have an earlier form of such a segment.
+    private bool HasEditedSegments => Edits is not null && Recent.Exists(item => item.CutBytes > 0);
+
+    private bool HasEditsToWrite => Edits is { Pending.IsEmpty: false } || HasEditedSegments;
+
+    // Whether trimmed entries are stored, and are not garbage.
+    private bool HasLeftovers => Origin < First;
 
     // A segment can be in the store before this log learns of it.
     private bool MayHaveSegments => Archived >= Origin || HasSegmentsToWrite;
@@ -97,9 +99,18 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
     public static long BlockOf(long number) => number - ((number - 1) % BlockSize);
 
     /// <summary>Returns when the room must be woken for its history; <see cref="long.MaxValue"/> for never.</summary>
-    public long NextWake(long now) => Math.Min(
-        Garbage.IsEmpty ? long.MaxValue : now + RoomRecord.SubscriberCheckDelay,
-        !Ages ? long.MaxValue : TrimAt > now ? TrimAt : now + RoomRecord.OneWayRetryDelay);
+    public long NextWake(long now)
+    {
+        var due = Math.Min(Ages ? TrimAt : long.MaxValue, HasLeftovers ? PurgeAt : long.MaxValue);
+        var soon = now + RoomRecord.OneWayRetryDelay;
+        return Math.Min(due > now ? due : soon, HasEditsToWrite ? soon : Garbage.IsEmpty ? long.MaxValue : now + RoomRecord.SubscriberCheckDelay);
+    }
+
+    /// <summary>Returns where the first segment of an entry's block begins.</summary>
+    public long ChainOf(long number) => Math.Max(Origin, BlockOf(number));
+
+    /// <summary>Whether a purge is to begin. Leftovers in <see cref="Recent"/> are in a complete segment, which is written first.</summary>
+    public bool IsPurgeDue(long now) => HasLeftovers && First <= Archived && NextOrigin == 0 && PurgeAt <= now;
 
     /// <summary>Returns when to trim an entry. That is a little after it expires, so that one write trims many.</summary>
     public long TrimTimeOf(HistoryItem item) => item.Time + KeepAge + Math.Min(KeepAge / 10, 45_000);
@@ -113,6 +124,7 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
             Id = Id.Length > 0 ? Id : Guid.NewGuid().ToString("N"),
             Recent = Recent.AddRange(items),
             TrimAt = KeepAge > 0 && First > Last ? TrimTimeOf(items[0]) : TrimAt,
+            PurgeAt = KeepCount > 0 && !HasLeftovers ? items[0].Time + PurgeDelay : PurgeAt,
         };
         return KeepCount == 0 ? longer : longer.TrimmedBefore(longer.Last - KeepCount + 1, MayHaveSegments);
     }
@@ -121,36 +133,34 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
         ? this
         : (this with { KeepCount = count, KeepAge = age, TrimAt = 0 }).TrimmedBefore(count == 0 ? 0 : Last - count + 1);
 
-    public HistoryLog TrimmedBefore(long first) => TrimmedBefore(first, MayHaveSegments);
+    /// <summary>Trims entries, and has them purged without a delay.</summary>
+    public HistoryLog TrimmedBefore(long first) => first > First ? TrimmedBefore(first, MayHaveSegments) with { PurgeAt = 0 } : this;
 
-    public HistoryLog Deleted() => (MayHaveSegments ? Garbage.Add(new(Id, Origin, Last)) : Garbage) is { IsEmpty: false } garbage
-        ? Empty with { Garbage = garbage }
-        : Empty;
-
-    /// <summary>Cuts the segments that are complete from <see cref="Recent"/>.</summary>
-    public IEnumerable<HistorySegment> SegmentsToWrite()
+    /// <summary>Replaces or erases entries. Those that are trimmed stay so.</summary>
+    /// <param name="edits">The numbers, and the new values as JSON; <see langword="null"/> to erase.</param>
+    /// <param name="now">The current time.</param>
+    public HistoryLog WithEdited(IReadOnlyList<(long Number, byte[]? Value)> edits, long now)
     {
-        if (!HasSegmentsToWrite)
-            yield break;
-        var items = new List<HistoryItem>();
-        var number = Archived;
-        var bytes = 0;
-        foreach (var item in Recent)
-        {
-            items.Add(item);
-            bytes += item.Bytes;
-            if (++number % BlockSize != 0 && bytes < SegmentBytes)
-                continue;
-            yield return new HistorySegment(Id, number - items.Count + 1, items);
-            items = [];
-            bytes = 0;
-        }
+        if (edits.Count == 0)
+            return this;
+        var lastCut = CutSegments().LastOrDefault()?.Last ?? Archived;
+        return edits.Where(edit => edit.Number >= First).Aggregate(this, (log, edit) => log.WithEdited(edit.Number, edit.Value, edit.Number <= lastCut, now));
     }
 
-    /// <summary>Drops the entries of a segment that has been written. If they were trimmed or deleted meanwhile, the segment is garbage already.</summary>
-    public HistoryLog WithWritten(HistorySegment segment) => segment.Id == Id && segment.First == Archived + 1
-        ? this with { Archived = segment.Last, Recent = Recent.RemoveRange(0, segment.Items.Count) }
-        : this;
+    /// <remarks>The garbage of an edited history keeps its format, because version 0.9 could not read those segments to remove them.</remarks>
+    public HistoryLog Deleted() => (MayHaveSegments ? GarbageUpTo(Last) : Garbage) is { IsEmpty: false } garbage
+        ? Empty with { Garbage = garbage, Edits = Edits?.TrimmedBefore(long.MaxValue) }
+        : Empty;
+
+    /// <summary>Returns the segments that are complete in <see cref="Recent"/>, once they are worth a write.</summary>
+    public IEnumerable<HistorySegment> SegmentsToWrite() => HasSegmentsToWrite ? CutSegments() : [];
+
+    /// <summary>Drops the entries of a segment that has been written.</summary>
+    /// <remarks>If they were trimmed or deleted meanwhile, the segment is garbage already. If one was edited, the segment is written again.</remarks>
+    public HistoryLog WithWritten(HistorySegment segment) =>
+        segment.Id == Id && segment.First == Archived + 1 && Recent.Take(segment.Items.Count).SequenceEqual(segment.Items)
+            ? this with { Archived = segment.Last, Recent = Recent.RemoveRange(0, segment.Items.Count) }
+            : this;
 
     /// <summary>Forgets the first block of a range of <see cref="Garbage"/>.</summary>
     public HistoryLog WithRemoved(HistoryRange block) => this with
@@ -160,17 +170,56 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
             .RemoveAll(range => range.From > range.To),
     };
 
-    /// <summary>Returns what followers need. It leaves out the entries that would make it large, because those are about to be in segments.</summary>
-    public HistoryLog Head()
-    {
-        var bytes = 0;
-        return new(Id, Origin, First, Archived, [.. Recent.TakeWhile(item => (bytes += item.Bytes) <= MaxHeadBytes)]);
-    }
+    /// <summary>Decides to purge the entries that are trimmed now.</summary>
+    public HistoryLog WithPurgeBegun(long now) => IsPurgeDue(now) ? this with { NextOrigin = First, PurgeAt = now + PurgeDelay } : this;
+
+    /// <summary>Makes the segments before <see cref="NextOrigin"/> garbage, now that a segment begins there.</summary>
+    public HistoryLog WithPurgeEnded(string id, long origin) => (id, origin) == (Id, NextOrigin)
+        ? this with { Origin = origin, NextOrigin = 0, Garbage = Garbage.Add(new(Id, Origin, origin - 1)) }
+        : this;
 
     void IJsonOnDeserialized.OnDeserialized()
     {
         if (Origin < 1 || First < Origin || Archived < Origin - 1 || First > Last + 1 || Recent.Contains(null!) || Garbage.Contains(null!))
             throw new FormatException("Its numbers contradict each other, or a list contains null.");
+        if (NextOrigin != 0 && (NextOrigin <= Origin || NextOrigin > Archived))
+            throw new FormatException("Its next origin is not in a segment.");
+    }
+
+    private IEnumerable<HistorySegment> CutSegments()
+    {
+        var items = new List<HistoryItem>();
+        var number = Archived;
+        var bytes = 0;
+        foreach (var item in Recent)
+        {
+            items.Add(item);
+            bytes += item.Weight;
+            if (++number % BlockSize != 0 && bytes < SegmentBytes)
+                continue;
+            yield return new HistorySegment(Id, number - items.Count + 1, items);
+            items = [];
+            bytes = 0;
+        }
+    }
+
+    /// <remarks>An entry whose segment is cut keeps its weight. That segment may be in the store, and must be replaced by one with the same ends.</remarks>
+    private HistoryLog WithEdited(long number, byte[]? value, bool isCut, long now)
+    {
+        var edits = (Edits ?? HistoryEdits.None).WithMark(number, Last, now);
+        var edit = new HistoryItem(now, value) { Revision = edits.Revision };
+        if (number <= Archived)
+            return this with { Edits = edits.WithPending(number, edit) };
+        var index = (int)(number - Archived - 1);
+        var item = Recent[index];
+        return this with { Edits = edits, Recent = Recent.SetItem(index, item.Edited(edit) with { CutBytes = isCut ? item.Weight : 0 }) };
+    }
+
+    /// <summary>Adds the segments from the origin to the garbage, and the one that an unfinished purge may have written.</summary>
+    private ImmutableList<HistoryRange> GarbageUpTo(long last)
+    {
+        var garbage = Garbage.Add(new(Id, Origin, last));
+        return NextOrigin == 0 ? garbage : garbage.Add(new(Id, NextOrigin, Math.Min(last, BlockOf(NextOrigin) + BlockSize - 1)));
     }
 
     private HistoryLog TrimmedBefore(long first, bool mayHaveSegments)
@@ -179,7 +228,7 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
             return this;
 
         // Segments go in whole blocks, because a reader needs those at the start of a block to find the later ones.
-        var origin = first > Archived ? RecentOriginOf(first) : Math.Max(Origin, BlockOf(first));
+        var origin = first > Archived ? RecentOriginOf(first) : ChainOf(first);
         var dropped = (int)Math.Max(origin - 1 - Archived, 0);
         return this with
         {
@@ -187,7 +236,9 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
             First = first,
             Archived = Archived + dropped,
             Recent = Recent.RemoveRange(0, dropped),
-            Garbage = mayHaveSegments && origin > Origin ? Garbage.Add(new(Id, Origin, origin - 1)) : Garbage,
+            Garbage = mayHaveSegments && origin > Origin ? GarbageUpTo(origin - 1) : Garbage,
+            NextOrigin = origin > Origin ? 0 : NextOrigin,
+            Edits = Edits?.TrimmedBefore(first),
         };
     }
 

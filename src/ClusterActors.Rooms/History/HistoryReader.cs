@@ -1,108 +1,90 @@
-using System.Collections.Immutable;
-using System.Runtime.CompilerServices;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Storage;
-using ClusterActors.Rooms.Types;
-using ClusterActors.Rooms.Watching;
 
 namespace ClusterActors.Rooms.History;
 
-/// <summary>Reads one page of a room's history, or follows it for one reader.</summary>
-internal sealed class HistoryReader(RoomRuntime runtime, RoomType type, RoomKey room)
+/// <summary>Reads one page of a room's history from the store, without the room.</summary>
+internal class HistoryReader(RoomRuntime runtime, RoomKey room)
 {
-    private sealed record Boundary(string Id, long Number);
-
     public const int MaxLimit = 1000;
 
-    // Where the next segment begins, which saves going through its block again.
-    private Boundary _boundary = new("", 0);
+    private readonly HistoryCursor _cursor = new(runtime.Segments, room);
+
+    protected RoomRuntime Runtime => runtime;
+
+    protected RoomKey Room => room;
+
+    /// <summary>The log by which entries are read.</summary>
+    protected HistoryLog Log { get; set; } = HistoryLog.Empty;
 
     /// <inheritdoc cref="IRoomRef.ReadHistoryAsync"/>
     public async Task<IReadOnlyList<HistoryEntry<T>>> ReadAsync<T>(long? before, int limit, CancellationToken cancellation)
     {
-        var log = await RetryAsync(ReadLogAsync, cancellation).ConfigureAwait(false);
-        List<HistoryEntry<T>> page = [];
-        while (true)
-        {
-            if (before > 1 && before <= log.First)
-                throw Trimmed(log);
-            var last = Math.Min(log.Last, (before ?? long.MaxValue) - 1);
-            var next = Math.Max(log.First, last - limit + 1) + page.Count;
-            if (next > last)
-                return [.. Enumerable.Reverse(page)];
-            var items = await RetryAsync(_ => ReadFromAsync(log, next), cancellation).ConfigureAwait(false);
-            page.AddRange(items.Take((int)(last - next + 1)).Select((item, offset) => EntryOf<T>(next + offset, item)));
-            if (items.Count == 0)
-            {
-                log = await RetryAsync(token => ReadLogAfterGapAsync(log, next, token), cancellation).ConfigureAwait(false);
-                page = [];
-            }
-        }
+        Log = await ReadLogAsync(cancellation).ConfigureAwait(false);
+        var page = await ReadPageAsync(before ?? long.MaxValue, limit, cancellation).ConfigureAwait(false);
+        return before > 1 && before <= Log.First
+            ? throw Trimmed()
+            : [.. page.Select(each => new HistoryEntry<T>(each.Number, ValueOf<T>(each.Number, each.Item)))];
     }
 
-    /// <inheritdoc cref="IRoomRef.WatchHistoryAsync"/>
-    public async IAsyncEnumerable<HistoryEntry<T>> FollowAsync<T>(long after, [EnumeratorCancellation] CancellationToken cancellation)
+    protected static RoomException Refusal(string reason) => new(RoomError.Refused, reason) { Code = "trimmed" };
+
+    protected RoomException Trimmed() => Refusal($"The history of {room} begins at entry {Log.First}. The earlier entries were trimmed.");
+
+    /// <summary>Reads the newest entries before a number that are not erased, newest first.</summary>
+    protected async Task<List<(long Number, HistoryItem Item)>> ReadPageAsync(long before, int limit, CancellationToken cancellation)
     {
-        var id = "";
-        await foreach (var version in runtime.Feeds.WatchAsync(room, Topics.History, cancellation).ConfigureAwait(false))
+        var id = Log.Id;
+        List<(long Number, HistoryItem Item)> page = [];
+        for (var last = Math.Min(Log.Last, before - 1); page.Count < limit && last >= Log.First;)
         {
-            // The reader may come from an instance that is ahead of this one.
-            var log = version.History;
-            if (id.Length == 0 && after > log.Last)
-                log = await KeepTryingAsync(ReadLogAsync, cancellation).ConfigureAwait(false);
-            while (true)
+            // The segments of a block can be found only in ascending order.
+            var first = Math.Max(Log.First, last > Log.Archived ? Log.Archived + 1 : HistoryLog.BlockOf(last));
+            List<HistoryItem> run = [];
+            while (first + run.Count <= last && await ReadFromAsync(first + run.Count, cancellation).ConfigureAwait(false) is [_, ..] items)
+                run.AddRange(items);
+            if (Log.Id != id)
+                return await ReadPageAsync(before, limit, cancellation).ConfigureAwait(false);
+            if (first + run.Count <= last)
+                continue;
+            for (; last >= first && page.Count < limit; last--)
             {
-                if (id.Length == 0 ? after > log.Last : id != log.Id)
-                    throw Refusal($"The history of {room} was deleted after the reader has seen entry {after}. It now begins at entry {log.First}.");
-                id = log.Id;
-                if (after + 1 < log.First)
-                    throw Trimmed(log);
-                if (after >= log.Last)
-                    break;
-                var items = after >= log.Archived
-                    ? RecentFrom(log, after + 1)
-                    : await KeepTryingAsync(_ => ReadFromAsync(log, after + 1), cancellation).ConfigureAwait(false);
-                foreach (var item in items)
-                    yield return EntryOf<T>(++after, item);
-                if (items.Count == 0)
-                    log = await KeepTryingAsync(token => ReadLogAfterGapAsync(log, after + 1, token), cancellation).ConfigureAwait(false);
+                if (run[(int)(last - first)] is { IsErased: false } item)
+                    page.Add((last, item));
             }
         }
+
+        return page;
     }
 
-    /// <summary>Reads once, from an entry to the end of its segment. It returns nothing if the segment is gone.</summary>
-    public async Task<IReadOnlyList<HistoryItem>> ReadFromAsync(HistoryLog log, long number)
+    /// <summary>Reads from an entry to the end of its segment.</summary>
+    /// <returns>Nothing if a trim or a deletion has removed the segment. <see cref="Log"/> is then a newer one.</returns>
+    protected async ValueTask<IReadOnlyList<HistoryItem>> ReadFromAsync(long number, CancellationToken cancellation)
     {
+        var log = Log;
         if (number > log.Archived)
-            return RecentFrom(log, number);
-        var known = _boundary is var (id, boundary) && id == log.Id && boundary <= number ? boundary : 0;
-        var start = Math.Max(Math.Max(log.Origin, HistoryLog.BlockOf(number)), known);
-        while (await runtime.Segments.ReadAsync(room, log.Id, start).ConfigureAwait(false) is [_, ..] items)
-        {
-            _boundary = new(log.Id, start + items.Count);
-            if (number < start + items.Count)
-                return [.. items.Skip((int)(number - start))];
-            start += items.Count;
-        }
-
-        return [];
+            return _cursor.RecentFrom(log, number);
+        if (await RetryAsync(_ => _cursor.ReadFromAsync(log, number), cancellation).ConfigureAwait(false) is [_, ..] items)
+            return items;
+        Log = await ReadLogAsync(cancellation).ConfigureAwait(false);
+        if ((Log.Id, Log.Origin) != (log.Id, log.Origin))
+            return [];
+        OnLost($"The store has lost entry {number}. Import a backup that has the records of the type {SegmentStore.Type}.");
+        return [new HistoryItem(Time: 0)];
     }
 
-    private static RoomException Refusal(string reason) => new(RoomError.Refused, reason) { Code = "trimmed" };
+    protected Task<HistoryLog> ReadLogAsync(CancellationToken cancellation) => RetryAsync(
+        async token => await runtime.Node.Store.ReadAsync(room, token).ConfigureAwait(false) is { } stored
+            ? RoomRecordJson.Read(stored.Json, out _).History
+            : HistoryLog.Empty,
+        cancellation);
 
-    private RoomException Trimmed(HistoryLog log) => Refusal($"The history of {room} begins at entry {log.First}. The earlier entries were trimmed.");
-
-    private ImmutableList<HistoryItem> RecentFrom(HistoryLog log, long number)
-    {
-        _boundary = new(log.Id, log.Archived + 1);
-        return log.Recent.GetRange((int)(number - log.Archived - 1), (int)(log.Last - number + 1));
-    }
-
-    private HistoryEntry<T> EntryOf<T>(long number, HistoryItem item)
+    /// <exception cref="RoomException">The entry does not fit the type.</exception>
+    protected T ValueOf<T>(long number, HistoryItem item)
     {
         try
         {
-            return new(number, (T)runtime.Json.Dialects.Read(item.Value, typeof(T)).Value!);
+            return (T)runtime.Json.Dialects.Read(item.Value!, typeof(T)).Value!;
         }
         catch (Exception failure)
         {
@@ -111,33 +93,13 @@ internal sealed class HistoryReader(RoomRuntime runtime, RoomType type, RoomKey 
         }
     }
 
-    private async Task<HistoryLog> ReadLogAsync(CancellationToken cancellation) =>
-        await runtime.Node.Store.ReadAsync(room, cancellation).ConfigureAwait(false) is { } stored
-            ? RoomRecordJson.Read(stored.Json, out _).History
-            : HistoryLog.Empty;
-
-    /// <summary>Reads the log again after a segment was not found. A trim or a deletion must explain that.</summary>
-    private async Task<HistoryLog> ReadLogAfterGapAsync(HistoryLog before, long number, CancellationToken cancellation) =>
-        await ReadLogAsync(cancellation).ConfigureAwait(false) is var log && (log.Id, log.Origin) != (before.Id, before.Origin)
-            ? log
-            : throw new InvalidDataException($"The store has lost entry {number}. Import a backup that has the records of the type {SegmentStore.Type}.");
-
-    private Task<T> RetryAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellation) =>
-        StoreReads.RetryAsync(runtime, room.Type, $"read the history of {room}", read, cancellation);
-
-    /// <summary>Reads through an outage of any length.</summary>
-    private async Task<T> KeepTryingAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellation)
+    /// <summary>Reports an entry that is missing from the store. If this returns, the entry counts as erased.</summary>
+    protected virtual void OnLost(string problem)
     {
-        while (true)
-        {
-            try
-            {
-                return await RetryAsync(read, cancellation).ConfigureAwait(false);
-            }
-            catch (RoomException failure) when (failure.Error == RoomError.Timeout)
-            {
-                runtime.Monitor?.Failed(type, room.Id, "watch", $"{failure.Message} The watch waits.");
-            }
-        }
+        runtime.Monitor?.CallFailed(room.Type, RoomError.UnreadableState);
+        throw new RoomException(RoomError.UnreadableState, $"Cannot read the history of {room}. {problem}");
     }
+
+    protected virtual Task<TResult> RetryAsync<TResult>(Func<CancellationToken, Task<TResult>> read, CancellationToken cancellation) =>
+        StoreReads.RetryAsync(runtime, room.Type, $"read the history of {room}", read, cancellation);
 }

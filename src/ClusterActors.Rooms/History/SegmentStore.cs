@@ -10,31 +10,84 @@ namespace ClusterActors.Rooms.History;
 /// <remarks>Thread-safe. The id begins with the room's key as a tag. In the fleet store, one partition and one snapshot then has both.</remarks>
 internal sealed class SegmentStore(RoomRuntime runtime)
 {
+    /// <summary>A segment with the version of its record.</summary>
+    private sealed record Found(HistorySegment Segment, string Version);
+
+    /// <summary>A read that readers can share. One whose log no longer has an edit must not get a segment from before that edit.</summary>
+    private readonly record struct SharedRead(RoomKey Key, long Revision, int PendingEdits);
+
     /// <summary>No room class can have this name.</summary>
     public const string Type = "~history";
 
+    // Replacements can make a segment grow. Beyond this size, it is halved before it is changed again.
+    private const int MaxBytes = 256 * 1024;
+
     // The store has no operation that removes a record, so a segment is replaced with an empty one that expires.
-    private static readonly byte[] Tombstone = JsonSerializer.SerializeToUtf8Bytes(new HistorySegment("", 0, []), RoomRelations.Format);
+    private static readonly byte[] Tombstone = JsonOf(new HistorySegment("", 0, []));
     private static readonly TimeSpan TombstoneLifetime = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<RoomKey, Lazy<Task<IReadOnlyList<HistoryItem>>>> _reading = new();
+    private readonly ConcurrentDictionary<SharedRead, Lazy<Task<IReadOnlyList<HistoryItem>>>> _reading = new();
 
     private IRoomStore Store => runtime.Node.Store;
 
     /// <summary>Returns the entries of a segment; none if it does not exist. Readers that ask at the same time share one read.</summary>
-    public Task<IReadOnlyList<HistoryItem>> ReadAsync(RoomKey room, string id, long first) =>
-        _reading.GetOrAdd(KeyOf(room, id, first), key => new(() => ReadOnceAsync(key))).Value;
+    public Task<IReadOnlyList<HistoryItem>> ReadAsync(RoomKey room, HistoryLog log, long first) =>
+        _reading.GetOrAdd(new(KeyOf(room, log.Id, first), log.Revision, log.Edits?.Pending.Count ?? 0), read => new(() => ReadOnceAsync(read))).Value;
 
     public async Task WriteAsync(RoomKey room, HistorySegment segment, CancellationToken cancellation)
     {
         var key = KeyOf(room, segment.Id, segment.First);
-        var json = JsonSerializer.SerializeToUtf8Bytes(segment, RoomRelations.Format);
-        if (await Store.TryWriteAsync(key, json, expected: null, lifetime: null, cancellation).ConfigureAwait(false) is not null)
+        if (await Store.TryWriteAsync(key, JsonOf(segment), expected: null, lifetime: null, cancellation).ConfigureAwait(false) is not null)
             return;
 
         // An earlier attempt has written the same segment, or the record was restored from a backup that is older than this segment.
+        // Or this instance has been replaced, and must not undo the edits of the next one. The time tells whether an entry is the same.
         var stored = await Store.ReadAsync(key, cancellation).ConfigureAwait(false);
-        await ReplaceAsync(key, json, stored?.Version, lifetime: null, cancellation).ConfigureAwait(false);
+        var others = ItemsOf(stored);
+        var items = segment.Items.Select((item, index) => others.ElementAtOrDefault(index) is { } other && other.Time == item.Time ? item.Edited(other) : item);
+        await ReplaceAsync(key, JsonOf(segment with { Items = [.. items] }), stored?.Version, lifetime: null, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Makes edits in the segments of one block.</summary>
+    /// <param name="room">The room.</param>
+    /// <param name="log">Its log.</param>
+    /// <param name="edits">The edits by the numbers of their entries, in ascending order.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    /// <returns>The numbers of the entries that the store has lost.</returns>
+    public async Task<List<long>> EditAsync(RoomKey room, HistoryLog log, IEnumerable<KeyValuePair<long, HistoryItem>> edits, CancellationToken cancellation)
+    {
+        var waiting = new Queue<KeyValuePair<long, HistoryItem>>(edits);
+        List<long> lost = [];
+        for (var start = log.ChainOf(waiting.Peek().Key); waiting.Count > 0;)
+        {
+            if (await FindForChangeAsync(room, log.Id, start, waiting.Peek().Key, cancellation).ConfigureAwait(false) is not var (segment, version))
+            {
+                lost.Add(waiting.Dequeue().Key);
+                start = lost[^1] + 1;
+                continue;
+            }
+
+            start = segment.First;
+            var items = segment.Items.ToArray();
+            var edited = segment with { Items = items };
+            do
+            {
+                var (number, edit) = waiting.Dequeue();
+                items[number - start] = items[number - start].Edited(edit);
+            }
+            while (waiting.Count > 0 && waiting.Peek().Key <= segment.Last && MiddleOf(edited) is null);
+            await ReplaceAsync(KeyOf(room, log.Id, start), JsonOf(edited), version, lifetime: null, cancellation).ConfigureAwait(false);
+        }
+
+        return lost;
+    }
+
+    /// <summary>Copies the entries from a number to the end of their segment, unless a segment begins with that number.</summary>
+    public async Task BeginSegmentAtAsync(RoomKey room, HistoryLog log, long number, CancellationToken cancellation)
+    {
+        var found = await FindForChangeAsync(room, log.Id, log.ChainOf(number), number, cancellation).ConfigureAwait(false);
+        if (found?.Segment is { } segment && segment.First < number)
+            await WriteAsync(room, segment.From(number), cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Removes the segments of one block. It begins with the last, so that another attempt still finds the rest.</summary>
@@ -44,11 +97,21 @@ internal sealed class SegmentStore(RoomRuntime runtime)
         if (block.From > block.To || await Store.ReadAsync(key, cancellation).ConfigureAwait(false) is not { } stored || ItemsOf(stored) is not [_, ..] items)
             return;
         await RemoveAsync(room, block with { From = block.From + items.Count }, cancellation).ConfigureAwait(false);
+
+        // A crash may have left the second half of a segment that was being halved.
+        if (MiddleOf(new HistorySegment(block.Id, block.From, items)) is { } middle)
+            await RemoveAsync(room, block with { From = middle }, cancellation).ConfigureAwait(false);
         await ReplaceAsync(key, Tombstone, stored.Version, TombstoneLifetime, cancellation).ConfigureAwait(false);
     }
 
     private static RoomKey KeyOf(RoomKey room, string id, long first) =>
         new(Type, string.Create(CultureInfo.InvariantCulture, $"{{{FleetRoomStore.KeyOf(room)}}}/{id}/{first:x12}"));
+
+    private static byte[] JsonOf(HistorySegment segment) => JsonSerializer.SerializeToUtf8Bytes(segment, RoomRelations.Format);
+
+    /// <summary>Returns where the second half of a segment begins, if the segment is too large.</summary>
+    private static long? MiddleOf(HistorySegment segment) =>
+        segment.Items.Count > 1 && segment.Bytes > MaxBytes ? segment.First + (segment.Items.Count / 2) : null;
 
     private static IReadOnlyList<HistoryItem> ItemsOf(StoredRoom? stored)
     {
@@ -63,22 +126,49 @@ internal sealed class SegmentStore(RoomRuntime runtime)
         }
     }
 
+    /// <summary>Goes from the start of a segment to the segment that has an entry, and halves that until it has room to grow.</summary>
+    /// <returns><see langword="null"/> if the store has lost the entry.</returns>
+    private async Task<Found?> FindForChangeAsync(RoomKey room, string id, long start, long number, CancellationToken cancellation)
+    {
+        while (start <= number)
+        {
+            var key = KeyOf(room, id, start);
+            var stored = await Store.ReadAsync(key, cancellation).ConfigureAwait(false);
+            var segment = new HistorySegment(id, start, ItemsOf(stored));
+            if (MiddleOf(segment) is { } middle)
+            {
+                await WriteAsync(room, segment.From(middle), cancellation).ConfigureAwait(false);
+                await ReplaceAsync(key, JsonOf(segment.Before(middle)), stored!.Version, lifetime: null, cancellation).ConfigureAwait(false);
+            }
+            else if (number <= segment.Last)
+            {
+                return new Found(segment, stored!.Version);
+            }
+            else
+            {
+                start += Math.Max(segment.Items.Count, 1);
+            }
+        }
+
+        return null;
+    }
+
     private async Task ReplaceAsync(RoomKey key, byte[] json, string? version, TimeSpan? lifetime, CancellationToken cancellation)
     {
         if (await Store.TryWriteAsync(key, json, version, lifetime, cancellation).ConfigureAwait(false) is null)
             throw new InvalidOperationException("Another instance of the room is writing its history.");
     }
 
-    private async Task<IReadOnlyList<HistoryItem>> ReadOnceAsync(RoomKey key)
+    private async Task<IReadOnlyList<HistoryItem>> ReadOnceAsync(SharedRead read)
     {
         try
         {
             using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
-            return ItemsOf(await Store.ReadAsync(key, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false));
+            return ItemsOf(await Store.ReadAsync(read.Key, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false));
         }
         finally
         {
-            _reading.TryRemove(key, out _);
+            _reading.TryRemove(read, out _);
         }
     }
 }

@@ -12,6 +12,7 @@ internal sealed class TurnHistory(RoomRuntime runtime, RoomTurn turn) : IRoomHis
     private static readonly TimeSpan MaxAge = TimeSpan.FromDays(36_500);
 
     private readonly List<HistoryItem> _appended = [];
+    private readonly List<(long Number, byte[]? Value)> _edits = [];
     private (int Count, long Age)? _limits;
 
     public long Last => turn.Record.History.Last + _appended.Count;
@@ -19,25 +20,30 @@ internal sealed class TurnHistory(RoomRuntime runtime, RoomTurn turn) : IRoomHis
     /// <summary>The number of appended entries.</summary>
     public int Count => _appended.Count;
 
-    /// <summary>Their size in the record.</summary>
+    /// <summary>The size of the entries and the edits in the record.</summary>
     public long Bytes { get; private set; }
 
     public long Append<T>(T value)
         where T : notnull
     {
         turn.CheckMayChange();
-        ArgumentNullException.ThrowIfNull(value);
-        var json = runtime.Json.EntryCarrierOf(typeof(T)).Write(value, runtime.Options.MaxCallBytes);
-        var item = new HistoryItem(runtime.Node.Now, json);
-        if (Bytes + item.Bytes > RoomRelations.MaxBytesWithState)
-        {
-            throw new RefusedException(
-                RoomStatus.TooLarge, $"The call appends more than {RoomRelations.MaxBytesWithState} bytes to the history. Use several calls.");
-        }
-
+        var item = new HistoryItem(runtime.Node.Now, JsonOf(value));
+        Reserve(item);
         _appended.Add(item);
-        Bytes += item.Bytes;
         return Last;
+    }
+
+    public void Replace<T>(long number, T value)
+        where T : notnull
+    {
+        CheckEdit(number);
+        Edit(number, JsonOf(value));
+    }
+
+    public void Erase(long number)
+    {
+        CheckEdit(number);
+        Edit(number, json: null);
     }
 
     public void Keep(int? count = null, TimeSpan? age = null)
@@ -51,5 +57,37 @@ internal sealed class TurnHistory(RoomRuntime runtime, RoomTurn turn) : IRoomHis
     }
 
     /// <summary>Returns a log with the changes of the turn.</summary>
-    public HistoryLog Change(HistoryLog log) => (_limits is var (count, age) ? log.WithLimits(count, age) : log).WithAppended(_appended);
+    public HistoryLog Change(HistoryLog log) =>
+        (_limits is var (count, age) ? log.WithLimits(count, age) : log).WithAppended(_appended).WithEdited(_edits, runtime.Node.Now);
+
+    private byte[] JsonOf<T>(T value)
+        where T : notnull
+    {
+        ArgumentNullException.ThrowIfNull(value);
+        return runtime.Json.EntryCarrierOf(typeof(T)).Write(value, runtime.Options.MaxCallBytes);
+    }
+
+    private void CheckEdit(long number)
+    {
+        turn.CheckMayChange();
+        if (number < 1 || number > Last)
+            throw new ArgumentOutOfRangeException(nameof(number), number, $"The history has no such entry. Numbers begin at 1, and History.Last is {Last}.");
+    }
+
+    private void Edit(long number, byte[]? json)
+    {
+        Reserve(new HistoryItem(Time: 0, json) { Revision = 1 });
+        _edits.Add((number, json));
+    }
+
+    private void Reserve(HistoryItem item)
+    {
+        if (Bytes + item.Bytes > RoomRelations.MaxBytesWithState)
+        {
+            throw new RefusedException(
+                RoomStatus.TooLarge, $"The call writes more than {RoomRelations.MaxBytesWithState} bytes to the history. Use several calls.");
+        }
+
+        Bytes += item.Bytes;
+    }
 }

@@ -6,7 +6,6 @@ using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.OneWay;
 using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Storage;
-using ClusterActors.Rooms.Types;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Sharding;
@@ -27,10 +26,11 @@ internal static class LiveReports
     {
         if (log.Last == 0)
             return null;
-        var reader = new HistoryReader(runtime, runtime.FindType(room.Type) ?? new RoomType(room.Type), room);
-        var newest = await reader.ReadAsync<JsonElement>(before: null, MaxEntries, cancellation).ConfigureAwait(false);
-        return new RoomHistory(
-            log.First, newest is [var last, ..] ? last.Number : log.Last, [.. newest.Select(entry => SetAsideCalls.StartOf(entry.Value.GetRawText()))]);
+        var newest = await new HistoryReader(runtime, room).ReadAsync<JsonElement>(before: null, MaxEntries, cancellation).ConfigureAwait(false);
+        var texts = newest.ToDictionary(entry => entry.Number, entry => SetAsideCalls.StartOf(entry.Value.GetRawText()));
+        var last = texts.Keys.Append(log.Last).Max();
+        var count = (int)Math.Min(last - log.First + 1, MaxEntries);
+        return new RoomHistory(log.First, last, [.. Enumerable.Range(0, count).Select(offset => texts.GetValueOrDefault(last - offset, "(erased)"))]);
     }
 
     /// <summary>Describes the schedules that this worker has registered.</summary>

@@ -24,6 +24,7 @@ namespace ClusterActors.Rooms.Storage;
 /// Version 0.7 drops the properties that it does not know. A record with a migrated state or with relations in use therefore has
 /// format 2, which it refuses. The outer <c>forgotten</c> also covers the calls in <c>dropped</c>, so that it never runs one of them again.
 /// In the same way, a record with a history or jobs has format 3, which version 0.8 refuses.
+/// One whose history has a replaced or erased entry has format 4, which version 0.9 refuses.
 /// </para>
 /// </remarks>
 internal static class RoomRecordJson
@@ -31,6 +32,7 @@ internal static class RoomRecordJson
     private const int Format = 1;
     private const int ExtendedFormat = 2;
     private const int LiveFormat = 3;
+    private const int EditedFormat = 4;
 
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
@@ -81,8 +83,8 @@ internal static class RoomRecordJson
         {
             using var document = JsonDocument.Parse(bytes, RoomJson.Deep);
             var root = document.RootElement;
-            if (root.GetProperty(part).GetInt32() is (< Format or > LiveFormat) and var format)
-                throw new JsonException($"The record has format {format}, and this version reads only formats {Format} to {LiveFormat}.");
+            if (root.GetProperty(part).GetInt32() is (< Format or > EditedFormat) and var format)
+                throw new JsonException($"The record has format {format}, and this version reads only formats {Format} to {EditedFormat}.");
             var record = RoomRecord.Empty;
             receipts = new CallReceipts();
             if (root.TryGetProperty(part = "state", out var state))
@@ -115,7 +117,8 @@ internal static class RoomRecordJson
     }
 
     private static int FormatOf(RoomRecord record) =>
-        record.History.IsInUse || !record.Jobs.IsEmpty ? LiveFormat
+        record.History is { IsInUse: true, Edits: not null } ? EditedFormat
+        : record.History.IsInUse || !record.Jobs.IsEmpty ? LiveFormat
         : record.StateVersion > StateFormat.FirstVersion || record.Relations.IsInUse ? ExtendedFormat
         : Format;
 

@@ -413,7 +413,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
             throw new RefusedException(RoomStatus.TooLarge, $"The state has {State.Length} bytes; RoomOptions.MaxStateBytes is {options.MaxStateBytes}.");
         if (Reply is { Shared: null } && Reply.Json.Length > options.MaxCallBytes)
             throw new RefusedException(RoomStatus.TooLarge, $"The reply has {Reply.Json.Length} bytes; RoomOptions.MaxCallBytes is {options.MaxCallBytes}.");
-        var grows = State is not null || Sent is not null || Appended > 0 || Jobs != Record.Jobs || Body is { GrowsRecord: true };
+        var grows = State is not null || Sent is not null || _history?.Bytes > 0 || Jobs != Record.Jobs || Body is { GrowsRecord: true };
         if (!grows)
             return;
         var bytes = (State ?? Record.State ?? []).Length

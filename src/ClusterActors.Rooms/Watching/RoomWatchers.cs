@@ -1,10 +1,8 @@
-using System.Text.Json;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Turns;
 using ClusterActors.Rooms.Types;
 
@@ -164,7 +162,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
     public void Continue(HistoryLog history)
     {
         if (!ReferenceEquals(history, _shownHistory) && _topics.ContainsKey(Topics.History))
-            Show(Topics.History, new TopicValue(JsonSerializer.SerializeToUtf8Bytes((_shownHistory = history).Head(), RoomRelations.Format)));
+            Show(Topics.History, new TopicValue(HistoryHead.Write(_shownHistory = history)));
         for (; _unsaved is [({ IsCompletedSuccessfully: true }, var views), ..]; _unsaved.RemoveAt(0))
         {
             foreach (var (name, value) in views)

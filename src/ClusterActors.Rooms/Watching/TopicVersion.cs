@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
-using System.Text.Json;
 using ClusterActors.Rooms.History;
-using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Watching;
 
@@ -21,7 +19,7 @@ internal sealed class TopicVersion(long number, TopicValue value)
     public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>The value of <see cref="Topics.History"/>.</summary>
-    public HistoryLog History => field ??= JsonSerializer.Deserialize<HistoryLog>(value.Bytes, RoomRelations.Format)!;
+    public HistoryHead History => field ??= HistoryHead.Read(value.Bytes);
 
     /// <summary>Returns the patch from an earlier version or, for <see langword="null"/>, a snapshot.</summary>
     public RoomChange ChangeFrom(TopicVersion? earlier) => ImmutableInterlocked.GetOrAdd(
