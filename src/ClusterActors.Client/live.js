@@ -550,7 +550,7 @@ globalThis.ClusterActors = (() => {
     const { op, value } = operation;
     if (typeof parent !== "object" || parent === null) throw mismatch(operation);
     if (op === "add") {
-      if (!Array.isArray(parent)) write(parent, key, value);
+      if (!Array.isArray(parent)) addMember(parent, key, operation);
       else if (key === "-") parent.push(value);
       else if (isIndex(key) && Number(key) <= parent.length) parent.splice(Number(key), 0, value);
       else throw mismatch(operation);
@@ -563,6 +563,19 @@ globalThis.ClusterActors = (() => {
     else if (op === "remove" && Array.isArray(parent)) parent.splice(Number(key), 1);
     else if (op === "remove") delete parent[key];
     else throw mismatch(operation);
+  }
+
+  // The member goes before the one that "before" names, so that a patched view has the order of a snapshot.
+  function addMember(parent, key, operation) {
+    const keys = operation.before === undefined ? [] : Object.keys(parent);
+    const place = operation.before === undefined ? 0 : keys.indexOf(operation.before);
+    if (place < 0) throw mismatch(operation);
+    write(parent, key, operation.value);
+    for (const later of keys.slice(place)) {
+      const value = parent[later];
+      delete parent[later];
+      write(parent, later, value);
+    }
   }
 
   const isIndex = key => /^(0|[1-9]\d*)$/.test(key);

@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using ClusterActors.Rooms.Json;
 using Microsoft.AspNetCore.SignalR.Client;
 
 namespace ClusterActors.SignalR.Client;
@@ -52,7 +54,7 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
     protected override async IAsyncEnumerable<object?> Open([EnumeratorCancellation] CancellationToken close)
     {
         var untyped = _isJson ? Connection.StreamAsyncCore<object?>(method, [.. args, _after], close) : AsyncEnumerable.Empty<object?>();
-        await foreach (var item in untyped.TakeWhile(each => _isJson = each is JsonElement).ConfigureAwait(false))
+        await foreach (var item in untyped.Select(StreamItems.JsonOf).TakeWhile(json => _isJson = json is not null).ConfigureAwait(false))
             yield return item;
         if (_isJson)
             yield break;
@@ -112,7 +114,8 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
         _ => throw new InvalidDataException($"An item has no number. {method} must return the result of WatchHistoryAsync."),
     };
 
-    private T? ValueOf(JsonItem item) => item.Value.ValueKind == JsonValueKind.Undefined ? default : item.Value.Deserialize<T>(Options.Json);
+    private T? ValueOf(JsonItem item) =>
+        item.Value.ValueKind == JsonValueKind.Undefined ? default : ValueReader.Of<T>(Options.Json).Read<T>(JsonMarshal.GetRawUtf8Value(item.Value));
 
     private Change? Take(object item)
     {

@@ -1,29 +1,30 @@
-using System.Collections;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ClusterActors.Rooms.Json;
 
 namespace ClusterActors.SignalR.Client;
 
 /// <summary>The JSON of one stream's view. It applies JSON Patch (RFC 6902) with the extra operation <c>append</c>.</summary>
+/// <remarks>An <c>add</c> to an object can name the member that follows in <c>before</c>.</remarks>
 internal sealed class ViewDocument
 {
     // The view is the member with the empty name, which is the first key of every JSON Pointer.
     private readonly JsonObject _root = [];
 
-    public TView Read<TView>(JsonSerializerOptions options) => _root[""].Deserialize<TView>(options)!;
+    public TView Read<TView>(JsonSerializerOptions options) => ValueReader.Of<TView>(options).Read<TView>(JsonSerializer.SerializeToUtf8Bytes(_root[""]));
 
     /// <summary>Applies an item of the stream. After an exception, the document must not be used.</summary>
     public void Apply(object? item)
     {
-        // With MessagePack, the patch is a JSON text inside a map.
-        var text = item is IDictionary map ? map["Json"] as string : item?.ToString();
-        if (text is not ['[', ..])
+        if (StreamItems.JsonOf(item) is not { ValueKind: JsonValueKind.Array } patch)
             throw new InvalidDataException("An item is not a patch. The hub method must return the result of WatchChangesAsync.");
-        foreach (var operation in JsonElement.Parse(text).EnumerateArray())
+        foreach (var operation in patch.EnumerateArray())
         {
-            var (op, path) = (operation.GetProperty("op").ToString(), operation.GetProperty("path").ToString());
-            if (!TryApply(op, path, operation.TryGetProperty("value", out var value) ? value.Deserialize<JsonNode>() : null))
+            var op = operation.GetProperty("op").ToString();
+            var path = operation.GetProperty("path").ToString();
+            var value = operation.TryGetProperty("value", out var given) ? given.Deserialize<JsonNode>() : null;
+            if (!TryApply(op, path, value, operation.TryGetProperty("before", out var next) ? next.GetString() : null))
                 throw new InvalidDataException($"The operation \"{op}\" at \"{path}\" does not fit the view.");
         }
     }
@@ -37,16 +38,25 @@ internal sealed class ViewDocument
 
     private static int IndexOf(string key) => int.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out var index) ? index : int.MaxValue;
 
-    private bool TryApply(string op, string path, JsonNode? value)
+    private bool TryApply(string op, string path, JsonNode? value, string? before)
     {
         string[] keys = [.. path.Split('/').Select(key => key.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal))];
-        var (parent, last) = (keys[..^1].Aggregate((JsonNode?)_root, ChildOf), keys[^1]);
+        var parent = keys[..^1].Aggregate((JsonNode?)_root, ChildOf);
+        var last = keys[^1];
         if (op == "append" && ChildOf(parent, last) is JsonValue old && old.TryGetValue(out string? beginning))
-            (op, value) = ("replace", beginning + (string?)value);
+        {
+            op = "replace";
+            value = beginning + (string?)value;
+        }
 
         var index = IndexOf(last);
         switch (op, parent)
         {
+            case ("add", JsonObject members) when before is not null:
+                if (members.ContainsKey(last) || !members.ContainsKey(before))
+                    return false;
+                members.Insert(members.IndexOf(before), last, value);
+                return true;
             case ("add" or "replace", JsonObject members):
                 members[last] = value;
                 return true;
