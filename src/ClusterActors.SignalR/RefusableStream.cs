@@ -8,7 +8,8 @@ namespace ClusterActors.SignalR;
 
 /// <summary>A client's invocation of a stream. A room's refusal ends the stream without an exception, and is kept for its completion message.</summary>
 /// <param name="invocationId">The id that the client has chosen.</param>
-internal sealed class RefusableStream(string invocationId)
+/// <param name="limit">Counts it from the call of the hub method to the end of its items.</param>
+internal sealed class RefusableStream(string invocationId, StreamLimit limit)
 {
     private sealed class Reader<T>(ChannelReader<T> inner, RefusableStream stream) : ChannelReader<T>
     {
@@ -18,14 +19,20 @@ internal sealed class RefusableStream(string invocationId)
 
         public override async ValueTask<bool> WaitToReadAsync(CancellationToken cancellationToken = default)
         {
+            var hasMore = false;
             try
             {
-                return await inner.WaitToReadAsync(cancellationToken).ConfigureAwait(false);
+                return hasMore = await inner.WaitToReadAsync(cancellationToken).ConfigureAwait(false);
             }
             catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
             {
                 stream.Refusal = refusal;
                 return false;
+            }
+            finally
+            {
+                if (!hasMore)
+                    stream.Close();
             }
         }
     }
@@ -49,6 +56,11 @@ internal sealed class RefusableStream(string invocationId)
 
     /// <summary>Returns the function that wraps the result of a hub method, or null if that is no stream. It makes an empty stream of null.</summary>
     public static Func<RefusableStream, object?, object>? WrapperOf(MethodInfo method) => Wrappers.GetOrAdd(method.ReturnType, CreateWrapper);
+
+    /// <inheritdoc cref="StreamLimit.Open"/>
+    public void Open() => limit.Open(this);
+
+    public void Close() => limit.Close(this);
 
     private static Func<RefusableStream, object?, object>? CreateWrapper(Type result)
     {
@@ -78,21 +90,28 @@ internal sealed class RefusableStream(string invocationId)
 
     private async IAsyncEnumerable<T> ReadAsync<T>(IAsyncEnumerable<T> source, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        await using var items = source.WithCancellation(cancellation).ConfigureAwait(false).GetAsyncEnumerator();
-        while (true)
+        try
         {
-            try
+            await using var items = source.WithCancellation(cancellation).ConfigureAwait(false).GetAsyncEnumerator();
+            while (true)
             {
-                if (!await items.MoveNextAsync())
+                try
+                {
+                    if (!await items.MoveNextAsync())
+                        yield break;
+                }
+                catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
+                {
+                    Refusal = refusal;
                     yield break;
-            }
-            catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
-            {
-                Refusal = refusal;
-                yield break;
-            }
+                }
 
-            yield return items.Current;
+                yield return items.Current;
+            }
+        }
+        finally
+        {
+            Close();
         }
     }
 }

@@ -1,17 +1,21 @@
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Watching;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Matching;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.Hosting;
 
 namespace ClusterActors.SignalR;
 
 /// <summary>
-/// Turns a room's refusal that an endpoint does not catch into a problem response (RFC 9457). It wraps the endpoints inside all
-/// middleware, because an exception handler would log the refusal as a failure.
+/// Turns a room's refusal that an endpoint does not catch into a problem response (RFC 9457), and ends the watches in responses when the
+/// application stops. It wraps the endpoints inside all middleware, because an exception handler would log both as failures.
 /// </summary>
-internal sealed class RoomProblems(IEnumerable<RoomClass> rooms) : MatcherPolicy, IEndpointSelectorPolicy
+internal sealed class RoomProblems(IEnumerable<RoomClass> rooms, IHostApplicationLifetime lifetime) : MatcherPolicy, IEndpointSelectorPolicy
 {
     private readonly ConditionalWeakTable<RouteEndpoint, RouteEndpoint> _wrapped = [];
 
@@ -31,19 +35,42 @@ internal sealed class RoomProblems(IEnumerable<RoomClass> rooms) : MatcherPolicy
         return Task.CompletedTask;
     }
 
-    private static RouteEndpoint Wrap(RouteEndpoint endpoint) =>
-        new(http => InvokeAsync(http, endpoint.RequestDelegate!), endpoint.RoutePattern, endpoint.Order, endpoint.Metadata, endpoint.DisplayName);
-
-    private static async Task InvokeAsync(HttpContext http, RequestDelegate next)
+    private static async Task EndAsync(HttpContext http, RoomException reason)
     {
+        var isRefusal = reason.Error == RoomError.Refused;
+        if (!http.Response.HasStarted)
+        {
+            Dictionary<string, object?>? extensions = reason.Code is null ? null : new() { ["code"] = reason.Code };
+            var status = isRefusal ? StatusCodes.Status409Conflict : StatusCodes.Status503ServiceUnavailable;
+            await Results.Problem(reason.Message, statusCode: status, extensions: extensions).ExecuteAsync(http).ConfigureAwait(false);
+        }
+        else if (http.Response.ContentType?.StartsWith("text/event-stream", StringComparison.OrdinalIgnoreCase) != true)
+        {
+            // The format has no place for a reason, and a normal end would make the body look complete.
+            http.Abort();
+        }
+        else if (isRefusal)
+        {
+            var problem = JsonSerializer.Serialize(new { detail = reason.Message, code = reason.Code });
+            await http.Response.WriteAsync($"event: refused\ndata: {problem}\n\n").ConfigureAwait(false);
+        }
+    }
+
+    // The connections of a hub are closed at a stop. Their clients then watch again, which they might not after an error of a stream.
+    private RouteEndpoint Wrap(RouteEndpoint endpoint) => endpoint.Metadata.GetMetadata<HubMetadata>() is not null
+        ? endpoint
+        : new(http => InvokeAsync(http, endpoint.RequestDelegate!), endpoint.RoutePattern, endpoint.Order, endpoint.Metadata, endpoint.DisplayName);
+
+    private async Task InvokeAsync(HttpContext http, RequestDelegate next)
+    {
+        using var response = ResponseScope.Current = new ResponseScope(http.Abort, lifetime.ApplicationStopping);
         try
         {
             await next(http).ConfigureAwait(false);
         }
-        catch (RoomException refusal) when (refusal.Error == RoomError.Refused && !http.Response.HasStarted)
+        catch (RoomException reason) when (reason.Error == RoomError.Refused || (reason.Error == RoomError.Unavailable && response.HasStopped))
         {
-            Dictionary<string, object?>? extensions = refusal.Code is null ? null : new() { ["code"] = refusal.Code };
-            await Results.Problem(refusal.Message, statusCode: StatusCodes.Status409Conflict, extensions: extensions).ExecuteAsync(http).ConfigureAwait(false);
+            await EndAsync(http, reason).ConfigureAwait(false);
         }
     }
 }

@@ -1,9 +1,6 @@
-using System.Buffers;
-using System.Diagnostics.CodeAnalysis;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.Connections;
-using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
@@ -15,52 +12,12 @@ namespace ClusterActors.SignalR;
 /// <summary>Passes a room's refusal that a hub does not catch to the hub's client.</summary>
 /// <remarks>
 /// SignalR logs every exception of a hub as an error, and calls it unexpected in its reply. So this filter returns the refusal as the
-/// method's result, and the connection's protocol writes that result as an error. A refused stream ends as if it were complete,
+/// method's result, and <see cref="RoomProtocol"/> writes that result as an error. A refused stream ends as if it were complete,
 /// and the protocol adds the error to its completion.
 /// </remarks>
 internal sealed class RoomRefusals : IHubFilter
 {
     private sealed record Refusal(string Text);
-
-    private sealed class Resolver(IHubProtocolResolver inner) : IHubProtocolResolver
-    {
-        public IReadOnlyList<IHubProtocol> AllProtocols => inner.AllProtocols;
-
-        public IHubProtocol? GetProtocol(string protocolName, IReadOnlyList<string>? supportedProtocols) =>
-            inner.GetProtocol(protocolName, supportedProtocols) is { } protocol ? new RefusalWriter(protocol) : null;
-    }
-
-    private sealed class RefusalWriter(IHubProtocol inner) : IHubProtocol
-    {
-        public string Name => inner.Name;
-
-        public int Version => inner.Version;
-
-        public TransferFormat TransferFormat => inner.TransferFormat;
-
-        public bool IsVersionSupported(int version) => inner.IsVersionSupported(version);
-
-        public bool TryParseMessage(ref ReadOnlySequence<byte> input, IInvocationBinder binder, [NotNullWhen(true)] out HubMessage? message)
-        {
-            var isParsed = inner.TryParseMessage(ref input, binder, out message);
-            if (message is StreamInvocationMessage { InvocationId: { } id })
-                RefusableStream.Current = new RefusableStream(id);
-            return isParsed;
-        }
-
-        public void WriteMessage(HubMessage message, IBufferWriter<byte> output) => inner.WriteMessage(Convert(message), output);
-
-        public ReadOnlyMemory<byte> GetMessageBytes(HubMessage message) => inner.GetMessageBytes(Convert(message));
-
-        private static HubMessage Convert(HubMessage message) => message switch
-        {
-            CompletionMessage { Result: Refusal refusal, InvocationId: { } id } => CompletionMessage.WithError(id, refusal.Text),
-            CompletionMessage { HasResult: false, Error: null, InvocationId: { } id }
-                when RefusableStream.Current is { Refusal: { } refusal } stream && stream.InvocationId == id =>
-                CompletionMessage.WithError(id, TextOf(refusal)),
-            _ => message,
-        };
-    }
 
     // Marks a connection that a room has refused in OnConnectedAsync. None of the hub's code runs for it any more.
     private static readonly object RefusedKey = new();
@@ -69,19 +26,30 @@ internal sealed class RoomRefusals : IHubFilter
     public static void AddTo(IServiceCollection services)
     {
         services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, RoomProblems>());
+        HistoryJson.AddTo(services);
         if (services.Last(service => service.ServiceType == typeof(IHubProtocolResolver)).ImplementationType is not { } original)
             return;
         services.AddSingleton(provider =>
         {
             var resolver = (IHubProtocolResolver)ActivatorUtilities.CreateInstance(provider, original);
-            return provider.GetServices<RoomClass>().Any() ? new Resolver(resolver) : resolver;
+            return provider.GetServices<RoomClass>().Any() ? ActivatorUtilities.CreateInstance<RoomProtocol.Resolver>(provider, resolver) : resolver;
         });
         services.AddOptions<HubOptions>().Configure<IHubProtocolResolver>((options, resolver) =>
         {
-            if (resolver is Resolver)
+            if (resolver is RoomProtocol.Resolver)
                 options.AddFilter(new RoomRefusals());
         });
     }
+
+    /// <summary>Returns the message to write instead of the completion of a refused call or stream; otherwise null.</summary>
+    public static CompletionMessage? ErrorFor(HubMessage message) => message switch
+    {
+        CompletionMessage { Result: Refusal refusal, InvocationId: { } id } => CompletionMessage.WithError(id, refusal.Text),
+        CompletionMessage { HasResult: false, Error: null, InvocationId: { } id }
+            when RefusableStream.Current is { Refusal: { } refusal } stream && stream.InvocationId == id =>
+            CompletionMessage.WithError(id, TextOf(refusal)),
+        _ => null,
+    };
 
     public async ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next)
     {
@@ -89,9 +57,11 @@ internal sealed class RoomRefusals : IHubFilter
             throw new HubException("The connection was refused.");
         var wrap = RefusableStream.WrapperOf(invocationContext.HubMethod);
         var stream = wrap is null ? null : RefusableStream.Current;
+        object? result = null;
         try
         {
-            var result = await next(invocationContext).ConfigureAwait(false);
+            stream?.Open();
+            result = await next(invocationContext).ConfigureAwait(false);
             return stream is null || result is null ? result : wrap!(stream, result);
         }
         catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
@@ -100,6 +70,11 @@ internal sealed class RoomRefusals : IHubFilter
                 return wrap is null ? new Refusal(TextOf(refusal)) : throw new HubException(TextOf(refusal));
             stream.Refusal = refusal;
             return wrap!(stream, null);
+        }
+        finally
+        {
+            if (result is null)
+                stream?.Close();
         }
     }
 

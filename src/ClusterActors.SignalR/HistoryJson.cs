@@ -1,0 +1,70 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms;
+using ClusterActors.Rooms.Json;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.DependencyInjection;
+using HttpJsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;
+using MvcJsonOptions = Microsoft.AspNetCore.Mvc.JsonOptions;
+
+namespace ClusterActors.SignalR;
+
+/// <summary>Makes the application's serializers write history entries as completely as views. They would drop derived types and fields. Thread-safe.</summary>
+internal sealed class HistoryJson
+{
+    private sealed class Factory(RoomContracts contracts, Func<Type, bool> converts) : JsonConverterFactory
+    {
+        public override bool CanConvert(Type typeToConvert) => converts(typeToConvert);
+
+        public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options)
+        {
+            var others = new JsonSerializerOptions(options);
+            others.Converters.Remove(this);
+            return (JsonConverter)Activator.CreateInstance(
+                typeof(Converter<>).MakeGenericType(typeToConvert), new ValueWriter(others, contracts), new ValueReader(others, contracts))!;
+        }
+    }
+
+    private sealed class Converter<TEntry>(ValueWriter entryWriter, ValueReader entryReader) : JsonConverter<TEntry>
+    {
+        public override TEntry Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            entryReader.Read<TEntry>(RawJson.Read(ref reader));
+
+        public override void Write(Utf8JsonWriter writer, TEntry value, JsonSerializerOptions options) =>
+            writer.WriteRawValue(entryWriter.Write(value, typeof(TEntry)), skipInputValidation: true);
+    }
+
+    private readonly bool _hasRooms;
+    private readonly RoomContracts _contracts;
+    private readonly ValueWriter _probe;
+
+    public HistoryJson(IEnumerable<RoomClass> rooms)
+    {
+        _hasRooms = rooms.Any();
+        _contracts = RoomJson.ContractsOf(rooms);
+        _probe = new ValueWriter(JsonSerializerOptions.Web, _contracts);
+    }
+
+    /// <summary>Extends the options of hubs, minimal APIs and controllers. Call it once.</summary>
+    public static void AddTo(IServiceCollection services)
+    {
+        services.AddSingleton<HistoryJson>();
+        services.AddOptions<JsonHubProtocolOptions>().PostConfigure<HistoryJson>(
+            (hubs, json) => json.Extend(hubs.PayloadSerializerOptions = new(hubs.PayloadSerializerOptions), IsEntry));
+
+        // A converter hides the members of its type from OpenAPI, so the other entries keep their contract.
+        services.AddOptions<HttpJsonOptions>().PostConfigure<HistoryJson>((http, json) => json.Extend(http.SerializerOptions, json.IsEntryOfDerivedTypes));
+        services.AddOptions<MvcJsonOptions>().PostConfigure<HistoryJson>((mvc, json) => json.Extend(mvc.JsonSerializerOptions, json.IsEntryOfDerivedTypes));
+    }
+
+    public bool IsEntryOfDerivedTypes(Type type) => IsEntry(type) && _probe.HasDerivedTypes(type);
+
+    private static bool IsEntry(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(HistoryEntry<>);
+
+    private void Extend(JsonSerializerOptions options, Func<Type, bool> converts)
+    {
+        if (_hasRooms && !options.IsReadOnly)
+            options.Converters.Add(new Factory(_contracts, converts));
+    }
+}

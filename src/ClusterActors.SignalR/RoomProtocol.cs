@@ -1,0 +1,94 @@
+using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using ClusterActors.Rooms;
+using ClusterActors.SignalR.Delivery;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Protocol;
+using Microsoft.Extensions.Options;
+
+namespace ClusterActors.SignalR;
+
+/// <summary>The protocol of one connection to an application with rooms. It writes refusals, and the values that only System.Text.Json can.</summary>
+internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Resolver shared) : IHubProtocol
+{
+    /// <summary>Gives each connection a protocol of its own.</summary>
+    public sealed class Resolver(IHubProtocolResolver original, HistoryJson history, IOptions<JsonHubProtocolOptions> hubs, IOptions<RoomOptions> rooms)
+        : IHubProtocolResolver
+    {
+        public IReadOnlyList<IHubProtocol> AllProtocols => original.AllProtocols;
+
+        public HistoryJson History => history;
+
+        public JsonSerializerOptions Json => hubs.Value.PayloadSerializerOptions;
+
+        public int MaxStreams => rooms.Value.MaxStreamsPerConnection;
+
+        public IHubProtocol? GetProtocol(string protocolName, IReadOnlyList<string>? supportedProtocols) =>
+            original.GetProtocol(protocolName, supportedProtocols) is { } protocol ? new RoomProtocol(protocol, this) : null;
+    }
+
+    private static readonly JsonHubProtocol SystemJson = new();
+
+    private StreamLimit? _streams;
+
+    public string Name => inner.Name;
+
+    public int Version => inner.Version;
+
+    public TransferFormat TransferFormat => inner.TransferFormat;
+
+    // Newtonsoft.Json has the same wire format, but would change names and numbers in a value that is JSON already.
+    private bool IsOtherJson => inner is not JsonHubProtocol && inner.Name == SystemJson.Name;
+
+    public bool IsVersionSupported(int version) => inner.IsVersionSupported(version);
+
+    public bool TryParseMessage(ref ReadOnlySequence<byte> input, IInvocationBinder binder, [NotNullWhen(true)] out HubMessage? message)
+    {
+        var isParsed = inner.TryParseMessage(ref input, binder, out message);
+        if (message is StreamInvocationMessage { InvocationId: { } id })
+            RefusableStream.Current = new RefusableStream(id, _streams ??= new StreamLimit(shared.MaxStreams));
+        return isParsed;
+    }
+
+    public void WriteMessage(HubMessage message, IBufferWriter<byte> output)
+    {
+        var (protocol, converted) = Convert(message);
+        protocol.WriteMessage(converted, output);
+    }
+
+    public ReadOnlyMemory<byte> GetMessageBytes(HubMessage message)
+    {
+        var (protocol, converted) = Convert(message);
+        return protocol.GetMessageBytes(converted);
+    }
+
+    private (IHubProtocol Protocol, HubMessage Message) Convert(HubMessage message)
+    {
+        var forJson = IsOtherJson ? SystemJson : inner;
+        return message switch
+        {
+            _ when RoomRefusals.ErrorFor(message) is { } error => (inner, error),
+            _ when inner is JsonHubProtocol => (inner, message),
+            StreamItemMessage { Item: RoomChange } => (forJson, message),
+            StreamItemMessage { Item: { } item, InvocationId: { } id } when shared.History.IsEntryOfDerivedTypes(item.GetType()) =>
+                (forJson, new StreamItemMessage(id, ToMap(item))),
+            CompletionMessage { Result: { } result, InvocationId: { } id } when HasDerivedEntries(result.GetType()) =>
+                (forJson, CompletionMessage.WithResult(id, JsonArguments.Convert(forJson, JsonSerializer.SerializeToElement(result, shared.Json)))),
+            _ => (inner, message),
+        };
+    }
+
+    private bool HasDerivedEntries(Type result) => shared.History.IsEntryOfDerivedTypes(result)
+        || ((result.GetElementType() ?? result.GenericTypeArguments.FirstOrDefault()) is { } item && shared.History.IsEntryOfDerivedTypes(item));
+
+    /// <summary>Returns the members of an entry for a page, and its JSON for the .NET client, which needs that to find the derived types.</summary>
+    private Dictionary<string, object?> ToMap(object entry)
+    {
+        var json = JsonSerializer.SerializeToElement(entry, shared.Json);
+        var map = json.EnumerateObject().ToDictionary(member => member.Name, member => JsonArguments.Convert(IsOtherJson ? SystemJson : inner, member.Value));
+        map[nameof(RoomChange.Json)] = json.GetRawText();
+        return map;
+    }
+}
