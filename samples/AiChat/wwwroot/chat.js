@@ -1,4 +1,4 @@
-const { watch, follow, retryForever, startWithRetry } = ClusterActors;
+const { watch, follow, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
 const [model, status, lines, draft, notice] = ["model", "status", "lines", "draft", "notice"].map(id => document.getElementById(id));
 const form = document.querySelector("form");
 
@@ -7,7 +7,7 @@ if (!location.hash) history.replaceState(null, "", `#${crypto.getRandomValues(ne
 const id = location.hash.slice(1);
 addEventListener("hashchange", () => location.reload());
 
-const connection = new signalR.HubConnectionBuilder().withUrl("chat").withAutomaticReconnect(retryForever).build();
+const connection = new signalR.HubConnectionBuilder().withUrl("chat", withConnectTimeout()).withAutomaticReconnect(retryForever).build();
 let newestDraft = "";
 
 watch(connection, "Watch", [id], view => {
@@ -38,13 +38,8 @@ form.onsubmit = async event => {
   }
 };
 
-function showStatus(text) {
-  status.textContent = text;
-  form.querySelector("button").disabled = text !== "";
-}
-
-connection.onreconnecting(() => showStatus("Reconnecting"));
-connection.onreconnected(() => showStatus(""));
-connection.onclose(() => showStatus("Disconnected"));
+watchStatus(connection, (state, error) => {
+  status.textContent = { live: "", reconnecting: "Connecting", refused: error?.message }[state];
+  form.querySelector("button").disabled = state !== "live";
+});
 await startWithRetry(connection);
-showStatus("");

@@ -1,9 +1,9 @@
 // The page shows the lobby, or with ?game=NAME one game. A player leaves a game by closing the connection.
-const { watch, retryForever, startWithRetry } = ClusterActors;
+const { watch, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
 const gameId = new URLSearchParams(location.search).get("game");
 const me = localStorage.getItem("player");
 const $ = id => document.getElementById(id);
-const hub = new signalR.HubConnectionBuilder().withUrl("quiz").withAutomaticReconnect(retryForever).build();
+const hub = new signalR.HubConnectionBuilder().withUrl("quiz", withConnectTimeout()).withAutomaticReconnect(retryForever).build();
 let shownRound;
 
 /** Creates an element. Strings become text, never markup. */
@@ -61,10 +61,17 @@ async function guess(button, round, choice) {
   }
 }
 
-function showConnected() {
-  notify();
+function showStatus(status, error) {
+  if (error?.statusCode) return showLogin();
+  notify({ reconnecting: "Connecting …", refused: error?.message }[status]);
+  if (status !== "live") return;
   $("me").textContent = me;
-  if (!gameId) showLobby().catch(showError);
+  $("login").hidden = true;
+  refreshLobby();
+}
+
+function refreshLobby() {
+  if (!gameId && hub.state === "Connected") showLobby().catch(showError);
 }
 
 function showLogin() {
@@ -81,12 +88,11 @@ $("sign-in").onsubmit = async event => {
   location.reload();
 };
 $("start").onclick = () => hub.invoke("Start", gameId).catch(showError);
-hub.onreconnecting(() => notify("Reconnecting …"));
-hub.onreconnected(showConnected);
-if (gameId) watch(hub, "Play", [gameId], showGame, { onError: showError });
+if (me) watchStatus(hub, showStatus);
+if (gameId) watch(hub, "Play", [gameId], showGame);
 else watch(hub, "Leaderboard", [], best => $("best").replaceChildren(...best.map(score => scoreRow(score.key, score.value))));
-if (!gameId) setInterval(() => hub.state === "Connected" && showConnected(), 2000);
+setInterval(refreshLobby, 2000);
 
 // A browser may keep the page and its connection for the back button.
 addEventListener("pagehide", () => hub.stop());
-addEventListener("pageshow", () => me ? startWithRetry(hub, { onError: () => notify("Connecting …") }).then(showConnected, showLogin) : showLogin());
+addEventListener("pageshow", () => me ? startWithRetry(hub).catch(showLogin) : showLogin());

@@ -1,11 +1,11 @@
-const { watch, retryForever, startWithRetry } = ClusterActors;
+const { watch, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
 const element = id => document.getElementById(id);
 const money = new Intl.NumberFormat("en", { style: "currency", currency: "EUR", maximumFractionDigits: 0 });
 const pause = milliseconds => new Promise(resolve => setTimeout(resolve, milliseconds));
 
 let user = JSON.parse(sessionStorage.getItem("user"));
 let connection, item, view, stopWatching, noticeTimer;
-let myBid = 0, clockOffset = 0;
+let myBid = 0, clockOffset = 0, isLive = false;
 
 // The backend
 
@@ -25,16 +25,20 @@ function signOut() {
 // The hub
 
 async function connect(url) {
-  connection = new signalR.HubConnectionBuilder().withUrl(url, { accessTokenFactory: () => user.token }).withAutomaticReconnect(retryForever).build();
+  connection = new signalR.HubConnectionBuilder()
+    .withUrl(url, withConnectTimeout({ accessTokenFactory: () => user.token })).withAutomaticReconnect(retryForever).build();
 
   // The backend pushes "item", and an operator can send "notice".
   connection.on("item", showItem);
   connection.on("notice", showNotice);
-  connection.onreconnecting(() => showConnection("reconnecting"));
-  connection.onreconnected(catchUp);
-  connection.onclose(() => showConnection("disconnected"));
-  showConnection("connecting");
-  await startWithRetry(connection, { onError: () => showNotice("The fleet does not answer. Is it running?") }).then(catchUp, signOut);
+  watchStatus(connection, (status, error) => {
+    isLive = status === "live";
+    if (error?.statusCode) signOut();
+    else if (isLive) catchUp();
+    else showConnection(status === "refused" ? "disconnected" : "connecting");
+  });
+  const onError = () => connection.state === "Disconnected" && showNotice("There is no connection to the fleet. Is it running?");
+  await startWithRetry(connection, { onError }).catch(signOut);
 }
 
 // A new connection has missed what the backend pushed meanwhile. The countdown uses the worker's clock, because a phone's can be wrong.
@@ -43,7 +47,7 @@ async function catchUp() {
     const worker = await connection.invoke("Worker");
     clockOffset = Date.parse(worker.now) - Date.now();
     showItem((await api("GET", "sale")).item);
-    showConnection(worker.name);
+    if (isLive) showConnection(worker.name);
   } catch (error) {
     showError(error);
     if (connection.state === "Connected") setTimeout(catchUp, 1000);
@@ -90,7 +94,7 @@ function showView(next) {
 function showConnection(text) {
   element("connection").hidden = false;
   element("connection").textContent = `${user.name} · ${text}`;
-  element("connection").className = connection.state === "Connected" ? "online" : "";
+  element("connection").className = isLive ? "online" : "";
 }
 
 function showNotice(text) {
