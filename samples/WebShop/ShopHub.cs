@@ -1,19 +1,20 @@
 using ClusterActors.Rooms;
-using ClusterActors.SignalR;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.SignalR;
 
 namespace WebShop;
 
-/// <summary>Sends announcements and changes of the stock to the home page.</summary>
+/// <summary>Gives the pages the stock and the sales. They also receive announcements through it.</summary>
 [Authorize]
 public sealed class ShopHub(IRooms rooms) : Hub
 {
-    /// <summary>Sends the caller every change of the stock from now on, and returns the current stock.</summary>
-    public async Task<int> Watch()
-    {
-        var product = rooms.Get<ProductRoom>(ProductRoom.Teapot);
-        await product.SubscribeAsync(Context);
-        return await product.CallAsync(new CountStock());
-    }
+    public IAsyncEnumerable<RoomChange> Stock(string product, CancellationToken cancel) => Get(product).WatchChangesAsync(null, cancel);
+
+    public IAsyncEnumerable<HistoryEntry<Sale>> Sales(string product, long after, CancellationToken cancel) =>
+        Get(product).WatchHistoryAsync<Sale>(after, cancel);
+
+    public Task<int?> Buy(string product) => Get(product).CallAsync(new Buy(Context.UserIdentifier!));
+
+    private IRoomRef Get(string product) =>
+        product == ProductRoom.Teapot ? rooms.Get<ProductRoom>(product) : throw new HubException("The shop does not have this product.");
 }

@@ -1,27 +1,18 @@
+const { watch, follow, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
 const show = (id, text) => document.getElementById(id).textContent = text;
-const hub = new signalR.HubConnectionBuilder().withUrl("/hubs/shop").build();
+const list = (id, text) => document.getElementById(id).prepend(Object.assign(document.createElement("li"), { textContent: text }));
+const hub = new signalR.HubConnectionBuilder().withUrl("/hubs/shop", withConnectTimeout()).withAutomaticReconnect(retryForever).build();
 
-hub.on("product", stock => show("stock", stock));
-hub.on("announcement", (user, text) =>
-  document.getElementById("announcements").prepend(Object.assign(document.createElement("li"), { textContent: `${user}: ${text}` })));
+// The stock and the sales continue after a reconnect. An announcement reaches only the pages that are connected.
+watch(hub, "Stock", ["teapot"], stock => show("stock", stock));
+follow(hub, "Sales", ["teapot"], sale => list("sales", `${sale.customer} bought one, ${sale.left} left`));
+hub.on("announcement", (user, text) => list("announcements", `${user}: ${text}`));
 
-// A new connection has no subscriptions and may have missed changes, so it watches again.
-async function connect() {
-  try {
-    if (hub.state === "Disconnected") await hub.start();
-    show("stock", await hub.invoke("Watch"));
-    show("state", "live");
-  } catch (error) {
-    show("state", `reconnecting: ${error.message}`);
-    setTimeout(connect, 1000);
-  }
-}
-
-hub.onclose(() => {
-  show("state", "reconnecting");
-  setTimeout(connect, Math.random() * 1000);
+watchStatus(hub, (status, error) => {
+  show("state", status);
+  if (error?.statusCode === 401) location.assign("/Login");
 });
-connect();
+startWithRetry(hub);
 
 document.getElementById("announce").onsubmit = async event => {
   event.preventDefault();
@@ -30,5 +21,5 @@ document.getElementById("announce").onsubmit = async event => {
     method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ text: text.value }),
   });
   if (reply.ok) text.value = "";
-  else show("state", `the announcement failed with status ${reply.status}`);
+  show("error", reply.ok ? "" : `The announcement failed with status ${reply.status}.`);
 };

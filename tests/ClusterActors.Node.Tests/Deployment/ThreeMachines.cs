@@ -3,16 +3,18 @@ using System.Diagnostics;
 using System.Net;
 using System.Security.Cryptography;
 using ClusterActors.Node.Tests.Manual;
+using ClusterActors.Node.Tests.Page;
 using ClusterActors.Node.Tests.Processes;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Deployment;
 
-/// <summary>The sample WebShop three times behind nginx, with the settings and the nginx configuration of the manual.</summary>
+/// <summary>The sample WebShop three times behind a load balancer, with the settings and the configuration of the manual.</summary>
 /// <remarks>
 /// Machine 10.0.0.N serves HTTP at 127.0.0.N. A node on loopback opens its cluster ports at 127.0.0.1 only, so those differ by port.
 /// </remarks>
-internal sealed class ThreeMachines : IAsyncDisposable
+/// <param name="balancer">The program <c>nginx</c> or <c>haproxy</c>.</param>
+internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
 {
     public const string AdminPassword = "a-password-for-this-test";
 
@@ -26,7 +28,7 @@ internal sealed class ThreeMachines : IAsyncDisposable
     private readonly Dictionary<int, (int Cluster, int Akka)> _ports = All.ToDictionary(machine => machine, _ => (FreePort.Next(), FreePort.Next()));
     private readonly int _httpPort = FreePort.Next();
     private readonly int _sitePort = FreePort.Next();
-    private Process? _nginx;
+    private Process? _balancer;
 
     public static int[] All => [1, 2, 3];
 
@@ -34,11 +36,36 @@ internal sealed class ThreeMachines : IAsyncDisposable
 
     public string Output => string.Join('\n', _output);
 
-    private static ManualPage Page => ManualPage.At("docs/operate/three-machines.md");
+    private static ManualPage Manual => ManualPage.At("docs/operate/three-machines.md");
 
-    private string Application => Path.Combine(_files.Root, "webshop");
+    /// <summary>The folder of the published application.</summary>
+    public string Application => Path.Combine(_files.Root, "webshop");
 
     public static string NodeOf(int machine) => $"127.0.0.{machine}";
+
+    public string AddressOf(int machine) => $"http://{NodeOf(machine)}:{_httpPort}";
+
+    /// <summary>Returns the machine to which the home page is connected. A connection id starts with the id of its node.</summary>
+    public static async Task<int> MachineOfAsync(BrowserTab home)
+    {
+        var id = await home.RunAsync("hub.connectionId");
+        return All.Single(machine => id.StartsWith(NodeOf(machine), StringComparison.Ordinal));
+    }
+
+    /// <summary>Waits for a script to be true. A script fails if its page is replaced meanwhile.</summary>
+    public static Task HoldsAcrossLoadsAsync(BrowserTab tab, string script) => Fleet.HoldsAsync(
+        async () =>
+        {
+            try
+            {
+                return await tab.RunAsync(script) == "true";
+            }
+            catch (InvalidOperationException)
+            {
+                return false;
+            }
+        },
+        () => script);
 
     public async Task StartAsync()
     {
@@ -46,14 +73,17 @@ internal sealed class ThreeMachines : IAsyncDisposable
         var (exitCode, output) = await Tools.RunAsync("dotnet", NodeProcess.Root, "publish", "samples/WebShop", "--no-build", "-c", configuration, "-o", Application);
         Assert.True(exitCode == 0, output);
         _files.Write("fleet.secret", RandomNumberGenerator.GetHexString(64));
-        _nginx = Run("nginx", "nginx", _files.Root, "-p", _files.Root, "-e", "stderr", "-c", _files.Write("nginx.conf", Nginx()));
+        WriteCertificate();
+        _balancer = balancer == "nginx"
+            ? Run(balancer, balancer, _files.Root, "-p", _files.Root, "-e", "stderr", "-c", _files.Write("nginx.conf", Nginx()))
+            : Run(balancer, balancer, _files.Root, "-f", _files.Write("haproxy.cfg", HaProxy()));
         await Task.WhenAll(All.Select(StartAsync));
     }
 
     /// <summary>Starts an instance as the unit would, and waits for its health check.</summary>
     public async Task StartAsync(int machine)
     {
-        var unit = Page.Examples("ini").Single().Code.Split('\n').Select(line => line.Split('=', 2)).ToLookup(line => line[0], line => line[^1]);
+        var unit = Manual.Examples("ini").Single().Code.Split('\n').Select(line => line.Split('=', 2)).ToLookup(line => line[0], line => line[^1]);
         string[] call =
         [
             .. unit["Environment"].Select(variable => OnLoopback(variable.Replace("%i", NodeOf(machine), StringComparison.Ordinal))),
@@ -71,7 +101,7 @@ internal sealed class ThreeMachines : IAsyncDisposable
     public async Task<int> StopAsync(int machine, Signal signal)
     {
         var instance = _instances[machine];
-        await Tools.RunAsync("sh", _files.Root, "-c", $"kill -{(int)signal} {instance.Id}");
+        await SignalAsync(machine, signal);
         await instance.WaitForExitAsync().WaitAsync(Eventually.Limit);
         using (instance)
         {
@@ -80,11 +110,35 @@ internal sealed class ThreeMachines : IAsyncDisposable
         }
     }
 
+    public Task SignalAsync(int machine, Signal signal) => Tools.RunAsync("sh", _files.Root, "-c", $"kill -{(int)signal} {_instances[machine].Id}");
+
+    /// <summary>Opens the home page as the administrator ann.</summary>
+    public async Task<BrowserTab> SignInAsync(Browser browser)
+    {
+        var home = await browser.OpenAsync(Site);
+
+        // HAProxy may not have seen the first instance come up yet.
+        await HoldsAcrossLoadsAsync(home, "document.forms.length > 0 || (document.readyState === 'complete' && location.reload())");
+        await home.RunAsync($"(form => (form.elements.name.value = 'ann', form.password.value = '{AdminPassword}', form.submit()))(document.forms[0])");
+        await HoldsAcrossLoadsAsync(home, "document.querySelector('#user')?.textContent === 'ann' && document.readyState === 'complete'");
+        return home;
+    }
+
+    public async Task DrainAsync(Browser browser, int machine)
+    {
+        using var dashboard = await browser.OpenAsync($"{Site}/fleet");
+        await PageSpecs.PressAsync(dashboard, ".server button", NodeOf(machine));
+        await PageSpecs.PressAsync(dashboard, ".actions button", "Drain");
+        await PageSpecs.PressAsync(dashboard, "dialog .first", "Drain");
+        await dashboard.HoldsAsync("document.querySelector('.events').textContent.includes('ann@127.0.0.1')");
+        await Fleet.HoldsAsync(async () => !await IsHealthyAsync(machine), () => "the draining instance is unhealthy");
+    }
+
     public async Task<bool> IsHealthyAsync(int machine)
     {
         try
         {
-            using var reply = await _http.GetAsync(new Uri($"http://{NodeOf(machine)}:{_httpPort}/health"));
+            using var reply = await _http.GetAsync(new Uri($"{AddressOf(machine)}/health"));
             return reply.StatusCode == HttpStatusCode.OK;
         }
         catch (HttpRequestException)
@@ -102,7 +156,7 @@ internal sealed class ThreeMachines : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var process in _instances.Values.Append(_nginx).OfType<Process>())
+        foreach (var process in _instances.Values.Append(_balancer).OfType<Process>())
         {
             process.Kill(entireProcessTree: true);
             await process.WaitForExitAsync().WaitAsync(Eventually.Limit);
@@ -131,29 +185,33 @@ internal sealed class ThreeMachines : IAsyncDisposable
         [
             .. All.Select(machine => ($"10.0.0.{machine}:9292", $"127.0.0.1:{_ports[machine].Cluster}")),
             ("10.0.0.", "127.0.0."), (":5000", $":{_httpPort}"), ("listen 443", $"listen 127.0.0.1:{_sitePort}"),
+            ("bind :443", $"bind 127.0.0.1:{_sitePort}"), ("/etc/haproxy", _files.Root),
             ("/usr/bin/dotnet", "dotnet"), ("/opt/webshop", Application), ("/etc/webshop", _files.Root), ("/etc/nginx", _files.Root),
         ];
         return replacements.Aggregate(text, (result, each) => result.Replace(each.Documented, each.Actual, StringComparison.Ordinal));
     }
 
-    private string Nginx()
+    private void WriteCertificate()
     {
         using var authority = new TestAuthority();
         using var certificate = authority.Issue(key: _siteKey);
-        _files.Write("shop.pem", certificate.ExportCertificatePem());
+        _files.Write("shop.pem", $"{certificate.ExportCertificatePem()}\n{TestAuthority.KeyOf(certificate)}\n");
         _files.Write("shop.key", TestAuthority.KeyOf(certificate));
-        return $$"""
-            daemon off;
-            master_process off;
-            pid nginx.pid;
-            error_log stderr;
-            events {}
-            http {
-              access_log off;
-              client_body_temp_path body;
-              proxy_temp_path proxy;
-              {{OnLoopback(Page.Examples("nginx").Single().Code)}}
-            }
-            """;
     }
+
+    private string HaProxy() => $"global\n    maxconn 100\n{OnLoopback(Manual.Examples("haproxy").Single().Code)}\n";
+
+    private string Nginx() => $$"""
+        daemon off;
+        master_process off;
+        pid nginx.pid;
+        error_log stderr;
+        events {}
+        http {
+          access_log off;
+          client_body_temp_path body;
+          proxy_temp_path proxy;
+          {{OnLoopback(Manual.Examples("nginx").Single().Code)}}
+        }
+        """;
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using ClusterActors.Node.Tests.Page;
 using ClusterActors.Node.Tests.Processes;
 using Xunit.Abstractions;
 
@@ -17,28 +16,26 @@ public sealed class ThreeMachinesSpecs(ITestOutputHelper output)
     {
         Requires.Linux("signals and several loopback addresses");
         Skip.IfNot(Browser.IsThere && Tools.Has("nginx"), "needs chromium and nginx");
-        await using var machines = new ThreeMachines();
+        await using var machines = new ThreeMachines("nginx");
         try
         {
             await using var browser = machines.StartBrowser();
             await machines.StartAsync();
             output.WriteLine($"{_clock.Elapsed.TotalSeconds:F0} s: all instances are healthy");
-            using var home = await browser.OpenAsync(machines.Site);
-            await home.RunAsync($"(form => (form.elements.name.value = 'ann', form.password.value = '{ThreeMachines.AdminPassword}', form.submit()))(document.forms[0])");
-            await HoldsAcrossLoadsAsync(home, "document.querySelector('#user')?.textContent === 'ann'");
+            using var home = await machines.SignInAsync(browser);
             using var blazor = await browser.OpenAsync($"{machines.Site}/buy");
             await UseAsync(home, blazor, "start");
 
             // Both pages come from one address, so their connections are on the same instance.
-            var first = await MachineOfAsync(home);
+            var first = await ThreeMachines.MachineOfAsync(home);
             await blazor.RunAsync("window.isStale = true");
             await machines.StopAsync(first, Signal.Kill);
             await UseAsync(home, blazor, "kill", without: first);
             await machines.StartAsync(first);
 
             // nginx prefers the first instance again, and must now pass it over.
-            await DrainAsync(browser, machines, first);
-            await home.RunAsync("hub.stop()");
+            await machines.DrainAsync(browser, first);
+            await home.RunAsync("hub.stop().then(() => startWithRetry(hub))");
             await UseAsync(home, blazor, "drain", without: first);
 
             foreach (var machine in ThreeMachines.All)
@@ -47,7 +44,7 @@ public sealed class ThreeMachinesSpecs(ITestOutputHelper output)
                 await machines.StartAsync(machine);
 
                 // The circuit may or may not have been on this instance.
-                await HoldsAcrossLoadsAsync(blazor, "(window.isStale = true, location.reload(), true)");
+                await ThreeMachines.HoldsAcrossLoadsAsync(blazor, "(window.isStale = true, location.reload(), true)");
                 await UseAsync(home, blazor, $"restart of {machine}");
             }
         }
@@ -55,38 +52,6 @@ public sealed class ThreeMachinesSpecs(ITestOutputHelper output)
         {
             output.WriteLine(machines.Output);
         }
-    }
-
-    // A script fails if its page is replaced meanwhile.
-    private static Task HoldsAcrossLoadsAsync(BrowserTab tab, string script) => Fleet.HoldsAsync(
-        async () =>
-        {
-            try
-            {
-                return await tab.RunAsync(script) == "true";
-            }
-            catch (InvalidOperationException)
-            {
-                return false;
-            }
-        },
-        () => script);
-
-    // A connection id starts with the id of its node.
-    private static async Task<int> MachineOfAsync(BrowserTab home)
-    {
-        var id = await home.RunAsync("hub.connectionId");
-        return ThreeMachines.All.Single(machine => id.StartsWith(ThreeMachines.NodeOf(machine), StringComparison.Ordinal));
-    }
-
-    private static async Task DrainAsync(Browser browser, ThreeMachines machines, int machine)
-    {
-        using var dashboard = await browser.OpenAsync($"{machines.Site}/fleet");
-        await PageSpecs.PressAsync(dashboard, ".server button", ThreeMachines.NodeOf(machine));
-        await PageSpecs.PressAsync(dashboard, ".actions button", "Drain");
-        await PageSpecs.PressAsync(dashboard, "dialog .first", "Drain");
-        await dashboard.HoldsAsync("document.querySelector('.events').textContent.includes('ann@127.0.0.1')");
-        await Fleet.HoldsAsync(async () => !await machines.IsHealthyAsync(machine), () => "the draining instance is unhealthy");
     }
 
     /// <summary>Sends announcements through the controller, and buys on the Blazor page. The home page must receive both.</summary>
@@ -107,10 +72,11 @@ public sealed class ThreeMachinesSpecs(ITestOutputHelper output)
         }
 
         // Blazor reloads a page whose circuit is lost.
-        await HoldsAcrossLoadsAsync(blazor, "!window.isStale && document.querySelector('#buy')?.disabled === false");
+        await ThreeMachines.HoldsAcrossLoadsAsync(blazor, "!window.isStale && document.querySelector('#buy')?.disabled === false");
         await blazor.RunAsync("document.querySelector('#buy').click()");
         _stock--;
         await blazor.HoldsAsync($"document.querySelector('#result').textContent === 'Thank you. {_stock} left.'");
+        await blazor.HoldsAsync($"document.querySelector('#stock').textContent === '{_stock}'");
         await home.HoldsAsync($"document.querySelector('#stock').textContent === '{_stock}'");
         output.WriteLine($"{_clock.Elapsed.TotalSeconds:F0} s: the shop works after the {step}");
     }
