@@ -17,6 +17,8 @@
       href: develop/hubs.md
     - name: Clients
       href: develop/clients.md
+    - name: Blazor and React
+      href: develop/blazor-and-react.md
     - name: Storing data
       href: develop/fleet-store.md
     - name: Health, keys, cache and telemetry

@@ -1,0 +1,30 @@
+import { HubConnectionBuilder } from "@microsoft/signalr";
+import { retryForever, startWithRetry, withConnectTimeout } from "clusteractors";
+import { StrictMode, useState } from "react";
+import { createRoot } from "react-dom/client";
+import { useHistory, useStatus, useView } from "./hooks.js";
+
+// The connection lives outside React, so that all components share it.
+const hub = new HubConnectionBuilder()
+  .withUrl("/hubs/shop", withConnectTimeout()).withAutomaticReconnect(retryForever).build();
+startWithRetry(hub).catch(console.error);
+
+function Product({ id }) {
+  const { status, error } = useStatus(hub);
+  const stock = useView(hub, "Stock", id);
+  const sales = useHistory(hub, "Sales", id);
+  const [problem, setProblem] = useState("");
+  const buy = () => hub.invoke("Buy", id).then(() => setProblem(""), failure => setProblem(failure.message));
+
+  if (error?.statusCode === 401) return <a href="/Login?returnUrl=/react/index.html">Sign in</a>;
+  return (
+    <main>
+      <p>In stock: <b id="stock">{stock}</b> (<span id="state">{status}</span>)</p>
+      <button disabled={status !== "live" || stock === 0} onClick={buy}>Buy one</button>
+      <p role="alert">{problem}</p>
+      <ul>{sales.map(({ number, value }) => <li key={number}>{value.customer} bought one</li>)}</ul>
+    </main>
+  );
+}
+
+createRoot(document.getElementById("root")).render(<StrictMode><Product id="teapot" /></StrictMode>);
