@@ -21,7 +21,7 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
     /// <summary>Finds the collisions, and counts what <see cref="WriteAsync"/> would do. Writes nothing.</summary>
     public async Task CheckAsync(IImportTarget target, Action<Collision> collided, Action progress, CancellationToken cancellation)
     {
-        await foreach (var batch in BatchesAsync(collided, cancellation))
+        await foreach (var batch in BatchesAsync(ReadAllAsync(cancellation), collided, cancellation))
         {
             foreach (var (item, presence) in batch.Zip(await target.CompareAsync([.. batch.Select(item => item.Entry)], cancellation)))
             {
@@ -34,20 +34,26 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
         }
     }
 
-    /// <summary>Writes the entries. Existing keys keep their values unless <paramref name="overwrite"/> is set.</summary>
-    public async Task WriteAsync(IImportTarget target, bool overwrite, Action progress, CancellationToken cancellation)
+    /// <summary>Writes the entries.</summary>
+    /// <param name="target">Where to write.</param>
+    /// <param name="overwrite">Whether to replace existing values; null to replace only a <see cref="Presence.Placeholder"/>.</param>
+    /// <param name="progress">Called after each batch.</param>
+    /// <param name="cancellation">Cancels the import.</param>
+    public async Task WriteAsync(IImportTarget target, bool? overwrite, Action progress, CancellationToken cancellation)
     {
-        await foreach (var batch in BatchesAsync(_ => { }, cancellation))
+        await foreach (var batch in BatchesAsync(ReadInStagesAsync(cancellation), _ => { }, cancellation))
         {
             // An entry that blocks a put can be gone again when it is compared. That put is repeated.
             for (FileEntry[] entries = [.. batch.Select(item => item.Entry)]; entries.Length > 0;)
             {
-                var written = await target.PutAsync(entries, overwrite ? EntryCondition.Any : EntryCondition.Absent, cancellation);
+                var written = await target.PutAsync(entries, overwrite == true ? EntryCondition.Any : EntryCondition.Absent, cancellation);
                 FileEntry[] blocked = [.. entries.Where((_, index) => !written[index])];
                 Counts.New += entries.Length - blocked.Length;
                 var found = await target.CompareAsync(blocked, cancellation);
+                if (overwrite is null)
+                    await target.PutAsync([.. blocked.Where((_, index) => found[index] == Presence.Placeholder)], EntryCondition.Any, cancellation);
                 foreach (var presence in found.Where(presence => presence != Presence.Absent))
-                    Count(presence);
+                    Count(presence == Presence.Placeholder && overwrite is not null ? Presence.Different : presence);
                 entries = [.. blocked.Where((_, index) => found[index] == Presence.Absent)];
             }
 
@@ -55,30 +61,32 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
         }
     }
 
-    private static bool IsAlarm(FileEntry entry) => entry.Utf8Key.Span.StartsWith("$rooms/alarms/"u8);
+    private static ImportStage StageOf(FileEntry entry) => RoomEntries.StageOf(entry.Utf8Key.Span);
 
     private void Count(Presence presence) => _ = presence switch
     {
-        Presence.Absent => Counts.New++,
+        Presence.Absent or Presence.Placeholder => Counts.New++,
         Presence.Identical => Counts.Identical++,
         _ => Counts.Different++,
     };
 
     /// <summary>Starts a pass, and returns each key once.</summary>
     private async IAsyncEnumerable<List<(FileEntry Entry, string Store)>> BatchesAsync(
-        Action<Collision> collided, [EnumeratorCancellation] CancellationToken cancellation)
+        IAsyncEnumerable<(FileEntry Entry, string Store)> entries, Action<Collision> collided, [EnumeratorCancellation] CancellationToken cancellation)
     {
         Counts = new ImportCounts();
-        var (batch, bytes) = (new List<(FileEntry Entry, string Store)>(), 0);
+        var batch = new List<(FileEntry Entry, string Store)>();
+        var bytes = 0;
         (FileEntry Entry, string Store)? last = null;
 
-        await foreach (var (entry, store) in AlarmsLastAsync(cancellation))
+        await foreach (var (entry, store) in entries.WithCancellation(cancellation))
         {
-            // The requests of a batch run concurrently, so the rooms must be in an earlier one than their alarms.
-            if (IsAlarm(entry) && batch is [.., var previous] && !IsAlarm(previous.Entry))
+            // The requests of a batch run concurrently, so each stage has batches of its own.
+            if (batch is [.., var previous] && StageOf(previous.Entry) != StageOf(entry))
             {
                 yield return batch;
-                (batch, bytes) = ([], 0);
+                batch = [];
+                bytes = 0;
             }
 
             if (entry.RemainingMs(time) <= 0)
@@ -103,34 +111,32 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
             if (batch.Count < MaxBatchEntries && bytes < MaxBatchBytes)
                 continue;
             yield return batch;
-            (batch, bytes) = ([], 0);
+            batch = [];
+            bytes = 0;
         }
 
         if (batch.Count > 0)
             yield return batch;
     }
 
-    /// <summary>An alarm that is due wakes its room immediately. Without its state, the room would start empty and drop the alarm.</summary>
-    private async IAsyncEnumerable<(FileEntry Entry, string Store)> AlarmsLastAsync([EnumeratorCancellation] CancellationToken cancellation)
+    /// <summary>Reads the file for the first stage, and again for each other one that it has.</summary>
+    private async IAsyncEnumerable<(FileEntry Entry, string Store)> ReadInStagesAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        var hasAlarms = false;
-        await foreach (var item in ReadAll())
+        HashSet<ImportStage> present = [ImportStage.Segments];
+        foreach (var stage in Enum.GetValues<ImportStage>().Where(present.Contains))
         {
-            if (IsAlarm(item.Entry))
-                hasAlarms = true;
-            else
-                yield return item;
+            await foreach (var item in ReadAllAsync(cancellation))
+            {
+                present.Add(StageOf(item.Entry));
+                if (StageOf(item.Entry) == stage)
+                    yield return item;
+            }
         }
-
-        if (!hasAlarms)
-            yield break;
-        await foreach (var item in ReadAll().Where(item => IsAlarm(item.Entry)))
-            yield return item;
-
-        // Partitions never share a key, so they need no merge.
-        IAsyncEnumerable<(FileEntry Entry, string Store)> ReadAll() =>
-            sources.All(source => source.IsPartition) ? ConcatAsync(cancellation) : MergeAsync(cancellation);
     }
+
+    // Partitions never share a key, so they need no merge.
+    private IAsyncEnumerable<(FileEntry Entry, string Store)> ReadAllAsync(CancellationToken cancellation) =>
+        sources.All(source => source.IsPartition) ? ConcatAsync(cancellation) : MergeAsync(cancellation);
 
     private async IAsyncEnumerable<(FileEntry Entry, string Store)> ConcatAsync([EnumeratorCancellation] CancellationToken cancellation)
     {

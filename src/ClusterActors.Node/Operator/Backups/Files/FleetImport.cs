@@ -36,7 +36,7 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
         }
 
         if (await PassAsync(
-            "import", (import, _, target, progress) => import.WriteAsync(target, overwrite == true, progress, cancellation), cancellation) is { } failure)
+            "import", (import, _, target, progress) => import.WriteAsync(target, overwrite, progress, cancellation), cancellation) is { } failure)
             throw new TransferException($"{failure} The import is incomplete. You can safely run it again.");
         foreach (var (step, import) in plan.Steps.Zip(_imports))
             _output.Written(step, import.Counts);
@@ -54,7 +54,8 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
     private Task<string?> PassAsync(string title, Func<EntryImport, ImportStep, IImportTarget, Action, Task> pass, CancellationToken cancellation) =>
         TransferProgress.FollowAsync(fleet.Console, json, title, async progress =>
         {
-            var (done, all) = (0L, plan.Steps.Sum(step => step.Count));
+            var done = 0L;
+            var all = plan.Steps.Sum(step => step.Count);
             foreach (var (step, import) in plan.Steps.Zip(_imports))
             {
                 try

@@ -22,7 +22,7 @@ internal sealed class FleetStoreTarget(TransferFleet fleet) : IImportTarget
         (entry, response) => response.Status switch
         {
             StoreStatus.NotFound => Presence.Absent,
-            StoreStatus.Done => response.Value.Span.SequenceEqual(entry.Value.Span) ? Presence.Identical : Presence.Different,
+            StoreStatus.Done => RoomEntries.Compare(entry, response.Value),
             _ => null,
         },
         cancellation);

@@ -20,6 +20,9 @@ internal enum Presence
     Absent,
     Identical,
     Different,
+
+    /// <summary>A value that the fleet has made up for lack of the file's. It is no collision to replace it.</summary>
+    Placeholder,
 }
 
 /// <summary>Writes to a local store through the client port of its primary, which must run the handler <c>data</c>.</summary>

@@ -1,3 +1,4 @@
+using System.Text;
 using ClusterActors.Node.Operator.Backups.Files;
 using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Protocol.Messages;
@@ -57,6 +58,43 @@ public sealed class FleetImportSpecs : IAsyncLifetime, IDisposable
         Assert.Equal((exitCode, stored), (code, Stored));
         Assert.Contains("1 collision:\n  'other' of w has another value in the fleet store\n", output, StringComparison.Ordinal);
         Assert.Equal(choice is null, errors.Contains("Use --missing-only to keep the existing values, or --overwrite", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Segments_come_before_their_rooms_and_schedules_and_alarms_after_them()
+    {
+        string[] order = ["$rooms/state/~history/{a}/1", "$rooms/state/chat/a", "$rooms/state/fleet.schedule/Cleanup", "$rooms/alarms/{1}/1/1"];
+        await WriteFleetAsync(FilePath, ("fleet/0", [.. order.Order(StringComparer.Ordinal).Select(key => (key, "{}", 0L))]));
+        var written = new List<string>();
+        _fleet.Intercept = (_, request, execute) =>
+        {
+            if (request.Operation == StoreOperation.Put)
+                written.Add(Encoding.UTF8.GetString(request.Key.Span));
+            return execute();
+        };
+
+        Assert.Equal(0, (await ImportAsync()).Code);
+
+        Assert.Equal(order, written);
+    }
+
+    [Theory]
+    [InlineData("""{"state":{"origin":"new"}}""", null, true)]
+    [InlineData("""{"format":1}""", null, true)]
+    [InlineData("""{"state":{"origin":"new"}}""", "--missing-only", false)]
+    [InlineData("""{"state":{"origin":"old","lastDue":2}}""", null, false)]
+    [InlineData("""{"state":{"origin":"old","lastDue":2}}""", "--overwrite", true)]
+    [InlineData("""{"state":{"lastDue":2}}""", null, false)]
+    public async Task A_schedule_is_no_collision_and_replaces_one_that_the_new_fleet_has_created(string inFleet, string? choice, bool isReplaced)
+    {
+        const string Key = "$rooms/state/fleet.schedule/Cleanup";
+        const string InFile = """{"state":{"origin":"old","lastDue":1}}""";
+        await WriteFleetAsync(FilePath, ("fleet/0", [(Key, InFile, 0)]));
+        _fleet.Entries[Key] = (inFleet, 0);
+
+        var (code, _, _) = await ImportAsync(choice is null ? [] : [choice]);
+
+        Assert.Equal((0, isReplaced ? InFile : inFleet), (code, _fleet.Entries[Key].Value));
     }
 
     [Fact]
