@@ -57,7 +57,9 @@ internal sealed class FleetStoreFeature : INodeFeature
             router.Partitions.IsUsed = true;
             return store;
         });
-        node.Add(StoreLoopDispatcher.Register(node.System));
+        var loop = node.Add(StoreLoopDispatcher.Register(node.System));
+        if (node.Settings is { ClustersSwitch: true, PostgreSql.IsOn: false })
+            loop.PauseWhileStarved(PoolProbe.OfThreadPool(node.Settings.Authority.Lease), node.System.Log);
         if (node.Setup.Handler is null)
             router.Close("this node runs no worker, and only workers can use the fleet store");
         else

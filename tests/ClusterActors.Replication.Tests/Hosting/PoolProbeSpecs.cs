@@ -1,0 +1,50 @@
+using ClusterActors.Replication.Hosting;
+
+namespace ClusterActors.Replication.Tests.Hosting;
+
+public class PoolProbeSpecs
+{
+    private sealed class Clock : TimeProvider
+    {
+        public long Seconds { get; set; } = 100;
+
+        public override long TimestampFrequency => 1;
+
+        public override long GetTimestamp() => Seconds;
+    }
+
+    private readonly Clock _clock = new();
+    private readonly Queue<IThreadPoolWorkItem> _pool = new();
+    private readonly List<TimeSpan> _resumed = [];
+
+    [Fact]
+    public void Work_is_deferred_from_the_limit_until_the_pool_runs_again()
+    {
+        var probe = new PoolProbe(TimeSpan.FromSeconds(5), _clock, item =>
+        {
+            _pool.Enqueue(item);
+            return true;
+        });
+
+        Assert.Equal([false, false, true], new[] { 0, 4, 1 }.Select(seconds => DefersAfter(probe, seconds)));
+        _clock.Seconds += 2;
+        Assert.Single(_pool).Execute();
+
+        Assert.Equal([TimeSpan.FromSeconds(7)], _resumed);
+        Assert.False(DefersAfter(probe, 0));
+    }
+
+    [Fact]
+    public void A_pool_without_a_backlog_is_never_starved()
+    {
+        var probe = new PoolProbe(TimeSpan.FromSeconds(5), _clock, _ => false);
+
+        Assert.DoesNotContain(true, new[] { 0, 10, 10 }.Select(seconds => DefersAfter(probe, seconds)));
+    }
+
+    private bool DefersAfter(PoolProbe probe, int seconds)
+    {
+        _clock.Seconds += seconds;
+        return probe.TryDefer(_resumed.Add);
+    }
+}
