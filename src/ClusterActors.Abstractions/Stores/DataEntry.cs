@@ -158,6 +158,9 @@ public sealed record DataWrite(
 {
     /// <summary>Makes a put add to a counter instead of storing <see cref="Value"/>.</summary>
     internal Increment? Increment { get; init; }
+
+    /// <summary>How much of the reserve a put may use on a full disk.</summary>
+    internal ReserveUse Reserve { get; init; }
 }
 
 /// <summary>An addition to a counter. The primary fills in the result before it notifies the waiter.</summary>

@@ -11,7 +11,7 @@ namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>The <see cref="IFleetStore"/> of a node. It checks arguments, and turns responses into results and exceptions.</summary>
 /// <remarks>The way of a write is in docs/contribute/source-map.md, "Three paths through the code".</remarks>
-internal sealed class FleetStoreService(StoreRouter router, bool failsFast = false) : IFleetStore
+internal sealed class FleetStoreService(StoreRouter router, bool failsFast = false, ReserveUse reserve = ReserveUse.None) : IFleetStore, IHasReserve
 {
     /// <summary>Queues the changes of one watch. When the reader falls too far behind, a reset replaces what does not fit.</summary>
     private sealed class Watcher(StoreRouter router) : IStoreWatcher
@@ -73,6 +73,8 @@ internal sealed class FleetStoreService(StoreRouter router, bool failsFast = fal
 
     /// <summary>Returns a view whose calls do not wait for the end of a database's outage, for callers that block a thread.</summary>
     public static IFleetStore FailingFast(IFleetStore store) => store is FleetStoreService own ? own.FailingFast() : store;
+
+    public IFleetStore Using(ReserveUse use) => new FleetStoreService(router, failsFast, use);
 
     public async Task<DataEntry?> GetAsync(string key, CancellationToken cancellation = default) =>
         await CallAsync(Request(StoreOperation.Get, key), cancellation).ConfigureAwait(false) is { Status: StoreStatus.Done } found ? EntryOf(found) : null;
@@ -145,9 +147,15 @@ internal sealed class FleetStoreService(StoreRouter router, bool failsFast = fal
 
     private static StoreRequest Request(StoreOperation operation, string key) => new(0, operation, StoreRequest.AnyPartition, BytesOf(key, min: 1));
 
-    private static StoreRequest Put(string key, ReadOnlyMemory<byte> value, EntryCondition condition, TimeSpan? lifetime) =>
+    private StoreRequest Put(string key, ReadOnlyMemory<byte> value, EntryCondition condition, TimeSpan? lifetime) =>
         value.Length <= DataLimits.MaxValueBytes
-            ? Request(StoreOperation.Put, key) with { Value = value.ToArray(), Condition = condition, LifetimeMs = MillisecondsOf(lifetime) }
+            ? Request(StoreOperation.Put, key) with
+            {
+                Value = value.ToArray(),
+                Condition = condition,
+                LifetimeMs = MillisecondsOf(lifetime),
+                Number = (long)reserve,
+            }
             : throw new ArgumentException($"The value has {value.Length} bytes. The maximum is {DataLimits.MaxValueBytes}.", nameof(value));
 
     private static byte[] BytesOf(string text, int min, [CallerArgumentExpression(nameof(text))] string? name = null)

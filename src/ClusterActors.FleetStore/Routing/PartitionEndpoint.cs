@@ -252,6 +252,9 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
             request.LifetimeMs == 0 ? null : TimeSpan.FromMilliseconds(request.LifetimeMs))
         {
             Increment = isAdd ? new Increment(request.Number) : null,
+            Reserve = request is { Operation: StoreOperation.Put, Number: (long)ReserveUse.Half or (long)ReserveUse.Full }
+                ? (ReserveUse)request.Number
+                : ReserveUse.None,
         };
         partitions[request.Partition].Write(write, new Write(this, request, write.Increment), more: true);
         _written.Add(request.Partition);

@@ -24,7 +24,7 @@ public sealed record StoreRequest(long Id, StoreOperation Operation, int Partiti
     /// <summary>The time to live in milliseconds, for put and add; 0 for no expiry.</summary>
     public long LifetimeMs { get; init; }
 
-    /// <summary>The amount of an add, or the maximum number of entries in a list.</summary>
+    /// <summary>The amount of an add, the maximum number of entries in a list, or how much of a full disk's reserve a put may use.</summary>
     public long Number { get; init; }
 }
 

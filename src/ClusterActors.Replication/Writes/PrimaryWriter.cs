@@ -69,8 +69,6 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
     /// <summary>Whether writes are in the log but not committed.</summary>
     public bool HasUncommitted => _inFlight.Count > 0;
 
-    private string? RemovalRefusal => WhyNoSpaceForRemovals(needsFile: false) ?? QuorumRefusal;
-
     private BatchBuilder Next => _next ??= new BatchBuilder(_inFlight, origin.NextBatch, key => origin.Find(key.Span));
 
     private TimeSpan LeaseNow => options.Clock.GetElapsedTime(0);
@@ -136,7 +134,7 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
     /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     public void Expire()
     {
-        if (RemovalRefusal is not null || !origin.Disk.Entries.HasExpiries)
+        if (RefusalOf(ReserveUse.Full) is not null || !origin.Disk.Entries.HasExpiries)
             return;
         var now = origin.Observe(Next.Count);
         _expiryCursor = Expire(_expiryCursor ?? From(now.Clock.HeldThrough(now.Now)), now.Now.Time, now);
@@ -186,10 +184,16 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
         return true;
     }
 
-    private string? WhyNoSpaceForRemovals(bool needsFile)
+    private string? RefusalOf(ReserveUse reserve) => WhyNoSpace(reserve, needsFile: false) ?? QuorumRefusal;
+
+    private string? WhyNoSpace(ReserveUse reserve, bool needsFile)
     {
+        if (!IsFull || reserve == ReserveUse.None)
+            return _full;
         var needed = SpaceReclaimer.MinFreeBytes(options.ReserveBytes, options.Disk) + (needsFile ? options.Disk.SegmentBytes : 0);
-        return IsFull && _freeBytes < needed
+        if (reserve == ReserveUse.Half && _freeBytes < (needed + options.ReserveBytes) / 2)
+            return _full;
+        return _freeBytes < needed
             ? $"the disk of this server is full: {_freeBytes} bytes are free and even a removal needs {needed}; free other space on the disk"
             : null;
     }
@@ -211,7 +215,7 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
         var now = origin.Observe(Next.Count);
         while (options.Store.TryTake(out var write))
         {
-            if ((write.Request.Kind == DataWriteKind.Remove ? RemovalRefusal : Refusal) is { } reason)
+            if (RefusalOf(write.Request.Kind == DataWriteKind.Remove ? ReserveUse.Full : write.Request.Reserve) is { } reason)
                 write.Waiter.Told(DataOutcome.Refused(DataRefusal.Unavailable(reason)));
             else if (write.Reads && LeaseNow >= replicas.State.ServesUntil)
                 write.Waiter.Told(DataOutcome.Refused(NoLease));
@@ -248,7 +252,7 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
             _inFlight.Add(batch, records, LeaseNow);
             replicas.Wrote(records);
             for (var i = 0; i < batch.Changes.Count; i++)
-                _netRemovals = Math.Clamp(_netRemovals + (batch.Changes[i].Kind == DataChangeKind.Put ? -1 : 1), 0, MaxNetRemovals);
+                _netRemovals = Math.Clamp(_netRemovals + batch.Changes[i].Shrinks, 0, MaxNetRemovals);
             options.Space.IsShrinking = _netRemovals > 0;
             return true;
         }
@@ -289,7 +293,7 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
         var needsFile = origin.NeedsFile(batch.Length);
         if (needsFile)
             CheckSpace();
-        if (IsFull && (batch.Changes.Any(change => change.Kind == DataChangeKind.Put) ? _full : WhyNoSpaceForRemovals(needsFile)) is { } full)
+        if (WhyNoSpace(batch.Reserve, needsFile) is { } full)
         {
             batch.GiveUp(DataRefusal.Unavailable(full));
             return;

@@ -31,6 +31,9 @@ internal sealed class WriteBatch(LogTerm term, long first, int expected = 0, int
     /// <summary>The changes, in order.</summary>
     public IReadOnlyList<BatchChange> Changes => _changes;
 
+    /// <summary>How much of the reserve all of its changes may use.</summary>
+    public ReserveUse Reserve { get; private set; } = ReserveUse.Full;
+
     /// <summary>The number of waiters.</summary>
     public int Waiting => _waiting?.Count ?? 0;
 
@@ -38,7 +41,8 @@ internal sealed class WriteBatch(LogTerm term, long first, int expected = 0, int
     public EntryVersion Put(DataWrite write, long expiry)
     {
         var version = _records.Put(write.Key.Span, write.Value.Span, expiry).ToPeer();
-        _changes.Add(new BatchChange(DataChangeKind.Put, write.Key, write.Value, version, expiry));
+        _changes.Add(new BatchChange(DataChangeKind.Put, write.Key, write.Value, version, expiry) { Reserve = write.Reserve });
+        Reserve = write.Reserve < Reserve ? write.Reserve : Reserve;
         return version;
     }
 
@@ -264,6 +268,12 @@ internal sealed class InFlightBatches(Action<WriteBatch, RecordGroup> commit, Fu
 /// <param name="Expiry">Expiry time in Unix milliseconds; 0 for none.</param>
 internal readonly record struct BatchChange(DataChangeKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, EntryVersion Version, long Expiry)
 {
+    /// <summary>How much of the reserve a put may use.</summary>
+    public ReserveUse Reserve { get; init; }
+
+    /// <summary>What it says about the size of the store: 1 for a removal, -1 for a put, and 0 for a put that serves a removal.</summary>
+    public int Shrinks => Kind != DataChangeKind.Put ? 1 : Reserve == ReserveUse.None ? -1 : 0;
+
     /// <summary>The resulting entry; <see langword="null"/> for a removal.</summary>
     public DataEntry? Entry => Kind == DataChangeKind.Put ? new DataEntry(Value, Version) { ExpiresAt = Expiry } : null;
 

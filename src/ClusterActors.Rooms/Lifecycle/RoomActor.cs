@@ -134,16 +134,16 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         else if (_mailbox.MayAct())
         {
             _type.Live[_id] = _live = new LiveRoom(Self);
-            LoadAsync(_type, first.Room).PipeTo(Self);
+            LoadAsync(_type, first.Room, first.Body.Kind).PipeTo(Self);
         }
     }
 
-    private async Task<LoadEnded> LoadAsync(RoomType type, RoomKey key)
+    private async Task<LoadEnded> LoadAsync(RoomType type, RoomKey key, RequestKind first)
     {
         try
         {
             using var timeout = new CancellationTokenSource(_runtime.Options.CurrentCallTimeout);
-            var room = await RoomStorage.LoadAsync(_runtime.Node.Store, key, type.State, MayFence, timeout.Token).ConfigureAwait(false);
+            var room = await RoomStorage.LoadAsync(_runtime.Node.Store, key, type.State, first, MayFence, timeout.Token).ConfigureAwait(false);
             if (room is { Problem: null, Record.PublishedAt: not 0 })
                 await LostMessages.ReportAsync(_runtime, key, room.Record.PublishedAt).ConfigureAwait(false);
             if (room.State?.Unknown is { } member)

@@ -359,14 +359,15 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     {
         using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
         var outcome = BatchOutcome.Rejected;
+        var reserve = ReserveRules.ForSave(Committed, record);
         string problem;
         try
         {
             // The store cannot write two keys at once. An entry without its alarm is harmless, so the entry comes first.
             if (record.Indexed is { } added && added != before)
-                await runtime.Node.Store.AddAlarmAsync(AlarmIndex.EntryOf(key, added), timeout.Token).ConfigureAwait(false);
+                await runtime.Node.Store.Using(reserve).AddAlarmAsync(AlarmIndex.EntryOf(key, added), timeout.Token).ConfigureAwait(false);
             outcome = BatchOutcome.Unknown;
-            if (await _storage.TryWriteAsync(key, record, json, timeout.Token).ConfigureAwait(false))
+            if (await _storage.TryWriteAsync(key, record, json, reserve, timeout.Token).ConfigureAwait(false))
             {
                 if (before is not null && before != record.Indexed)
                     _ = RemoveIndexEntryAsync(before);
@@ -379,6 +380,8 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         catch (Exception failure)
         {
             problem = $"The room cannot save: {failure.Message}";
+            if (failure is FleetStoreException { MayHaveHappened: false })
+                outcome = BatchOutcome.Rejected;
         }
 
         Monitor.Failed(type, key.Id, "save", problem);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using ClusterActors.Actors.Data;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Rooms.History;
 
@@ -10,6 +11,9 @@ internal interface IBuiltInRoomStore : IRoomStore
 {
     /// <summary>Throws if the store cannot be reached. <paramref name="number"/> counts the probes.</summary>
     Task ProbeAsync(int number, CancellationToken cancellation);
+
+    /// <summary>Returns a view whose writes may use the reserve of a full disk, if the store has one. See <see cref="ReserveRules"/>.</summary>
+    IRoomStore WithReserve(ReserveUse reserve) => this;
 }
 
 /// <summary>Stores rooms in the fleet store, under the reserved prefix <c>$rooms/</c>.</summary>
@@ -51,11 +55,18 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
     public Task ProbeAsync(int number, CancellationToken cancellation) =>
         ReadAsync(new RoomKey("$store", number.ToString(CultureInfo.InvariantCulture)), cancellation);
 
+    public IRoomStore WithReserve(ReserveUse reserve) => new FleetRoomStore(StoreUsing(reserve));
+
     public async Task<StoredRoom?> ReadAsync(RoomKey room, CancellationToken cancellation) =>
         await store.GetAsync(KeyOf(room), cancellation).ConfigureAwait(false) is { } entry ? new StoredRoom(entry.Value, entry.Version.ToString()) : null;
 
-    public async Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation) =>
-        (await store.TryPutAsync(KeyOf(room), json, expected is null ? null : Parse(expected), lifetime, cancellation).ConfigureAwait(false))?.ToString();
+    public async Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation)
+    {
+        // The write of a segment removes entries, or takes over those that its room's record already has.
+        var target = room.Type == SegmentStore.Type ? StoreUsing(ReserveUse.Full) : store;
+        var version = await target.TryPutAsync(KeyOf(room), json, expected is null ? null : Parse(expected), lifetime, cancellation).ConfigureAwait(false);
+        return version?.ToString();
+    }
 
     public IAsyncEnumerable<KeyValuePair<string, StoredRoom>> ListRoomsAsync(string type, string prefix, string? after, CancellationToken cancellation)
     {
@@ -93,6 +104,8 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
 
         return entries;
     }
+
+    private IFleetStore StoreUsing(ReserveUse reserve) => (store as IHasReserve)?.Using(reserve) ?? store;
 
     private static string PrefixOf(int shard) => string.Create(CultureInfo.InvariantCulture, $"$rooms/alarms/{{{shard}}}/");
 

@@ -1,4 +1,6 @@
+using ClusterActors.Actors.Data;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Storage;
 
@@ -33,7 +35,8 @@ internal sealed class RoomStorage
     }
 
     /// <summary>Reads a record and writes it back unchanged. A save that an earlier instance still has in flight then fails.</summary>
-    public static async Task<LoadedRoom> LoadAsync(IRoomStore store, RoomKey room, StateFormat? format, Func<bool> mayAct, CancellationToken cancellation)
+    public static async Task<LoadedRoom> LoadAsync(
+        IRoomStore store, RoomKey room, StateFormat? format, RequestKind first, Func<bool> mayAct, CancellationToken cancellation)
     {
         for (var attempt = 0; attempt < MaxFenceAttempts; attempt++)
         {
@@ -44,7 +47,8 @@ internal sealed class RoomStorage
             if (!mayAct())
                 throw new InvalidOperationException("This worker may have been removed from the cluster.");
             var json = stored?.Json ?? RoomRecordJson.Write(record, receipts);
-            if (await store.TryWriteAsync(room, json, stored?.Version, LifetimeOf(record), cancellation).ConfigureAwait(false) is { } version)
+            var fencing = store.Using(ReserveRules.ForLoad(first, record));
+            if (await fencing.TryWriteAsync(room, json, stored?.Version, LifetimeOf(record), cancellation).ConfigureAwait(false) is { } version)
                 return new LoadedRoom(new RoomStorage(store, version, record.Expires), record, receipts, state);
         }
 
@@ -53,13 +57,14 @@ internal sealed class RoomStorage
 
     /// <summary>Writes a record.</summary>
     /// <returns>False if another instance has started. Nothing was written then.</returns>
-    public async Task<bool> TryWriteAsync(RoomKey room, RoomRecord record, ReadOnlyMemory<byte> json, CancellationToken cancellation)
+    public async Task<bool> TryWriteAsync(RoomKey room, RoomRecord record, ReadOnlyMemory<byte> json, ReserveUse reserve, CancellationToken cancellation)
     {
-        var version = await _store.TryWriteAsync(room, json, _version, LifetimeOf(record), cancellation).ConfigureAwait(false);
+        var store = _store.Using(reserve);
+        var version = await store.TryWriteAsync(room, json, _version, LifetimeOf(record), cancellation).ConfigureAwait(false);
 
         // An empty record may have expired under a live room. No record at all means the same state, so the history is intact.
         if (version is null && _expires)
-            version = await _store.TryWriteAsync(room, json, expected: null, LifetimeOf(record), cancellation).ConfigureAwait(false);
+            version = await store.TryWriteAsync(room, json, expected: null, LifetimeOf(record), cancellation).ConfigureAwait(false);
         if (version is null)
             return false;
         _version = version;

@@ -314,6 +314,28 @@ public class PrimaryActorSpecs : TestKit
         Assert.Equal(DataResult.Refused, (await WriteAsync(store, DataWriteKind.Remove, "b")).Result);
     }
 
+    [Theory]
+    [InlineData(750, true, true)]
+    [InlineData(749, false, true)]
+    [InlineData(499, false, false)]
+    public async Task A_full_disk_accepts_the_puts_that_may_use_its_reserve(long free, bool acceptsHalf, bool acceptsFull)
+    {
+        var (store, actor) = await OpenAsync();
+        actor.Tell(new SubscribeToStore());
+        await ExpectMsgAsync(new LocalStoreStatus(true, null), Eventually.Limit);
+        Volatile.Write(ref _free, free);
+        await ExpectMsgAsync<LocalStoreStatus>(Eventually.Limit);
+
+        var accepted = await Task.WhenAll(Enum.GetValues<ReserveUse>().Select(async reserve =>
+        {
+            var waiter = new Waiter();
+            store.Write(new DataWrite(DataWriteKind.Put, "a"u8.ToArray(), "1"u8.ToArray(), default, null) { Reserve = reserve }, waiter);
+            return (await waiter.Outcome).Result == DataResult.Written;
+        }));
+
+        Assert.Equal([false, acceptsHalf, acceptsFull], accepted);
+    }
+
     [Fact]
     public async Task Scrub_is_refused_without_replicas()
     {
