@@ -130,6 +130,8 @@ using System.Runtime.CompilerServices;
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.IRoomView<>))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.IRooms))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.IScheduledJob))]
+[assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.JobOptions))]
+[assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.PermanentJobException))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.ListedRoom<>))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.Room))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.Room<>))]

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using Akka.Actor;
@@ -8,6 +9,7 @@ using ClusterActors.Rooms;
 using ClusterActors.Rooms.Alarms;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Requests;
@@ -167,19 +169,20 @@ public sealed class TestRoom : IAsyncDisposable
     }
 
     /// <summary>Returns the names of the room's active jobs, in order. They run in the background, as in a fleet.</summary>
-    public async Task<IReadOnlyList<string>> GetJobsAsync() => [.. (await ReadRecordAsync().ConfigureAwait(false)).Jobs.Keys.Order(StringComparer.Ordinal)];
+    public async Task<IReadOnlyList<string>> GetJobsAsync() => [.. (await ReadActiveJobsAsync().ConfigureAwait(false)).Keys];
 
-    /// <summary>Waits until the room's jobs have ended. It advances the clock over the pauses between their attempts.</summary>
+    /// <summary>Waits until the room's jobs have ended or are set aside. It advances the clock over the pauses between their attempts.</summary>
     /// <exception cref="TimeoutException">A job is still active after <see cref="RoomOptions.CallTimeout"/>.</exception>
     public async Task WaitForJobsAsync()
     {
         var deadline = _runtime.DeadlineAfter(RoomRuntime.RealNow);
-        while ((await ReadRecordAsync().ConfigureAwait(false)).Jobs is { IsEmpty: false } jobs)
+        while (await ReadActiveJobsAsync().ConfigureAwait(false) is { IsEmpty: false } jobs)
         {
             if (RoomRuntime.RealNow > deadline)
                 throw new TimeoutException(
                     $"The jobs {string.Join(", ", jobs.Keys)} are active after RoomOptions.CallTimeout. If they wait for the clock, call AdvanceAsync.");
-            var pause = jobs.Values.Min(job => job.RetryAt) - _runtime.Node.Now;
+            var now = _runtime.Node.Now;
+            var pause = jobs.Values.Min(job => job.PhaseAt(now) == JobPhase.Pausing ? job.RetryAt - now : 0);
             await (pause > 0 ? AdvanceAsync(TimeSpan.FromMilliseconds(pause)) : Task.Delay(1)).ConfigureAwait(false);
         }
 
@@ -231,7 +234,7 @@ public sealed class TestRoom : IAsyncDisposable
     public async Task RestartAsync()
     {
         await StopRoomsAsync(forGood: false).ConfigureAwait(false);
-        if (await _runtime.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false) is { Record.Jobs.IsEmpty: false })
+        if (await _runtime.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false) is { Record.HasActiveJobs: true })
             await _runtime.WakeAsync(_key, token: 0).ConfigureAwait(false);
     }
 
@@ -249,11 +252,15 @@ public sealed class TestRoom : IAsyncDisposable
     private async Task<RoomRecord> ReadRecordAsync() =>
         (await _runtime.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false))?.Record ?? RoomRecord.Empty;
 
-    private Task StopRoomsAsync(bool forGood)
+    private async Task<ImmutableSortedDictionary<string, Job>> ReadActiveJobsAsync() =>
+        (await ReadRecordAsync().ConfigureAwait(false)).Jobs.Where(job => !job.Value.IsSetAside).ToImmutableSortedDictionary(StringComparer.Ordinal);
+
+    private async Task StopRoomsAsync(bool forGood)
     {
         var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _parent.Tell(new LocalRoomsActor.StopAll(stopped, forGood));
-        return stopped.Task;
+        await stopped.Task.ConfigureAwait(false);
+        await _runtime.Jobs.Executing.WaitForCancelledAsync().ConfigureAwait(false);
     }
 
     private Task StartForSubscribersAsync() =>
@@ -287,7 +294,7 @@ public sealed class TestRoom : IAsyncDisposable
     {
         await DeliverAfterAsync(Task.WhenAll(_runtime.LiveRooms.Select(room => _runtime.WakeAsync(room, token: 0)))).ConfigureAwait(false);
         return _runtime.Types.SelectMany(type => type.Live.Values).Select(room => room.NextDue)
-            .Concat(_store.Alarms.Select(entry => entry.Due * TimeSpan.TicksPerMillisecond))
+            .Concat(_store.Alarms.Where(entry => !WorkMarker.Is(entry)).Select(entry => entry.Due * TimeSpan.TicksPerMillisecond))
             .Append(long.MaxValue)
             .Min();
     }

@@ -82,7 +82,7 @@ public sealed class HeldWorkSpecs : IDisposable
 
         // The scanners of another fleet, which have started later, serve as the measure of a pass.
         var otherStore = new MemoryRoomStore();
-        await otherStore.AddAlarmAsync(_store.Alarms.Single(), CancellationToken.None);
+        await otherStore.AddAlarmAsync(_store.Alarms.MinBy(entry => entry.Due), CancellationToken.None);
         await using var other = new RoomHarness(otherStore, clock: _clock).WithKeeper();
         await Eventually.HoldsAsync(() => !otherStore.Alarms.Any(), "the other scanners have made a pass");
 

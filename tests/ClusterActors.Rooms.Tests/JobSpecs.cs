@@ -78,7 +78,7 @@ public class JobSpecs
     }
 
     [Fact]
-    public async Task After_a_crash_the_alarm_index_starts_the_job_again_without_a_call()
+    public async Task After_a_crash_the_job_starts_again_without_a_call()
     {
         var (store, clock) = (new MemoryRoomStore(), new FakeTimeProvider(TimeProvider.System.GetUtcNow()));
         _script.OnJob = (_, cancel) => Task.Delay(Timeout.Infinite, cancel);
@@ -89,7 +89,6 @@ public class JobSpecs
             crashed.Store.Outage = new IOException("The worker has died.");
         }
 
-        clock.Advance(TimeSpan.FromSeconds(6));
         await using var next = new RoomHarness(store, clock: clock, script: _script).WithKeeper();
 
         await Eventually.HoldsAsync(() => Attempts.Contains("job a 2"), "the job runs again");
@@ -186,13 +185,15 @@ public class JobSpecs
         await using var current = new RoomHarness(store, script: _script);
         await current.Room.CallAsync(Start("a"));
         await Eventually.HoldsAsync(() => Attempts.Any(), "the job runs");
+        await current.Runtime.Jobs.StopAsync();
         await current.StopRoomsAsync();
         await using var older = new RoomHarness(store, script: _script, services: services => services.AddSingleton(_script).AddRoom<ScriptRoom>());
 
         await older.Room.CallAsync(new Increment());
         await Eventually.HoldsAsync(() => older.Failures.Contains("job"), "the worker reports the job");
         await older.StopRoomsAsync();
-        await current.Room.CallAsync(new Count());
+        await using var newer = new RoomHarness(store, script: _script);
+        await newer.Room.CallAsync(new Count());
 
         await Eventually.HoldsAsync(() => Attempts.Contains("job a 2"), "the job runs again");
     }

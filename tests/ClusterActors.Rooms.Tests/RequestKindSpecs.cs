@@ -31,6 +31,10 @@ public class RequestKindSpecs
         (new CompleteJobRequest(Attempt), "12|||(7, 2)"),
         (new FailJobRequest(Attempt, "Boom"), "12||Boom|(7, 2)"),
         (new JobCallRequest(Bid, Attempt), "13|Bid|{}|(7, 2)"),
+        (new ResumeRequest(token: 42), "14||42|(0, 0)"),
+        (new AttemptRequest(new AttemptReport(7, 2, AttemptEvent.FailedPermanently, "No")), """15||{"run":7,"attempt":2,"event":2,"error":"No"}|(0, 0)"""),
+        (new JobGivenUpRequest(run: 7), "16||7|(0, 0)"),
+        (new DecideRequest(new WorkDecision(WorkAction.Drop, "ab")), """17||{"action":2,"key":"ab"}|(0, 0)"""),
     ];
 
     [Fact]

@@ -7,10 +7,10 @@ namespace ClusterActors.Rooms;
 /// </typeparam>
 public interface IRoomJob<in TInput>
 {
-    /// <summary>Runs one attempt. The job ends when this returns. If it throws, it is tried again after 1 s, then 2 s, and so on.</summary>
+    /// <summary>Runs one attempt. The job ends when this returns. If it throws, it is tried again as its <see cref="JobOptions"/> say.</summary>
     /// <param name="input">What the room has passed.</param>
     /// <param name="job">Reaches the room.</param>
-    /// <param name="cancel">Cancelled when the room stops the job, is deleted or moves. After a move, the job starts again beside the room.</param>
+    /// <param name="cancel">Cancelled when the job is stopped or times out, or its room is deleted or moves. After a move, the job starts again.</param>
     Task RunAsync(TInput input, RoomJobContext job, CancellationToken cancel);
 }
 
@@ -34,17 +34,17 @@ public sealed class RoomJobContext(IRoomRef room, string name, int attempt)
 [EditorBrowsable(Advanced)]
 public interface IRoomJobs
 {
-    /// <summary>Starts a job once the current call is durable. It replaces the job of that name.</summary>
-    /// <param name="name">1 to 64 characters. A room can have 100 jobs.</param>
+    /// <summary>Starts a job once the current call is durable. It replaces the active job of that name.</summary>
+    /// <param name="name">1 to 64 characters. A room can have 100 jobs, including those that are set aside.</param>
     /// <param name="input">Its type selects the <see cref="IRoomJob{TInput}"/>. It is limited by <see cref="RoomOptions.MaxCallBytes"/>.</param>
     /// <exception cref="InvalidOperationException">No registered job takes this input.</exception>
     void Start(string name, object input);
 
-    /// <summary>Removes a job, and cancels it once the current call is durable. It does not start again.</summary>
+    /// <summary>Removes an active job, and cancels it once the current call is durable. It does not start again.</summary>
     /// <returns>False if it was not active.</returns>
     bool Stop(string name);
 
-    /// <summary>Whether a job was started and has not ended. It may be running, or waiting for its next attempt.</summary>
+    /// <summary>Whether a job was started and has neither ended nor been set aside. It may be running, or waiting for its next attempt.</summary>
     bool IsActive(string name);
 }
 

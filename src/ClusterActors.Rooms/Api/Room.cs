@@ -165,10 +165,10 @@ public abstract class Room
     protected virtual ValueTask OnTimerAsync(string name, CancellationToken cancel) =>
         throw new NotSupportedException($"{GetType().Name} has the timer \"{name}\" but does not override OnTimerAsync.");
 
-    /// <summary>Called when a job has thrown <see cref="RoomOptions.MaxJobFailures"/> times. The job ends in the same write.</summary>
-    /// <remarks>If this method throws, it is called again after 1 s, then 2 s, and so on.</remarks>
+    /// <summary>Called when a job is given up, or an operator has cancelled it. It is set aside, and stops being active in the same write.</summary>
+    /// <remarks>If this method throws, it is called again after 1 s, then 2 s, and so on. The job does not run again.</remarks>
     /// <param name="name">The job's name.</param>
-    /// <param name="error">The type and the message of the last exception.</param>
+    /// <param name="error">The type and the message of the last exception, or another reason.</param>
     /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the instance is discarded.</param>
     protected virtual ValueTask OnJobFailedAsync(string name, string error, CancellationToken cancel) => default;
 

@@ -33,10 +33,12 @@ public sealed class RoomOptions
     /// <remarks>Attempts that do not reach the target are not counted. With <see cref="int.MaxValue"/>, later calls always keep their order.</remarks>
     public int MaxSendAttempts { get; set; } = 10;
 
-    /// <summary>How often a job may throw before it ends and its room is told, at least 1. The default is 5, with 15 seconds of pauses.</summary>
+    /// <summary>How often a job may fail before it is set aside, at least 1. The default is 5, with 15 seconds of pauses.</summary>
+    /// <remarks><see cref="JobOptions"/> overrides it for one type of job.</remarks>
     public int MaxJobFailures { get; set; } = 5;
 
     /// <summary>How many jobs run on one worker at a time, at least 1. The others wait. The default is 256.</summary>
+    /// <remarks>A type of job that runs none may start one beyond this limit. The runs of schedules do not count.</remarks>
     public int MaxRunningJobs { get; set; } = 256;
 
     /// <summary>Serializes state, calls and replies. The default is a copy of <see cref="JsonSerializerOptions.Web"/>.</summary>

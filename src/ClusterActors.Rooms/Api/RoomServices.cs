@@ -28,6 +28,7 @@ public static class RoomServices
         services.TryAddSingleton<IRooms>(provider => provider.GetRequiredService<RoomRuntime>());
 
         // The room of a schedule can be placed on any worker that has rooms, also on one that registers no schedule.
+        services.TryAddKeyedSingleton<IJobOptionsByRoom, ScheduleOptions>(typeof(ScheduleRoom.RunJob));
         return Registered<RoomClass>(services).Any(other => other.Type == typeof(ScheduleRoom))
             ? services.AddRoomJob<ScheduleRoom.RunJob>()
             : services.AddRoom<ScheduleRoom>();
@@ -46,11 +47,26 @@ public static class RoomServices
             var namesake = Registered<JobClass>(services).FirstOrDefault(other => other.Name == job.Name);
             if (namesake is null)
                 services.AddSingleton(job);
-            else if (namesake != job)
+            else if (namesake.Type != job.Type || namesake.Input != job.Input)
                 throw new ArgumentException($"{namesake.Type.Name} and {job.Type.Name} both take an input named {job.Name}. Give each job its own input.");
         }
 
         services.TryAddScoped<TJob>();
+        return services;
+    }
+
+    /// <summary>Registers a job that rooms can start, with its own policy. Register the same jobs on every worker of the fleet.</summary>
+    /// <typeparam name="TJob">A class that implements <see cref="IRoomJob{TInput}"/>. Its constructor can take any service.</typeparam>
+    /// <param name="services">The services to which you add the rooms.</param>
+    /// <param name="configure">Sets the retries, the timeout and the concurrency. It is called immediately.</param>
+    /// <exception cref="ArgumentException">The class is not a valid job, another job takes an input of the same name, or an option is invalid.</exception>
+    public static IServiceCollection AddRoomJob<TJob>(this IServiceCollection services, Action<JobOptions> configure)
+        where TJob : class
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        var options = Registered<JobClass>(services.AddRoomJob<TJob>()).First(job => job.Type == typeof(TJob)).Options;
+        configure(options);
+        options.Checked($"the job {typeof(TJob).Name}");
         return services;
     }
 

@@ -11,6 +11,8 @@ internal readonly record struct OutgoingCall(RoomKey Room, RequestBody Body, lon
     public RoomKey[] Callers { get; init; } = [];
 
     public string? TraceParent { get; init; }
+
+    public bool IsResend { get; init; }
 }
 
 /// <summary>The reply type of a call without a result.</summary>
@@ -78,6 +80,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         {
             Callers = call.Callers,
             TraceParent = call.TraceParent,
+            IsResend = call.IsResend,
             ReplyTo = this,
         };
         _cancellation = cancellation.UnsafeRegister(static (pending, token) => ((PendingCall)pending!).Cancel(token), this);

@@ -7,8 +7,8 @@ using ClusterActors.Rooms.Subscribers;
 namespace ClusterActors.Rooms.Hosting;
 
 /// <summary>Does a worker's periodic work for rooms.</summary>
-/// <remarks>It keeps the alarm scanners, schedules and subscribed rooms running, stops idle rooms and finds disconnected subscribers.</remarks>
-internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWithTimers
+/// <remarks>It keeps the alarm scanners, jobs, schedules and subscribed rooms running, stops idle rooms and finds disconnected subscribers.</remarks>
+internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWithTimers, IDisposable
 {
     private sealed record KeepScannersAlive : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -26,14 +26,19 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DisconnectedInterval = TimeSpan.FromMilliseconds(200);
 
+    private readonly CancellationTokenSource _stopped = new();
+
     // A pass does not start while the previous one is running.
     private Task _stopping = Task.CompletedTask;
     private Task _starting = Task.CompletedTask;
+    private Task _recovering = Task.CompletedTask;
     private int _keepAlives;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(RoomRuntime runtime) => Akka.Actor.Props.Create(() => new RoomKeeperActor(runtime));
+
+    public void Dispose() => _ = _stopped.CancelAsync();
 
     protected override void PreStart()
     {
@@ -47,11 +52,15 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
             Timers.StartPeriodicTimer(nameof(RefreshSchedules), new RefreshSchedules(), TimeSpan.Zero, runtime.Schedules.Timing.Refresh);
     }
 
+    protected override void PostStop() => Dispose();
+
     protected override void OnReceive(object message)
     {
         switch (message)
         {
             case KeepScannersAlive:
+                if (_recovering.IsCompleted && runtime.Node.Gate.IsOpen)
+                    _recovering = runtime.Recovery.RunAsync(_stopped.Token);
                 if (++_keepAlives % KeepAlivesOutOfTurn != 0 && !runtime.KeepsScanners)
                     break;
                 for (var shard = 0; shard < AlarmIndex.Shards; shard++)

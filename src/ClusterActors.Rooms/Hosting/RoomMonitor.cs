@@ -119,7 +119,7 @@ internal sealed class RoomMonitor : IDisposable
     public void Failed(RoomType type, string id, string operation, object problem) =>
         Report(type, id, operation, problem, _throttle, $"room {type.Name} {operation} {problem.GetType().Name}");
 
-    /// <summary>Like <see cref="Failed"/>, for code that does not end. Each room gets a line of its own.</summary>
+    /// <summary>Like <see cref="Failed"/>, for code that does not end or is given up. Each room gets a line of its own.</summary>
     public void Stuck(RoomType type, string id, string operation, string problem) =>
         Report(type, id, operation, problem, _byRoom, $"{type.Name}/{id} {problem}");
 
@@ -134,14 +134,6 @@ internal sealed class RoomMonitor : IDisposable
         $"{problem} After {call.Failures} attempts it is set aside as {call.Key}, and later calls go on. Use 'clusteractors rooms retry' or 'rooms drop'.",
         _byRoom,
         call.Key);
-
-    /// <summary>Counts and logs an attempt of a job that has thrown. Each job that is given up gets a line of its own.</summary>
-    public void JobFailed(RoomType type, string id, string name, Exception failure, bool isLast)
-    {
-        Failed(type, id, "job", failure);
-        if (isLast)
-            Report(type, id, "finish", $"The job {name} has thrown too often, and is given up: {failure.Message}", _byRoom, $"{type.Name}/{id} {name}");
-    }
 
     /// <summary>Logs that a state has a member that this code does not know. After a rename, it explains the missing value.</summary>
     public void KeepsUnknown(RoomKey room, string member) => _throttle.Log(
@@ -174,6 +166,10 @@ internal sealed class RoomMonitor : IDisposable
     /// <summary>Logs a failure of the alarm index, which is tried again later.</summary>
     public void IndexFailed(string operation, Exception failure) => _throttle.Log(
         _log, LogLevel.WarningLevel, $"room alarms {operation}", "Cannot {Operation}, so alarms may be late: {Problem}", operation, failure.Message);
+
+    /// <summary>Logs a failure of <see cref="Jobs.JobRecovery"/>, which is tried again later.</summary>
+    public void RecoveryFailed(string operation, Exception failure) => _throttle.Log(
+        _log, LogLevel.WarningLevel, $"room jobs {operation}", "Cannot {Operation}, so jobs may be late: {Problem}", operation, failure.Message);
 
     public void Dispose() => _byRoom.Dispose();
 

@@ -82,6 +82,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         Feeds = new RoomFeeds(this);
         Segments = new SegmentStore(this);
         Jobs = new JobRunner(this, services.GetServices<JobClass>());
+        Recovery = new JobRecovery(this);
         Schedules = new Schedules(this, services.GetServices<Schedule>());
     }
 
@@ -105,6 +106,8 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public SegmentStore Segments { get; }
 
     public JobRunner Jobs { get; }
+
+    public JobRecovery Recovery { get; }
 
     public Schedules Schedules { get; }
 

@@ -88,6 +88,8 @@ internal sealed class RoomsFeature : INodeFeature
         }
 
         runtime.Node.Gate.Report(Logging.GetLogger(node.System, typeof(Room)), node.Metrics.Meter, TimeProvider.System, host.Stopping);
+        runtime.Jobs.StopTimeout = node.Settings.FleetStore.HandOverTimeout;
+        node.System.OnStop(StopStage.HandOver, "stop-jobs", runtime.Jobs.StopAsync);
         runtime.Start(membership is null ? StartLocalParent(node.System, runtime) : StartShards(node, runtime, membership));
         var keeper = node.System.ActorOf(RoomKeeperActor.Props(runtime), "room-keeper");
         host.Stopping.Register(() => node.System.Stop(keeper));

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Turns;
 
 namespace ClusterActors.Rooms.Jobs;
@@ -13,16 +14,61 @@ internal readonly record struct JobAttempt(long Run, long Number)
     public (long, long) Numbers => (Run, Number);
 }
 
-/// <summary>Answers the requests of a job's attempts, in the room's actor.</summary>
+/// <summary>What an <see cref="AttemptReport"/> says. The numbers are part of the wire format.</summary>
+internal enum AttemptEvent
+{
+    /// <summary>It has ended because its room has moved or its worker is stopping.</summary>
+    Released = 0,
+
+    /// <summary>It has outlasted the job's probation, and is still running.</summary>
+    Survived = 1,
+
+    /// <summary>It has thrown a <see cref="PermanentJobException"/>.</summary>
+    FailedPermanently = 2,
+}
+
+/// <summary>Tells a room about an attempt of its job. The names of all members are part of the wire format.</summary>
+internal sealed record AttemptReport(long Run, long Attempt, AttemptEvent Event, string Error = "");
+
+/// <summary>Applies the steps of <see cref="Job"/> to a room's record, answers their requests and logs. It runs in the room's actor.</summary>
 internal static class JobAnswers
 {
     private const string HasEnded = "The job has ended or was stopped.";
 
+    /// <summary>Ends the attempts that a room finds running when it is loaded.</summary>
+    public static void Recover(RoomDispatcher room)
+    {
+        var runner = room.Runtime.Jobs;
+        var now = room.Runtime.Node.Now;
+        var jobs = room.Instance.Jobs.WithRunning(now, (name, job) => runner.IsExecuting(job) ? job.Leaving(runner.LeaveDeadline) : Crashed(name, job));
+        if (jobs == room.Instance.Jobs)
+            return;
+        room.Instance.Jobs = jobs;
+        room.Outbox.RequestWrite();
+
+        Job Crashed(string name, Job job)
+        {
+            var crashed = job.Crashed(now);
+            if (crashed.IsGivenUp)
+            {
+                LogGivenUp(room, name, crashed);
+            }
+            else if (crashed.Crashes > 1)
+            {
+                var problem = $"The job {name} is held back. {crashed.Problem} It is given up after {Job.MaxCrashes}.";
+                room.Runtime.Monitor!.Stuck(room.Instance.Type, room.Instance.Key.Id, "crash", problem);
+            }
+
+            return crashed;
+        }
+    }
+
     public static void Begin(RoomDispatcher room, RoomRequest request, long run)
     {
         var jobs = room.Instance.Jobs;
-        if (Job.Find(jobs, run) is (var name, { } job))
-            Answer(room, request, RoomReply.WithNumber(request, job.Attempt + 1), jobs.SetItem(name, job with { Attempt = job.Attempt + 1, RetryAt = 0 }));
+        var now = room.Runtime.Node.Now;
+        if (jobs.FindRun(run) is (var name, { } job) && job.PhaseAt(now) is JobPhase.Waiting or JobPhase.Running)
+            Answer(room, request, RoomReply.WithNumber(request, job.Attempt + 1), jobs.SetItem(name, job.Begun(now)));
         else
             Refuse(room, request, HasEnded);
     }
@@ -31,31 +77,75 @@ internal static class JobAnswers
     {
         var jobs = room.Instance.Jobs;
         if (!TryRefuse(room, request, attempt))
-            Answer(room, request, RoomReply.Of(request, RoomStatus.Done), jobs.Remove(Job.Find(jobs, attempt.Run).Key));
+            Answer(room, request, RoomReply.Of(request, RoomStatus.Done), jobs.Remove(jobs.FindRun(attempt.Run).Key));
     }
 
-    /// <summary>Sets the time of the next attempt after a failure.</summary>
-    /// <returns>False if the job must be given up.</returns>
-    public static bool TryPostpone(RoomDispatcher room, RoomRequest request, JobAttempt attempt, string error)
+    /// <summary>Sets the time of the next attempt after a failure, or gives the job up.</summary>
+    public static void Fail(RoomDispatcher room, RoomRequest request, JobAttempt attempt, string error, bool isPermanent)
     {
         if (TryRefuse(room, request, attempt))
-            return true;
+            return;
+        var (name, job) = room.Instance.Jobs.FindRun(attempt.Run);
+        var failed = job!.Failed(room.Runtime.Node.Now, error, room.Runtime.Jobs.PolicyOf(room.Instance.Key, job), isPermanent);
+        if (failed.IsGivenUp)
+            LogGivenUp(room, name, failed);
+        Answer(room, request, RoomReply.Of(request, RoomStatus.Done), room.Instance.Jobs.SetItem(name, failed));
+    }
+
+    public static void Note(RoomDispatcher room, RoomRequest request, AttemptReport report)
+    {
         var jobs = room.Instance.Jobs;
-        var (name, job) = Job.Find(jobs, attempt.Run);
-        if (job!.Failures + 1 >= room.Runtime.Options.MaxJobFailures)
-            return false;
-        Answer(room, request, RoomReply.Of(request, RoomStatus.Done), jobs.SetItem(name, job.AfterFailure(room.Runtime.Node.Now, error)));
-        return true;
+        var attempt = new JobAttempt(report.Run, report.Attempt);
+        var done = RoomReply.Of(request, RoomStatus.Done);
+        var (name, job) = jobs.FindRun(report.Run);
+        if (job is null)
+            Refuse(room, request, HasEnded);
+        else if (report.Event == AttemptEvent.FailedPermanently)
+            Fail(room, request, attempt, report.Error, isPermanent: true);
+        else if (report.Event == AttemptEvent.Released)
+            Answer(room, request, done, jobs.SetItem(name, job.Released(room.Runtime.Node.Now, report.Attempt)));
+        else if (!TryRefuse(room, request, attempt))
+            Answer(room, request, done, jobs.SetItem(name, job.Cleared()));
     }
 
     /// <summary>Refuses a request if its attempt is not the current one of its job.</summary>
     public static bool TryRefuse(RoomDispatcher room, RoomRequest request, JobAttempt attempt)
     {
-        var (name, job) = Job.Find(room.Instance.Jobs, attempt.Run);
-        if (job is { RetryAt: 0 } && job.Attempt == attempt.Number)
+        var (name, job) = room.Instance.Jobs.FindRun(attempt.Run);
+        if (job?.IsCurrent(attempt.Number) == true)
             return false;
-        Refuse(room, request, job is null ? HasEnded : $"Attempt {attempt.Number} of the job {name} has ended.");
+        Refuse(room, request, job is null or { IsGivenUp: true } ? HasEnded : $"Attempt {attempt.Number} of the job {name} has ended.");
         return true;
+    }
+
+    /// <summary>Refuses a request unless its job is <see cref="JobPhase.GivenUp"/>.</summary>
+    public static bool TryRefuseUnlessGivenUp(RoomDispatcher room, RoomRequest request, long run)
+    {
+        if (room.Instance.Jobs.FindRun(run).Value is { IsGivenUp: true, IsSetAside: false })
+            return false;
+        Refuse(room, request, HasEnded);
+        return true;
+    }
+
+    /// <summary>Sets a job aside that was given up, without running the room's code, which has killed too many processes.</summary>
+    public static void SetAside(RoomDispatcher room, RoomRequest request, long run)
+    {
+        var (name, job) = room.Instance.Jobs.FindRun(run);
+        var problem = $"The job {name} is set aside without OnJobFailedAsync. {UnfinishedTurn.Problem}";
+        room.Runtime.Monitor!.Stuck(room.Instance.Type, room.Instance.Key.Id, "finish", problem);
+        var jobs = room.Instance.Jobs.WithSetAside(name, room.Runtime.Jobs.PolicyOf(room.Instance.Key, job!).MaxSetAside);
+        Answer(room, request, RoomReply.Of(request, RoomStatus.Done), jobs);
+    }
+
+    private static void LogGivenUp(RoomDispatcher room, string name, Job job)
+    {
+        var fate = room.Runtime.Jobs.PolicyOf(room.Instance.Key, job).MaxSetAside switch
+        {
+            0 => "It is dropped, because JobOptions.MaxSetAside is 0.",
+            int.MaxValue => $"It is set aside as {job.Key}. Use 'clusteractors jobs' to retry or drop it.",
+            var max => $"It is set aside as {job.Key}, and only the last {max} of that name are kept. Use 'clusteractors jobs' to retry or drop it.",
+        };
+        room.Runtime.Monitor!.Stuck(room.Instance.Type, room.Instance.Key.Id, "finish", $"The job {name} is given up: {job.Problem} {fate}");
     }
 
     private static void Refuse(RoomDispatcher room, RoomRequest request, string reason) => room.Outbox.Answer(
@@ -63,9 +153,10 @@ internal static class JobAnswers
 
     private static void Answer(RoomDispatcher room, RoomRequest request, RoomReply reply, ImmutableDictionary<string, Job> jobs)
     {
-        if (jobs.Count != room.Instance.Jobs.Count)
+        if (!jobs.Keys.All(room.Instance.Jobs.ContainsKey) || jobs.Count != room.Instance.Jobs.Count)
             room.MarkViewsStale();
+        var isChanged = jobs != room.Instance.Jobs;
         room.Instance.Jobs = jobs;
-        room.Outbox.Answer(request, reply, changesRecord: true);
+        room.Outbox.Answer(request, reply, isChanged);
     }
 }

@@ -12,16 +12,19 @@ internal sealed record JobClass(string Name, Type Type, Type Input)
 {
     private const int MaxNameLength = 64;
 
-    /// <summary>Returns one for each input that a class takes.</summary>
+    public JobOptions Options { get; init; } = new();
+
+    /// <summary>Returns one for each input that a class takes. They share their options.</summary>
     /// <exception cref="ArgumentException">The class is not a valid job.</exception>
     public static JobClass[] AllOf(Type type)
     {
+        var options = new JobOptions();
         JobClass[] jobs =
         [
             .. from job in type.GetInterfaces()
                where job.IsGenericType && job.GetGenericTypeDefinition() == typeof(IRoomJob<>)
                let input = job.GenericTypeArguments[0]
-               select new JobClass(input.GetCustomAttribute<RoomCallAttribute>()?.Name ?? input.Name, type, input),
+               select new JobClass(input.GetCustomAttribute<RoomCallAttribute>()?.Name ?? input.Name, type, input) { Options = options },
         ];
         if (jobs.Length == 0 || type.IsAbstract)
             throw new ArgumentException($"{type.FullName} is not a job. Register a class that can be created, and that implements IRoomJob<TInput>.");

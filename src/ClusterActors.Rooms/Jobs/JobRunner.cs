@@ -1,134 +1,268 @@
 using System.Collections.Frozen;
 using System.Diagnostics;
-using System.Diagnostics.CodeAnalysis;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
-using ClusterActors.Rooms.Types;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Jobs;
 
-/// <summary>Runs the attempts of a worker's jobs, up to <see cref="RoomOptions.MaxRunningJobs"/> at a time. Thread-safe.</summary>
-/// <remarks>An attempt begins and ends with a request to its room. Both are therefore durable, and in order with the room's calls.</remarks>
-[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no handle, and a job that ignores its cancellation still releases it.")]
+/// <summary>Runs the attempts of a worker's jobs. Thread-safe.</summary>
+/// <remarks>
+/// <list type="number">
+/// <item>A job that was running when a process ended passes the <see cref="SuspectGate"/>.</item>
+/// <item>It waits for a slot of the <see cref="JobQueue"/>.</item>
+/// <item>Its room begins the attempt, and stores that.</item>
+/// <item>Its code runs. After a cancellation, it has <see cref="StopTimeout"/> to end.</item>
+/// <item>The room learns the outcome, wherever it is by then.</item>
+/// </list>
+/// Steps 3 and 5 are requests to the room. Both are therefore durable, and in order with the room's calls.
+/// </remarks>
 internal sealed class JobRunner
 {
+    private sealed record Known(JobClass Class, JsonCarrier Carrier, JobPolicy Policy, IJobOptionsByRoom? ByRoom);
+
     private const int MaxErrorLength = 2000;
 
     private static readonly TimeSpan UnknownDelay = TimeSpan.FromMinutes(1);
 
     private readonly RoomRuntime _runtime;
-    private readonly FrozenDictionary<string, JobClass> _byName;
-    private readonly FrozenDictionary<Type, (string Name, JsonCarrier Carrier)> _byInput;
-    private readonly SemaphoreSlim _slots;
+    private readonly FrozenDictionary<string, Known> _byName;
+    private readonly FrozenDictionary<Type, Known> _byInput;
+    private readonly JobPolicy _defaultPolicy;
+    private readonly JobQueue _queue;
+    private readonly SuspectGate _suspects = new();
     private int _waiting;
 
     public JobRunner(RoomRuntime runtime, IEnumerable<JobClass> classes)
     {
         _runtime = runtime;
-        _slots = new SemaphoreSlim(runtime.Options.MaxRunningJobs);
-        _byName = classes.ToFrozenDictionary(job => job.Name, StringComparer.Ordinal);
-        _byInput = _byName.Values.ToFrozenDictionary(job => job.Input, job => (job.Name, new JsonCarrier(runtime.Json, job.Input, "input")));
+        _queue = new JobQueue(runtime.Options.MaxRunningJobs);
+        _defaultPolicy = JobPolicy.Of(new JobOptions(), runtime.Options);
+        _byName = classes.ToFrozenDictionary(job => job.Name, Describe, StringComparer.Ordinal);
+        _byInput = _byName.Values.ToFrozenDictionary(job => job.Class.Input);
+
+        Known Describe(JobClass job) => new(
+            job,
+            new JsonCarrier(runtime.Json, job.Input, "input"),
+            JobPolicy.Of(job.Options, runtime.Options),
+            (runtime.Services as IKeyedServiceProvider)?.GetKeyedService<IJobOptionsByRoom>(job.Type));
     }
 
-    public int Running => _runtime.Options.MaxRunningJobs - _slots.CurrentCount;
+    public ExecutingJobs Executing { get; } = new();
 
-    /// <summary>The jobs that wait because too many are running.</summary>
+    /// <summary>How long a cancelled attempt is waited for. A node sets it to its limit for the hand-over before any job runs.</summary>
+    public TimeSpan StopTimeout { get; set; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Until when a room waits for the report of an attempt that is cancelled now.</summary>
+    public long LeaveDeadline => _runtime.Node.Now + (long)(StopTimeout + ExecutingJobs.ReportTimeout).TotalMilliseconds;
+
+    public int Running => Executing.Count;
+
+    /// <summary>The jobs that are due and wait for others.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
 
     private RoomMonitor Monitor => _runtime.Monitor!;
 
     /// <summary>Returns the stored name and the JSON of an input.</summary>
     public (string Type, byte[] Json) Serialize(object input) => _byInput.TryGetValue(input.GetType(), out var known)
-        ? (known.Name, known.Carrier.Write(input, _runtime.Options.MaxCallBytes))
+        ? (known.Class.Name, known.Carrier.Write(input, _runtime.Options.MaxCallBytes))
         : throw new InvalidOperationException(
             $"No registered job takes {input.GetType().Name}. Implement IRoomJob<{input.GetType().Name}>, "
             + "and call services.AddRoomJob for it on every worker.");
 
+    /// <summary>Returns the policy of a job, or the default one if this worker cannot run the job.</summary>
+    public JobPolicy PolicyOf(RoomKey room, Job job) => Find(room, job)?.Policy ?? _defaultPolicy;
+
+    /// <summary>Whether the last attempt of a job is in this process, and will report its end.</summary>
+    public bool IsExecuting(Job job) => Array.Exists(Executing.ToArray(), entry => entry.Execution.Job.Run == job.Run && entry.Execution.Number == job.Attempt);
+
+    /// <summary>Cancels all attempts, begins no more, and waits for them up to <see cref="StopTimeout"/>.</summary>
+    public Task StopAsync()
+    {
+        Executing.Close();
+        Array.ForEach(Executing.ToArray(), entry => entry.Execution.Interrupt());
+        return Executing.WaitForCancelledAsync();
+    }
+
     /// <summary>Runs the next attempt of a job, and tells its room how it has ended. It throws only if it is cancelled.</summary>
-    public async Task RunAsync(RoomType type, string id, string name, Job job, CancellationToken cancel)
+    public async Task RunAsync(JobExecution execution)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        if (!_byName.TryGetValue(job.Type, out var known))
+        var job = execution.Job;
+        if (Find(execution.Room, job) is not { } known)
         {
-            Monitor.Failed(type, id, "job", $"The job {name} waits, because no job on this worker takes {job.Type}. Call AddRoomJob for it on every worker.");
-            await Task.Delay(UnknownDelay, TimeProvider.System, cancel).ConfigureAwait(false);
+            Warn(execution, $"The job {execution.Name} waits, because no job on this worker takes {job.Type}. Call AddRoomJob for it on every worker.");
+            await Task.Delay(UnknownDelay, TimeProvider.System, execution.Token).ConfigureAwait(false);
             return;
         }
 
-        Interlocked.Increment(ref _waiting);
-        var slot = _slots.WaitAsync(cancel);
-        await slot.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Interlocked.Decrement(ref _waiting);
-        await slot.ConfigureAwait(false);
-        Exception? failure;
-        int attempt;
+        using var suspicion = job.Crashes > 0 ? await WaitAsync(_suspects.EnterAsync(job.MaxCompany, execution.Token)).ConfigureAwait(false) : null;
+        using var entry = await WaitAsync(EnterAsync(execution, known)).ConfigureAwait(false);
+        var code = Task.FromResult<Exception?>(null);
         try
         {
-            attempt = await NotifyAsync<int>(type, id, new BeginJobRequest(job.Run), cancel).ConfigureAwait(false);
-            if (attempt == 0)
+            execution.Number = await NotifyAsync<int>(execution, new BeginJobRequest(job.Run), execution.Token).ConfigureAwait(false);
+            if (execution.Number == 0)
                 return;
-            var context = new RoomJobContext(new RoomRef(_runtime, type, id) { Attempt = new JobAttempt(job.Run, attempt) }, name, attempt);
-            failure = await RunAttemptAsync(type, known, job, context, cancel).ConfigureAwait(false);
+            if (!execution.Token.IsCancellationRequested)
+            {
+                using var lease = execution.BindTo(_runtime.LeaseBound);
+                using var timeout = After(known.Policy.Timeout, () => execution.Cancel(CancelReason.TimedOut));
+                using var probation = suspicion is null ? null : After(TimeSpan.FromMilliseconds(job.Probation), () => _ = ClearAsync(execution, suspicion));
+                code = InvokeAsync(execution, known);
+                await WaitForCodeAsync(execution, code).ConfigureAwait(false);
+            }
         }
         finally
         {
-            _slots.Release();
+            _ = LeaveAfterAsync(code, known);
         }
 
-        // A job can return early because it was cancelled, so that does not complete it.
-        cancel.ThrowIfCancellationRequested();
-        if (failure is not null)
-            Monitor.JobFailed(type, id, name, failure, isLast: job.Failures + 1 >= _runtime.Options.MaxJobFailures);
-        var ended = new JobAttempt(job.Run, attempt);
-        RequestBody outcome = failure is null ? new CompleteJobRequest(ended) : new FailJobRequest(ended, Describe(failure));
-        await NotifyAsync<NoReply>(type, id, outcome, cancel).ConfigureAwait(false);
+        var outcome = OutcomeOf(execution, code.IsCompleted ? await code.ConfigureAwait(false) : null, known.Policy);
+        entry.CodeEnded.SetResult();
+        if (outcome is not null)
+            await NotifyAsync<NoReply>(execution, outcome, CancellationToken.None).ConfigureAwait(false);
     }
 
-    private static string Describe(Exception failure)
+    /// <summary>Has the room's code learn that a job was given up. It repeats that while the code throws.</summary>
+    public Task AnnounceAsync(JobExecution execution) => NotifyAsync<NoReply>(execution, new JobGivenUpRequest(execution.Job.Run), execution.Token);
+
+    private static string TextOf(Exception failure)
     {
         var error = $"{failure.GetType().Name}: {failure.Message}";
         return string.Concat(error[..Math.Min(error.Length, MaxErrorLength)].EnumerateRunes());
     }
 
-    private async Task<Exception?> RunAttemptAsync(RoomType type, JobClass known, Job job, RoomJobContext context, CancellationToken cancel)
+    private Known? Find(RoomKey room, Job job) => _byName.GetValueOrDefault(job.Type) switch
     {
-        using var activity = RoomMonitor.StartActivity(type.Name, context, job.TraceParent);
+        { ByRoom: { } byRoom } known =>
+            byRoom.Find(room.Id) is { } options ? known with { Policy = JobPolicy.Of(options, _runtime.Options) with { IsQueued = false } } : null,
+        var known => known,
+    };
+
+    private async Task<T> WaitAsync<T>(Task<T> admission)
+    {
+        Interlocked.Increment(ref _waiting);
+        try
+        {
+            return await admission.ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waiting);
+        }
+    }
+
+    private async Task<ExecutingJobs.Entry> EnterAsync(JobExecution execution, Known known)
+    {
+        if (known.Policy.IsQueued)
+            await _queue.EnterAsync(known.Class.Type, known.Policy.MaxRunning, isFirst: execution.Job.Crashes > 0, execution.Token).ConfigureAwait(false);
+        if (Executing.TryAdd(execution) is { } entry)
+            return entry;
+
+        // This worker is stopping, so the job waits for its room's move.
+        await LeaveAfterAsync(Task.CompletedTask, known).ConfigureAwait(false);
+        await Task.Delay(Timeout.Infinite, execution.Token).ConfigureAwait(false);
+        throw new UnreachableException();
+    }
+
+    // Code that ignores its cancellation keeps its slot, because the limits protect what that code uses.
+    private async Task LeaveAfterAsync(Task code, Known known)
+    {
+        await code.ConfigureAwait(false);
+        if (known.Policy.IsQueued)
+            _queue.Leave(known.Class.Type);
+    }
+
+    /// <summary>Runs the user's code, and returns what it has thrown.</summary>
+    private async Task<Exception?> InvokeAsync(JobExecution execution, Known known)
+    {
+        // The code may block before its first await.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var job = execution.Job;
+        var room = new RoomRef(_runtime, execution.Type, execution.Room.Id) { Attempt = new JobAttempt(job.Run, execution.Number) };
+        var context = new RoomJobContext(room, execution.Name, execution.Number);
+        using var activity = RoomMonitor.StartActivity(execution.Type.Name, context, job.TraceParent);
         try
         {
             var scope = _runtime.Services.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))
-                await known.RunAsync(scope.ServiceProvider, _byInput[known.Input].Carrier.Read(job.Input, out _), context, cancel).ConfigureAwait(false);
+                await known.Class.RunAsync(scope.ServiceProvider, known.Carrier.Read(job.Input, out _), context, execution.Token).ConfigureAwait(false);
             return null;
         }
         catch (Exception failure)
         {
-            if (!cancel.IsCancellationRequested)
+            if (!execution.IsOrphaned)
                 activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
             return failure;
         }
     }
 
-    /// <summary>Sends a request until the room has handled it. It returns the default if the job has ended meanwhile.</summary>
-    private async Task<TReply?> NotifyAsync<TReply>(RoomType type, string id, RequestBody body, CancellationToken cancel)
+    private ITimer? After(TimeSpan delay, Action action) =>
+        delay == Timeout.InfiniteTimeSpan ? null : _runtime.Node.Clock.CreateTimer(_ => action(), null, delay, Timeout.InfiniteTimeSpan);
+
+    /// <summary>Waits until the code has ended, or has ignored its cancellation for too long.</summary>
+    private async Task WaitForCodeAsync(JobExecution execution, Task code)
+    {
+        await code.WaitAsync(execution.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await code.WaitAsync(StopTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!code.IsCompleted)
+            Warn(execution, $"The job {execution.Name} is still running {StopTimeout.TotalSeconds:0.#} s after its cancellation, and is no longer waited for.");
+    }
+
+    /// <summary>Ends the probation of a suspect. Others enter only when that is durable, because they may kill the process.</summary>
+    private async Task ClearAsync(JobExecution execution, IDisposable suspicion)
+    {
+        var survived = new AttemptRequest(new AttemptReport(execution.Job.Run, execution.Number, AttemptEvent.Survived));
+        using (suspicion)
+            await NotifyAsync<NoReply>(execution, survived, CancellationToken.None).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns what to tell the room, and logs a failure. A job can return early because it was cancelled, so that does not complete it.</summary>
+    private RequestBody? OutcomeOf(JobExecution execution, Exception? failure, JobPolicy policy)
+    {
+        var attempt = new JobAttempt(execution.Job.Run, execution.Number);
+        switch (execution.Reason)
+        {
+            case CancelReason.Obsolete:
+                return null;
+            case CancelReason.Interrupted:
+                return new AttemptRequest(new AttemptReport(attempt.Run, attempt.Number, AttemptEvent.Released));
+            case CancelReason.TimedOut:
+                failure = new TimeoutException($"The attempt has run for longer than JobOptions.Timeout ({policy.Timeout}).", failure);
+                break;
+        }
+
+        if (failure is null)
+            return new CompleteJobRequest(attempt);
+        Warn(execution, failure);
+        return failure is PermanentJobException
+            ? new AttemptRequest(new AttemptReport(attempt.Run, attempt.Number, AttemptEvent.FailedPermanently, TextOf(failure)))
+            : new FailJobRequest(attempt, TextOf(failure));
+    }
+
+    private void Warn(JobExecution execution, object problem) => Monitor.Failed(execution.Type, execution.Room.Id, "job", problem);
+
+    /// <summary>Sends a request until the room has handled it, or no longer waits for it. It returns the default unless the room has accepted it.</summary>
+    private async Task<TReply?> NotifyAsync<TReply>(JobExecution execution, RequestBody body, CancellationToken cancel)
     {
         for (var failures = 0; ; failures++)
         {
             try
             {
-                return await _runtime.AskAsync<TReply>(new RoomKey(type.Name, id), body, cancel).ConfigureAwait(false);
+                return await _runtime.AskAsync<TReply>(execution.Room, body, cancel).ConfigureAwait(false);
             }
-            catch (RoomException failure) when (failure.Code == Job.EndedCode)
+            catch (RoomException failure) when (failure.Code == Job.EndedCode || execution.IsOrphaned)
             {
                 return default;
             }
             catch (RoomException failure)
             {
-                Monitor.Failed(type, id, "job", $"{failure.Message} It is tried again.");
+                Warn(execution, $"{failure.Message} It is tried again.");
             }
 
             await Task.Delay(TimeSpan.FromMilliseconds(RoomRecord.RetryDelay(failures)), TimeProvider.System, cancel).ConfigureAwait(false);

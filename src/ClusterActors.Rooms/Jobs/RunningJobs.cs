@@ -9,42 +9,50 @@ namespace ClusterActors.Rooms.Jobs;
 /// <remarks>The time of a retry is in the record, and the alarm index wakes the room for it.</remarks>
 internal sealed class RunningJobs(RoomRuntime runtime, RoomInstance instance, IActorRef actor)
 {
-    /// <summary>Tells the room's actor that an attempt has ended.</summary>
-    public sealed record Ended(long Run) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    /// <summary>Tells the room's actor that an execution has ended.</summary>
+    public sealed record Ended(JobExecution Execution) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record Attempt(string Name, CancellationTokenSource Cancel);
+    // By the job's run. A job that was given up has one too, which tells the room's code.
+    private readonly Dictionary<long, JobExecution> _executions = [];
 
-    private readonly Dictionary<long, Attempt> _attempts = [];
+    /// <summary>Whether a job is running, or waits in this worker's queue.</summary>
+    public bool IsRunning => _executions.Count > 0;
 
-    public bool IsRunning => _attempts.Count > 0;
+    /// <summary>Whether an attempt has begun.</summary>
+    public bool HasAttempts => IsRunning && instance.Jobs.Values.Any(job => job.BeganAt != 0);
 
-    /// <summary>Cancels the attempts of the jobs that were stopped, and starts those that are due.</summary>
+    /// <summary>Cancels what the record no longer calls for, and starts what is due.</summary>
     public void Continue()
     {
         var committed = instance.Committed.Jobs;
-        foreach (var (run, attempt) in _attempts)
+        foreach (var (run, execution) in _executions)
         {
-            if (committed.GetValueOrDefault(attempt.Name)?.Run != run)
-                _ = attempt.Cancel.CancelAsync();
+            if (committed.GetValueOrDefault(execution.Name) is not { } job || job.Run != run || job.IsGivenUp != execution.Job.IsGivenUp)
+                execution.Cancel(CancelReason.Obsolete);
         }
 
         foreach (var (name, job) in committed)
         {
-            if (_attempts.ContainsKey(job.Run) || job.RetryAt > runtime.Node.Now || instance.Jobs.GetValueOrDefault(name) != job)
+            // A job that is running without an execution has lost the reply with which its attempt began.
+            if (_executions.ContainsKey(job.Run)
+                || instance.Jobs.GetValueOrDefault(name) != job
+                || job.PhaseAt(runtime.Node.Now) is not (JobPhase.Waiting or JobPhase.Running or JobPhase.GivenUp))
+            {
                 continue;
-            var cancel = new CancellationTokenSource();
-            var task = runtime.Jobs.RunAsync(instance.Type, instance.Key.Id, name, job, cancel.Token);
-            _attempts[job.Run] = new Attempt(name, cancel);
-            task.PipeTo(actor, success: () => new Ended(job.Run), failure: _ => new Ended(job.Run));
+            }
+
+            var execution = _executions[job.Run] = new JobExecution(instance.Type, instance.Key, name, job);
+            var task = job.IsGivenUp ? runtime.Jobs.AnnounceAsync(execution) : runtime.Jobs.RunAsync(execution);
+            task.PipeTo(actor, success: () => new Ended(execution), failure: _ => new Ended(execution));
         }
     }
 
-    public void End(Ended ended) => _attempts.Remove(ended.Run);
+    public void End(Ended ended) => _executions.Remove(ended.Execution.Job.Run);
 
     /// <summary>Cancels all attempts. The room's next instance starts the jobs again.</summary>
     public void Cancel()
     {
-        foreach (var attempt in _attempts.Values)
-            _ = attempt.Cancel.CancelAsync();
+        foreach (var execution in _executions.Values)
+            execution.Interrupt();
     }
 }

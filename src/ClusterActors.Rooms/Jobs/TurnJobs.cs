@@ -1,25 +1,38 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Turns;
 
 namespace ClusterActors.Rooms.Jobs;
 
-/// <summary>Changes the jobs of one turn.</summary>
+/// <summary>Changes the jobs of one turn. The room's code does not see the jobs that are set aside, and cannot remove them.</summary>
 internal sealed class TurnJobs(RoomRuntime runtime, RoomTurn turn) : IRoomJobs
 {
+    private const string WhenFull = "jobs, including those that are set aside. Keep further work in the state, and start it when a job ends.";
+
     public void Start(string name, object input)
     {
+        ArgumentNullException.ThrowIfNull(name);
         ArgumentNullException.ThrowIfNull(input);
         var (type, json) = runtime.Jobs.Serialize(input);
-        var job = new Job(type, json, Random.Shared.NextInt64(1, long.MaxValue)) { TraceParent = Activity.Current?.Id };
-        turn.Jobs = turn.With(turn.Jobs, name, job, "jobs. Keep further work in the state, and start it when a job ends.");
+        var job = new Job(type, json, Random.Shared.NextInt64(1, long.MaxValue)) { TraceParent = Activity.Current?.Id, StartedAt = runtime.Node.Now };
+        turn.Jobs = turn.With(Without(name), name, job, WhenFull);
     }
 
     public bool Stop(string name)
     {
         turn.CheckMayChange();
-        return turn.Jobs != (turn.Jobs = turn.Jobs.Remove(name));
+        var wasActive = IsActive(name);
+        turn.Jobs = Without(name);
+        return wasActive;
     }
 
-    public bool IsActive(string name) => turn.Jobs.ContainsKey(name);
+    public bool IsActive(string name) => turn.Jobs.GetValueOrDefault(name) is { IsSetAside: false };
+
+    private ImmutableDictionary<string, Job> Without(string name) => turn.Jobs.GetValueOrDefault(name) switch
+    {
+        null or { IsSetAside: true } => turn.Jobs,
+        { IsGivenUp: true } job => turn.Jobs.WithSetAside(name, runtime.Jobs.PolicyOf(turn.Key, job).MaxSetAside),
+        _ => turn.Jobs.Remove(name),
+    };
 }

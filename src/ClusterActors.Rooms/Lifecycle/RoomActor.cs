@@ -33,9 +33,6 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     /// <summary>In milliseconds: how long a stopping room waits for its turn and its writes, and how long a cancelled turn may take to end.</summary>
     public const long GracePeriod = 5000;
 
-    // In milliseconds: how long a stopping room waits for its cancelled jobs. All rooms of its shard wait too.
-    private const long JobGracePeriod = 1000;
-
     private static readonly CheckDue Check = new();
 
     private readonly RoomRuntime _runtime;
@@ -47,7 +44,6 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     private LiveRoom? _live;
     private RoomDispatcher? _room;
     private long _stopAt = CheckTimer.Never;
-    private long _jobsEndAt = CheckTimer.Never;
 
     public RoomActor(RoomRuntime runtime, IRoomParent parent)
     {
@@ -97,11 +93,10 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         }
 
         _room?.Continue();
-        var waitsForJobs = IsStopping && _room?.RunsJobs == true && RoomRuntime.RealNow < _jobsEndAt;
-        if (IsStopping && !waitsForJobs && _room?.IsQuiet != false && TryEndObject())
+        if (IsStopping && _room?.IsQuiet != false && TryEndObject())
             Context.Stop(Self);
         else
-            _checks.NoLaterThan(Math.Min(waitsForJobs ? Math.Min(_jobsEndAt, _stopAt) : _stopAt, _room?.NextCheck ?? CheckTimer.Never));
+            _checks.NoLaterThan(Math.Min(_stopAt, _room?.NextCheck ?? CheckTimer.Never));
     }
 
     protected override void PostStop()
@@ -182,7 +177,6 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     {
         // All rooms of a shard wait for this one, and a write to a store that cannot be reached does not end.
         _stopAt = RoomRuntime.RealNow + (_runtime.Hosting.State.Outage is null ? GracePeriod : 0);
-        _jobsEndAt = RoomRuntime.RealNow + JobGracePeriod;
         if (_mailbox.Closed is null && _parent.MayAct)
             _room?.PrepareMove();
         _mailbox.Close(RoomStatus.Retry, "The room is stopping or moving to another worker.");

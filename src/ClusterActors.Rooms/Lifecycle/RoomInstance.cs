@@ -75,6 +75,27 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         set => _record = _record with { Jobs = value };
     }
 
+    /// <inheritdoc cref="RoomRecord.Unfinished"/>
+    public ImmutableDictionary<string, UnfinishedTurn> Unfinished
+    {
+        get => _record.Unfinished;
+        set => _record = _record with { Unfinished = value };
+    }
+
+    /// <summary>The whole record, whether or not it is written yet.</summary>
+    public RoomRecord Record
+    {
+        get => _record;
+        set
+        {
+            _record = value;
+            FindNextDue();
+        }
+    }
+
+    /// <summary>The name of the alarm that is due next; <see langword="null"/> if a timer comes first. Something must be due.</summary>
+    public string? DueAlarm => FirstAlarm == NextDue && _record.FirstDue is var first ? FirstOf(_record.Alarms.Where(alarm => alarm.Value.Due == first)) : null;
+
     /// <inheritdoc cref="RoomRecord.MustContinue"/>
     public bool MustContinue => _record.MustContinue;
 
@@ -132,10 +153,9 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     /// <summary>Creates the turn of the alarm or timer that is due first.</summary>
     public RoomTurn NewDueTurn(Task earlierSaves)
     {
-        if (FirstAlarm == NextDue)
+        if (DueAlarm is { } alarm)
         {
-            var first = _record.FirstDue;
-            var turn = NewTurn(TurnKind.Alarm, FirstOf(_record.Alarms.Where(alarm => alarm.Value.Due == first)), null, [], earlierSaves);
+            var turn = NewTurn(TurnKind.Alarm, alarm, null, [], earlierSaves);
             turn.Alarms = turn.Alarms.Remove(turn.Name);
             return turn;
         }
@@ -147,8 +167,6 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             ? _timers.Remove(name)
             : _timers.SetItem(name, new RoomTimer(due + (period * (late > MaxCatchUp ? 1 + (late / period) : 1)), period));
         return NewTurn(TurnKind.Timer, name, null, [], earlierSaves);
-
-        static string FirstOf<T>(IEnumerable<KeyValuePair<string, T>> items) => items.Select(item => item.Key).Min(StringComparer.Ordinal)!;
     }
 
     /// <summary>Applies the changes of a turn that has completed.</summary>
@@ -230,7 +248,14 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     {
         if (isForced)
             Relations = Relations with { Outgoing = [], Subscriptions = type.State is null ? [] : Relations.Subscriptions };
-        _record = RoomRecord.Empty with { Indexed = _record.Indexed, PublishedAt = _record.PublishedAt, Relations = Relations, History = History.Deleted() };
+        _record = RoomRecord.Empty with
+        {
+            Indexed = _record.Indexed,
+            Marker = _record.Marker,
+            PublishedAt = _record.PublishedAt,
+            Relations = Relations,
+            History = History.Deleted(),
+        };
         _loadedState = null;
         _layout = null;
         Problem = null;
@@ -261,9 +286,11 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         var handsOver = IsMoving && !Relations.Subscriptions.IsEmpty;
         if (batch.NeedsWrite)
         {
-            var before = _record.Indexed;
+            var before = _record;
+            if (IsMoving)
+                HandOverJobs();
             Relations = Relations.Trimmed(RoomRuntime.RealNow);
-            _record = _record.Reindexed(runtime.Node.Now, _recheckAt, IsMoving);
+            _record = _record.Reindexed(runtime.Node.Now, _recheckAt, IsMoving).Marked();
             if (batch.Publications.Exists(publication => publication.Joins is null))
                 _record = _record with { PublishedAt = RoomRuntime.RealNow };
             Receipts.Trim(RoomRuntime.RealNow - (long)runtime.Options.CurrentCallTimeout.TotalMilliseconds - ReceiptMargin);
@@ -315,6 +342,8 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         IsStarted = false;
     }
 
+    private static string FirstOf<T>(IEnumerable<KeyValuePair<string, T>> items) => items.Select(item => item.Key).Min(StringComparer.Ordinal)!;
+
     private RoomTurn NewTurn(TurnKind kind, string name, RoomRequest? request, RoomKey[] callers, Task earlierSaves) => new(runtime, type, key, kind, name)
     {
         Object = _object ??= new RoomObject(runtime, type, key.Id),
@@ -330,6 +359,13 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         Timers = _timers,
         Jobs = _record.Jobs,
     };
+
+    /// <summary>Records that the running attempts were cancelled, so that the next instance waits for them and counts no crash.</summary>
+    private void HandOverJobs()
+    {
+        var now = runtime.Node.Now;
+        Jobs = Jobs.WithRunning(now, (_, job) => runtime.Jobs.IsExecuting(job) ? job.Leaving(runtime.Jobs.LeaveDeadline) : job.Released(now, job.Attempt));
+    }
 
     private bool ApplyHistoryAndJobs(RoomTurn turn)
     {
@@ -355,7 +391,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
 
     private void FindNextDue() => NextDue = Math.Min(FirstAlarm, _timers.IsEmpty ? long.MaxValue : _timers.Min(timer => timer.Value.Due));
 
-    private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, ReadOnlyMemory<byte> json, IndexPosition? before)
+    private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, ReadOnlyMemory<byte> json, RoomRecord before)
     {
         using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
         var outcome = BatchOutcome.Rejected;
@@ -364,13 +400,15 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         try
         {
             // The store cannot write two keys at once. An entry without its alarm is harmless, so the entry comes first.
-            if (record.Indexed is { } added && added != before)
-                await runtime.Node.Store.Using(reserve).AddAlarmAsync(AlarmIndex.EntryOf(key, added), timeout.Token).ConfigureAwait(false);
+            if (record.Indexed != before.Indexed || record.Marker != before.Marker)
+                await Task.WhenAll(AddAsync(record.Indexed, before.Indexed), AddAsync(record.Marker, before.Marker)).ConfigureAwait(false);
             outcome = BatchOutcome.Unknown;
             if (await _storage.TryWriteAsync(key, record, json, reserve, timeout.Token).ConfigureAwait(false))
             {
-                if (before is not null && before != record.Indexed)
-                    _ = RemoveIndexEntryAsync(before);
+                if (before.Indexed is { } entry && entry != record.Indexed)
+                    _ = RemoveIndexEntryAsync(entry);
+                if (before.Marker is { } marker && marker != record.Marker)
+                    _ = RemoveIndexEntryAsync(marker);
                 return true;
             }
 
@@ -385,8 +423,25 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         }
 
         Monitor.Failed(type, key.Id, "save", problem);
+        if (record.Marker != before.Marker)
+        {
+            RecheckMarker(record.Marker);
+            RecheckMarker(before.Marker);
+        }
+
         batch.Fail(outcome, problem);
         return false;
+
+        Task AddAsync(IndexPosition? added, IndexPosition? old) => added is null || added == old
+            ? Task.CompletedTask
+            : runtime.Node.Store.Using(reserve).AddAlarmAsync(AlarmIndex.EntryOf(key, added), timeout.Token);
+    }
+
+    /// <summary>Has a marker removed later, unless the stored record turns out to name it.</summary>
+    private void RecheckMarker(IndexPosition? position)
+    {
+        if (position is not null && AlarmIndex.EntryOf(key, position) is var entry && WorkMarker.Is(entry))
+            runtime.Recovery.Revisit(key, entry);
     }
 
     private async Task RemoveIndexEntryAsync(IndexPosition position)
@@ -398,7 +453,8 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         }
         catch (Exception failure)
         {
-            // The scanner removes the entry when it is due.
+            // The scanner removes an ordinary entry when it is due.
+            RecheckMarker(position);
             Monitor.IndexFailed("remove an entry from the alarm index", failure);
         }
     }

@@ -1,9 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Turns;
 
 namespace ClusterActors.Rooms.OneWay;
 
@@ -17,6 +19,9 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<long> _sending = [];
 
+    // The calls that the room's previous instance may have sent.
+    private readonly HashSet<OneWayCall> _inherited = [.. instance.Committed.Relations.Heads];
+
     /// <summary>Starts the deliveries that can start.</summary>
     /// <returns>Whether any call is due or not durable yet.</returns>
     public bool Continue()
@@ -29,8 +34,7 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
         foreach (var call in due.Where(call => !_sending.Contains(call.Stream)).Intersect(committed))
         {
             _sending.Add(call.Stream);
-            runtime.SendAsync(call.Target, RequestOf(call), _stop.Token)
-                .PipeTo(actor, success: () => new Ended(this, call, null), failure: failure => new Ended(this, call, failure));
+            SendAsync(call).PipeTo(actor, success: () => new Ended(this, call, null), failure: failure => new Ended(this, call, failure));
         }
 
         return due.Count > 0 || instance.Relations.Outgoing != committed;
@@ -66,13 +70,21 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
     private static bool CountsAsAttempt(Exception failure) =>
         failure is RoomException { MayHaveHappened: false, Error: RoomError.Failed or RoomError.Unknown or RoomError.TooLarge or RoomError.Cycle };
 
+    private Task SendAsync(OneWayCall call)
+    {
+        var now = RoomRuntime.RealNow;
+        var attempt = new OutgoingCall(call.Target, RequestOf(call), now, runtime.DeadlineAfter(now)) { IsResend = _inherited.Remove(call) };
+        return runtime.Caller.Start<NoReply>(attempt, _stop.Token);
+    }
+
     private RoomRelations AfterFailure(OneWayCall call, Exception failure)
     {
         var now = runtime.Node.Now;
         var counts = CountsAsAttempt(failure);
         var monitor = runtime.Monitor!;
         var failed = call.AfterFailure(now, failure.Message, counts);
-        if (!counts || failed.Failures < runtime.Options.MaxSendAttempts)
+        var isFatal = failure is RoomException { ExceptionType: CrashGuard.ErrorType } && runtime.Options.MaxSendAttempts != int.MaxValue;
+        if (!counts || (!isFatal && failed.Failures < runtime.Options.MaxSendAttempts))
         {
             var waiting = instance.Relations.Outgoing.Count(each => each.Stream == call.Stream) - 1;
             var problem = $"{failure.Message} It is tried again in {(failed.RetryAt - now) / 1000} s. Calls that wait for it: {waiting}.";

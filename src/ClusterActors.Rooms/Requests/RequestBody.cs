@@ -86,6 +86,13 @@ internal abstract class TurnRequest : RequestBody
     /// <summary>Returns the relations after the request has taken effect.</summary>
     public virtual RoomRelations Change(RoomRelations relations) => relations;
 
+    /// <summary>Returns its key for the <see cref="CrashGuard"/> if the fleet repeats it by itself, and an earlier run may have killed a process.</summary>
+    public virtual string? SuspectKey(RoomInstance room, RoomRequest request) => null;
+
+    /// <summary>Answers it without running it, because its runs have killed too many processes.</summary>
+    public virtual void GiveUp(RoomDispatcher room, RoomRequest request) =>
+        room.Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Failed, UnfinishedTurn.Problem) with { ErrorType = CrashGuard.ErrorType }, changesRecord: true);
+
     /// <summary>Runs the room's code. Called outside the room's actor.</summary>
     public abstract ValueTask<RoomReply> RunAsync(RoomTurn turn, CancellationToken cancel);
 }

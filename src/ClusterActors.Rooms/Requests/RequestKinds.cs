@@ -33,6 +33,12 @@ internal enum RequestKind : byte
     BeginJob = 11,
     EndJob = 12,
     JobCall = 13,
+
+    // Since version 0.10.
+    Resume = 14,
+    Attempt = 15,
+    JobGivenUp = 16,
+    Decide = 17,
 }
 
 /// <summary>Reads the wire format of all requests to rooms.</summary>
@@ -86,6 +92,10 @@ internal static class RequestKinds
             RequestKind.EndJob when wire.Payload.Length > 0 => new FailJobRequest(attempt, Encoding.UTF8.GetString(wire.Payload)),
             RequestKind.EndJob => new CompleteJobRequest(attempt),
             RequestKind.JobCall => new JobCallRequest(call, attempt),
+            RequestKind.Resume => new ResumeRequest(wire.ReadJson<long>()),
+            RequestKind.Attempt => new AttemptRequest(wire.ReadJson<AttemptReport>()),
+            RequestKind.JobGivenUp => new JobGivenUpRequest(wire.ReadJson<long>()),
+            RequestKind.Decide => new DecideRequest(wire.ReadJson<WorkDecision>()),
         };
     }
 }
@@ -167,7 +177,12 @@ internal sealed class OneWayRequest(SerializedCall call, CallPosition position) 
 
     public override bool GrowsRecord => true;
 
+    private string Key => string.Create(CultureInfo.InvariantCulture, $"call:{position.Stream:x}:{position.Sequence}");
+
     public override RoomRelations Change(RoomRelations relations) => relations.WithReceived(position);
+
+    public override string? SuspectKey(RoomInstance room, RoomRequest request) =>
+        request.IsResend || (!room.Unfinished.IsEmpty && room.Unfinished.ContainsKey(Key)) ? Key : null;
 
     public override bool TryAnswer(RoomDispatcher room, RoomRequest request)
     {
@@ -318,18 +333,14 @@ internal sealed class CompleteJobRequest(JobAttempt attempt) : RecordRequest
     protected override WireBody Encode() => new(Kind, "", [], attempt.Numbers);
 }
 
-/// <summary>Ends an attempt that has thrown. If it was the job's last one, the room's code learns of that.</summary>
+/// <summary>Ends an attempt that has thrown or timed out.</summary>
 /// <param name="attempt">The attempt.</param>
 /// <param name="error">Why it has failed. It is not empty.</param>
-internal sealed class FailJobRequest(JobAttempt attempt, string error) : TurnRequest
+internal sealed class FailJobRequest(JobAttempt attempt, string error) : RecordRequest
 {
     public override RequestKind Kind => RequestKind.EndJob;
 
-    public override bool CanBeRefused => false;
-
-    public override bool TryAnswer(RoomDispatcher room, RoomRequest request) => JobAnswers.TryPostpone(room, request, attempt, error);
-
-    public override ValueTask<RoomReply> RunAsync(RoomTurn turn, CancellationToken cancel) => turn.GiveUpJobAsync(attempt.Run, error, cancel);
+    protected override void Answer(RoomDispatcher room, RoomRequest request) => JobAnswers.Fail(room, request, attempt, error, isPermanent: false);
 
     protected override WireBody Encode() => new(Kind, "", Encoding.UTF8.GetBytes(error), attempt.Numbers);
 }
@@ -342,6 +353,74 @@ internal sealed class JobCallRequest(SerializedCall call, JobAttempt attempt) : 
     public override bool TryAnswer(RoomDispatcher room, RoomRequest request) => JobAnswers.TryRefuse(room, request, attempt);
 
     protected override WireBody Encode() => new(Kind, Call.Name, Call.Json, attempt.Numbers);
+}
+
+/// <summary>Starts a room so that its jobs run. The reply is 1 if its record names a <see cref="WorkMarker"/>, and otherwise 0.</summary>
+/// <param name="token">That marker, or <see cref="WakeRequest.NoEntry"/>.</param>
+internal sealed class ResumeRequest(long token) : RecordRequest
+{
+    public override RequestKind Kind => RequestKind.Resume;
+
+    public override bool IsRepeatable => true;
+
+    public override bool GoesAhead(RoomInstance room) => room.Problem is null;
+
+    protected override void Answer(RoomDispatcher room, RoomRequest request)
+    {
+        // The write proves that this is the current instance, so the marker may be removed afterwards.
+        var isNamed = room.Instance.Record.Marker?.Token == token;
+        if (!isNamed && token != WakeRequest.NoEntry)
+            room.Outbox.RequestWrite();
+        room.Outbox.Hold(new HeldReply(request, RoomReply.WithNumber(request, isNamed ? 1 : 0) with { IsRecorded = true }));
+    }
+
+    protected override WireBody Encode() => WireBody.OfJson(Kind, token);
+}
+
+/// <summary>Tells the room something about an attempt that <see cref="RequestKind.EndJob"/> cannot express.</summary>
+internal sealed class AttemptRequest(AttemptReport report) : RecordRequest
+{
+    public override RequestKind Kind => RequestKind.Attempt;
+
+    protected override void Answer(RoomDispatcher room, RoomRequest request) => JobAnswers.Note(room, request, report);
+
+    protected override WireBody Encode() => WireBody.OfJson(Kind, report);
+}
+
+/// <summary>Tells the room's code that a job was given up, and sets the job aside in the same write.</summary>
+/// <param name="run">The <see cref="Job.Run"/>.</param>
+internal sealed class JobGivenUpRequest(long run) : TurnRequest
+{
+    public override RequestKind Kind => RequestKind.JobGivenUp;
+
+    public override bool CanBeRefused => false;
+
+    public override string SuspectKey(RoomInstance room, RoomRequest request) => string.Create(CultureInfo.InvariantCulture, $"job:{run:x}");
+
+    public override void GiveUp(RoomDispatcher room, RoomRequest request) => JobAnswers.SetAside(room, request, run);
+
+    public override bool TryAnswer(RoomDispatcher room, RoomRequest request) => JobAnswers.TryRefuseUnlessGivenUp(room, request, run);
+
+    public override ValueTask<RoomReply> RunAsync(RoomTurn turn, CancellationToken cancel) => turn.SetJobAsideAsync(run, cancel);
+
+    protected override WireBody Encode() => WireBody.OfJson(Kind, run);
+}
+
+/// <summary>Cancels, retries or drops work for an operator. The reply is a <see cref="WorkResult"/>.</summary>
+internal sealed class DecideRequest(WorkDecision decision) : RecordRequest
+{
+    public override RequestKind Kind => RequestKind.Decide;
+
+    protected override void Answer(RoomDispatcher room, RoomRequest request)
+    {
+        var (record, result) = decision.ApplyTo(room.Instance.Record, room.Runtime.Node.Now);
+        if (result.Count > 0)
+            room.Change(record);
+        var json = JsonSerializer.SerializeToUtf8Bytes(result, RoomRelations.Format);
+        room.Outbox.Answer(request, new RoomReply(request.Id, RoomStatus.Done, json), changesRecord: result.Count > 0);
+    }
+
+    protected override WireBody Encode() => WireBody.OfJson(Kind, decision);
 }
 
 /// <summary>A request that a room refuses as soon as it arrives.</summary>

@@ -108,10 +108,15 @@ internal sealed class StoppingHosts
     {
         var state = cluster.State;
         var up = state.Members.Where(member => member.Status == MemberStatus.Up && member.HasRole(ShardedRooms.Role))
+            .Order(Member.AgeOrdering)
             .Select(member => member.Address)
-            .ToImmutableHashSet();
+            .ToList();
         var stopping = up.Where(worker => _announcedAt.TryGetValue(worker, out var at) && IsRecent(at)).ToImmutableHashSet();
-        return new RoomHosts(cluster.SelfAddress, up.Except(stopping), stopping, !state.Unreachable.Any(member => member.HasRole(ShardedRooms.Role)));
+        up.RemoveAll(stopping.Contains);
+        return new RoomHosts(cluster.SelfAddress, [.. up], stopping, !state.Unreachable.Any(member => member.HasRole(ShardedRooms.Role)))
+        {
+            Youngest = up.LastOrDefault(),
+        };
     }
 
     private static bool IsRecent(long timestamp) => Stopwatch.GetElapsedTime(timestamp) < Lifetime;

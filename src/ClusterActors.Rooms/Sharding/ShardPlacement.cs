@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Regions = System.Collections.Immutable.IImmutableDictionary<Akka.Actor.IActorRef, System.Collections.Immutable.IImmutableList<string>>;
@@ -11,33 +13,72 @@ namespace ClusterActors.Rooms.Sharding;
 /// <remarks>
 /// The coordinator replicates its state twice for each move, one move after another. Calls wait for all moves that began
 /// together, so only a few begin at a time.
+/// <para>
+/// A move restarts the shard's running jobs. Such a shard is therefore not moved for balance. From a stopping worker it goes to the youngest one,
+/// which a rolling deployment has replaced already, except in its first step. So it moves at most twice.
+/// </para>
 /// </remarks>
 /// <param name="balancer">Evens the shards of the workers that stay.</param>
 /// <param name="hosts">Returns the current workers.</param>
-internal sealed class ShardPlacement(IShardAllocationStrategy balancer, Func<RoomHosts> hosts) : IActorSystemDependentAllocationStrategy
+/// <param name="busy">The shards with running jobs.</param>
+internal sealed class ShardPlacement(IShardAllocationStrategy balancer, Func<RoomHosts> hosts, BusyShards busy) : IActorSystemDependentAllocationStrategy
 {
     /// <summary>How many shards move concurrently.</summary>
     public const int MaxMoves = 2;
 
+    // A moved job may wait this long for its previous attempt. Its shard counts as busy meanwhile.
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(30);
+
+    private readonly ConcurrentDictionary<string, long> _movedWithJobsAt = [];
+
     public void Start(ActorSystem system) => (balancer as IActorSystemDependentAllocationStrategy)?.Start(system);
 
-    public Task<IActorRef> AllocateShard(IActorRef requester, string shardId, Regions currentShardAllocations) => balancer.AllocateShard(
-        requester, shardId, Staying(currentShardAllocations, hosts()) is { Count: > 0 } staying ? staying : currentShardAllocations);
+    public Task<IActorRef> AllocateShard(IActorRef requester, string shardId, Regions currentShardAllocations)
+    {
+        var current = hosts();
+        var staying = Staying(currentShardAllocations, current);
+        return IsSettling(shardId) && staying.Keys.FirstOrDefault(region => current.AddressOf(region).Equals(current.Youngest)) is { } youngest
+            ? Task.FromResult(youngest)
+            : balancer.AllocateShard(requester, shardId, staying.Count > 0 ? staying : currentShardAllocations);
+    }
 
     public Task<IImmutableSet<string>> Rebalance(Regions currentShardAllocations, IImmutableSet<string> rebalanceInProgress)
     {
         var current = hosts();
         var staying = Staying(currentShardAllocations, current);
-        var shards = currentShardAllocations.Where(region => current.Stopping.Contains(current.AddressOf(region.Key)))
-            .SelectMany(region => region.Value)
-            .Take(MaxMoves).ToImmutableHashSet();
-        return shards.IsEmpty
-            ? balancer.Rebalance(staying, rebalanceInProgress)
-            : Task.FromResult<IImmutableSet<string>>(staying.Count > 0 && current.AreReachable && rebalanceInProgress.Count == 0 ? shards : []);
+        var leaving = currentShardAllocations.Where(region => current.Stopping.Contains(current.AddressOf(region.Key)))
+            .SelectMany(region => region.Value, (region, shard) => (Shard: shard, IsBusy: IsBusy(current, region.Key, shard)))
+            .ToList();
+        if (leaving.Count == 0)
+            return BalanceAsync(staying, current, rebalanceInProgress);
+        foreach (var (shard, _) in leaving.Where(each => each.IsBusy))
+            _movedWithJobsAt[shard] = Stopwatch.GetTimestamp();
+        var canMove = staying.Count > 0 && current.AreReachable && rebalanceInProgress.Count == 0;
+        return Task.FromResult<IImmutableSet<string>>(canMove ? [.. leaving.OrderBy(each => !each.IsBusy).Take(MaxMoves).Select(each => each.Shard)] : []);
     }
 
     private static Regions Staying(Regions regions, RoomHosts hosts) =>
         regions.RemoveRange(regions.Keys.Where(region => !hosts.Staying.Contains(hosts.AddressOf(region))));
+
+    private bool IsSettling(string shard) => _movedWithJobsAt.TryGetValue(shard, out var at) && Stopwatch.GetElapsedTime(at) < SettleTime;
+
+    private bool IsBusy(RoomHosts current, IActorRef region, string shard) => busy.Contains(current.AddressOf(region), shard) || IsSettling(shard);
+
+    /// <summary>Returns the balancer's choice. If that has running jobs, it chooses a shard without any instead.</summary>
+    private async Task<IImmutableSet<string>> BalanceAsync(Regions regions, RoomHosts current, IImmutableSet<string> inProgress)
+    {
+        var chosen = await balancer.Rebalance(regions, inProgress).ConfigureAwait(false);
+        if (chosen.Count == 0 || !regions.Any(region => region.Value.Any(shard => chosen.Contains(shard) && IsBusy(current, region.Key, shard))))
+            return chosen;
+        var fewest = regions.Min(region => region.Value.Count);
+        return
+        [
+            .. regions.Where(region => region.Value.Count > fewest + 1)
+                .OrderByDescending(region => region.Value.Count)
+                .SelectMany(region => region.Value.Where(shard => !IsBusy(current, region.Key, shard)))
+                .Take(1),
+        ];
+    }
 }
 
 /// <summary>The workers with rooms, as one of them sees them.</summary>
@@ -47,6 +88,9 @@ internal sealed class ShardPlacement(IShardAllocationStrategy balancer, Func<Roo
 /// <param name="AreReachable">Whether all are reachable. A move needs a reply from each.</param>
 internal sealed record RoomHosts(Address Self, ImmutableHashSet<Address> Staying, ImmutableHashSet<Address> Stopping, bool AreReachable)
 {
+    /// <summary>The one of <see cref="Staying"/> that has joined last.</summary>
+    public Address? Youngest { get; init; }
+
     /// <summary>Whether this worker has the lowest address of those that stay. While that one may be lost, it is every worker's turn.</summary>
     public bool KeepsScanners => !AreReachable || Staying.IsEmpty || Staying.Min(Address.Comparer)!.Equals(Self);
 

@@ -109,7 +109,9 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
         var departure = system.ActorOf(RoomDepartureActor.Props(stopping), RoomDepartureActor.Name);
         system.ActorOf(StoreAgreementActor.Props(runtime.Hosting, stopping), StoreAgreementActor.Name);
         var hosts = () => stopping.HostsOf(cluster);
-        var placement = new ShardPlacement(ShardAllocationStrategy.LeastShardAllocationStrategy(ShardPlacement.MaxMoves, relativeLimit: 1), hosts);
+        var busy = new BusyShards();
+        system.ActorOf(BusyShardsActor.Props(runtime, busy), BusyShardsActor.Name);
+        var placement = new ShardPlacement(ShardAllocationStrategy.LeastShardAllocationStrategy(ShardPlacement.MaxMoves, relativeLimit: 1), hosts, busy);
         var sharding = ClusterSharding.Get(system);
         var own = ConfigurationFactory.ParseString(Region);
         var all = system.Settings.Config;

@@ -9,7 +9,13 @@ namespace ClusterActors.Rooms.Storage;
 /// <summary>An alarm.</summary>
 /// <param name="Due">When it fires, in Unix milliseconds.</param>
 /// <param name="Failures">How often its handler has thrown in a row.</param>
-internal readonly record struct Alarm(long Due, int Failures = 0);
+internal readonly record struct Alarm(long Due, int Failures = 0)
+{
+    /// <summary>An alarm that has killed its process too often, and waits for an operator.</summary>
+    public static Alarm SetAside => new(RoomRecord.Never, Failures: 1);
+
+    public bool IsSetAside => Due == RoomRecord.Never && Failures > 0;
+}
 
 /// <summary>The position of a room's entry in its shard of the alarm index.</summary>
 internal sealed record IndexPosition(long Due, long Token);
@@ -20,11 +26,14 @@ internal sealed record IndexPosition(long Due, long Token);
 /// <param name="Indexed">The index entry that wakes the room no later than its first alarm needs.</param>
 internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Alarm> Alarms, IndexPosition? Indexed)
 {
-    /// <summary>After this many milliseconds, a room with jobs or undelivered one-way calls is woken, and tries again.</summary>
+    /// <summary>After this many milliseconds, a room with undelivered one-way calls is woken, and tries again.</summary>
     public const long OneWayRetryDelay = 5000;
 
     /// <summary>After this many milliseconds, a room with subscribers is woken, and checks them.</summary>
     public const long SubscriberCheckDelay = 30_000;
+
+    /// <summary>The time of work that is set aside. It is at the end of the year 9999, so that version 0.9 keeps the work and does not run it.</summary>
+    public const long Never = 253_402_300_799_998;
 
     public static RoomRecord Empty { get; } = new(null, ImmutableDictionary.Create<string, Alarm>(StringComparer.Ordinal), null);
 
@@ -42,8 +51,17 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
 
     public HistoryLog History { get; init; } = HistoryLog.Empty;
 
-    /// <summary>Its jobs by name.</summary>
+    /// <summary>Its jobs. See <see cref="JobTable"/>.</summary>
     public ImmutableDictionary<string, Job> Jobs { get; init; } = Job.None;
+
+    /// <summary>The position of its <see cref="WorkMarker"/>. Version 0.9 drops it.</summary>
+    public IndexPosition? Marker { get; init; }
+
+    /// <summary>The turns that may have killed a process.</summary>
+    public ImmutableDictionary<string, UnfinishedTurn> Unfinished { get; init; } = UnfinishedTurn.None;
+
+    /// <summary>Whether it has a job that is not set aside.</summary>
+    public bool HasActiveJobs => !Jobs.IsEmpty && Jobs.Any(job => !job.Value.IsSetAside);
 
     /// <summary>Whether the room has no state, alarms, history or jobs.</summary>
     public bool IsEmpty => State is null && Alarms.IsEmpty && History.Last == 0 && Jobs.IsEmpty;
@@ -52,7 +70,7 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     public bool Expires => IsEmpty && !Relations.IsInUse && !History.IsInUse;
 
     /// <summary>Whether the next instance must start right after a move.</summary>
-    public bool MustContinue => Relations.NeedsWake || !Jobs.IsEmpty;
+    public bool MustContinue => Relations.NeedsWake || HasActiveJobs;
 
     /// <summary>Whether the room needs an entry in the alarm index.</summary>
     public bool NeedsWake => !Alarms.IsEmpty || MustContinue || History.NeedsWake;
@@ -62,6 +80,16 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
 
     /// <summary>Returns the milliseconds until an alarm, a job or a one-way call is tried again: 1 s, then 2 s, and so on up to 5 minutes.</summary>
     public static long RetryDelay(int earlierFailures) => Math.Min(1000L << Math.Clamp(earlierFailures, 0, 16), 5 * 60 * 1000);
+
+    /// <summary>Whether its entry of the alarm index wakes the room as soon as a job needs that.</summary>
+    public bool WakesForJobs(long now) => Jobs.Values.All(job => job.IsSetAside || Indexed?.Due <= Math.Max(now, job.IsGivenUp ? 0 : job.RetryAt));
+
+    /// <summary>Returns the record with the marker that its work needs. It returns the same object if it has that already.</summary>
+    public RoomRecord Marked()
+    {
+        var due = WorkMarker.DueOf(this);
+        return due == Marker?.Due ? this : this with { Marker = due is { } time ? new IndexPosition(time, Random.Shared.NextInt64(1, long.MaxValue)) : null };
+    }
 
     /// <summary>Returns the record with the index entry that its alarms and its unfinished work need.</summary>
     /// <remarks>An entry that is too early is kept until it is due, so that postponing an alarm costs no further write.</remarks>

@@ -14,7 +14,7 @@ namespace ClusterActors.Rooms.Storage;
 /// { "format": 1, "state": ..., "stateVersion": 1, "naming": sample, "published": time,
 ///   "alarms": { "name": [due, failures] }, "indexed": [due, token],
 ///   "relations": { "outgoing": [...], "incoming": [...], "forgottenUpTo": time, "subscriptions": [...], "removed": [...] },
-///   "history": { "id": ..., "recent": [...], ... }, "jobs": { "name": { ... } },
+///   "history": { "id": ..., "recent": [...], ... }, "jobs": { "name": { ... } }, "marker": [due, token], "unfinished": { ... },
 ///   "forgotten": [sentAt, resentAt],
 ///   "calls": [[caller, slot, sequence, sentAt, resentAt, 0, reply], [..., status, error, errorType]],
 ///   "dropped": { "forgotten": [sentAt, resentAt], "calls": [[caller, slot, sequence, sentAt, resentAt]] } }
@@ -68,6 +68,9 @@ internal static class RoomRecordJson
             WriteUnless(json, "relations", record.Relations, RoomRelations.None);
             WriteUnless(json, "history", record.History, HistoryLog.Empty);
             WriteUnless(json, "jobs", record.Jobs.IsEmpty ? Job.None : record.Jobs, Job.None);
+            if (record.Marker is { } marker)
+                WritePair(json, "marker", marker.Due, marker.Token);
+            WriteUnless(json, "unfinished", record.Unfinished.IsEmpty ? UnfinishedTurn.None : record.Unfinished, UnfinishedTurn.None);
             WriteReceipts(json, receipts);
             json.WriteEndObject();
         }
@@ -104,7 +107,11 @@ internal static class RoomRecordJson
             if (root.TryGetProperty(part = "history", out var history))
                 record = record with { History = Read<HistoryLog>(history) };
             if (root.TryGetProperty(part = "jobs", out var jobs))
-                record = record with { Jobs = Job.None.SetItems(jobs.EnumerateObject().Select(job => KeyValuePair.Create(job.Name, Read<Job>(job.Value)))) };
+                record = record with { Jobs = Job.None.SetItems(ReadNamed<Job>(jobs)) };
+            if (root.TryGetProperty(part = "marker", out var marker))
+                record = record with { Marker = new IndexPosition(marker[0].GetInt64(), marker[1].GetInt64()) };
+            if (root.TryGetProperty(part = "unfinished", out var unfinished))
+                record = record with { Unfinished = UnfinishedTurn.None.SetItems(ReadNamed<UnfinishedTurn>(unfinished)) };
             ReadReceipts(root, receipts, ref part);
             if (root.TryGetProperty(part = "dropped", out var dropped))
                 ReadReceipts(dropped, receipts, ref part);
@@ -132,6 +139,9 @@ internal static class RoomRecordJson
     }
 
     private static T Read<T>(JsonElement value) => value.Deserialize<T>(RoomRelations.Format) ?? throw new FormatException("It is null.");
+
+    private static IEnumerable<KeyValuePair<string, T>> ReadNamed<T>(JsonElement items) =>
+        items.EnumerateObject().Select(item => KeyValuePair.Create(item.Name, Read<T>(item.Value)));
 
     private static void WritePair(Utf8JsonWriter json, string name, long first, long second)
     {

@@ -38,7 +38,7 @@ internal static class SubscribedRooms
     public static Task StopIdleAsync(RoomRuntime runtime) => Parallel.ForEachAsync(
         runtime.Types
             .SelectMany(type => type.Live, (type, room) => (Type: type, Id: room.Key, Live: room.Value))
-            .Where(room => room.Live.IdleFor >= runtime.Options.IdleTimeout),
+            .Where(room => !room.Live.HasJobs && room.Live.IdleFor >= runtime.Options.IdleTimeout),
         Limit,
         async (room, _) =>
         {

@@ -2,8 +2,10 @@ using Akka.Actor;
 using ClusterActors.Rooms.Alarms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Types;
 using ClusterActors.Rooms.Watching;
@@ -22,6 +24,9 @@ internal sealed class RoomDispatcher : IDisposable
     // How soon a room that nothing calls cancels its jobs, when its worker has lost the right to run it.
     private const long JobCheckInterval = 500;
 
+    // An alarm that is later than this may have run in a process that has ended.
+    private const long SuspectAfter = 2000;
+
     private readonly RoomMailbox _mailbox;
     private readonly IRoomParent _parent;
     private readonly IActorRef _actor;
@@ -29,6 +34,8 @@ internal sealed class RoomDispatcher : IDisposable
     private readonly DueTimer _due;
     private readonly CancellationTokenRegistration _waitForGate;
     private readonly CycleCheck _cycles = new();
+    private readonly LiveRoom _live;
+    private CrashGuard? _guard;
     private RoomChores? _chores;
     private RoomWatchers? _watchers;
     private long _answerWakesAt = CheckTimer.Never;
@@ -40,6 +47,7 @@ internal sealed class RoomDispatcher : IDisposable
         Instance = instance;
         _mailbox = mailbox;
         _parent = parent;
+        _live = live;
         _actor = live.Actor;
         Outbox = new RoomOutbox(runtime, instance.Type, instance, mailbox.Recent);
         _turns = new TurnRunner(runtime, instance, live, mailbox, Outbox);
@@ -51,7 +59,11 @@ internal sealed class RoomDispatcher : IDisposable
         if (mailbox.Waiting.Any(request => request.Body is WakeRequest))
             _answerWakesAt = RoomRuntime.RealNow + WakeTimeout;
         if (instance.Problem is null && instance.Type.State is not null)
+        {
+            Recover();
             mailbox.AnswerOutOfOrder(request => request.Body is WatchRequest && TryAnswerWithoutTurn(request));
+        }
+
         WatchNextDue(force: true);
     }
 
@@ -73,18 +85,18 @@ internal sealed class RoomDispatcher : IDisposable
     /// <summary>Whether the room must stay in memory although no call arrives.</summary>
     public bool HasWork => !IsQuiet || Instance.Relations.NeedsWake || _chores is { IsRunning: true } || _watchers is { IsEmpty: false };
 
-    /// <summary>Whether the code of a job is running beside the room.</summary>
-    public bool RunsJobs => _chores is { Jobs.IsRunning: true };
-
     /// <summary>When <see cref="Check"/> is due, in real time.</summary>
     public long NextCheck => Math.Min(Math.Min(_turns.NextCheck, _cycles.NextDue), _mailbox.Closed is null ? NextCheckWhileOpen : CheckTimer.Never);
 
     private long NextCheckWhileOpen => Math.Min(
-        Math.Min(_answerWakesAt, Instance.ConfirmMessagesAt),
-        Math.Min(_watchers?.NextCheck ?? CheckTimer.Never, RunsJobs ? RoomRuntime.RealNow + JobCheckInterval : CheckTimer.Never));
+        Math.Min(Math.Min(_answerWakesAt, Instance.ConfirmMessagesAt), _watchers?.NextCheck ?? CheckTimer.Never),
+        _chores is { Jobs.HasAttempts: true } ? RoomRuntime.RealNow + JobCheckInterval : CheckTimer.Never);
 
-    private bool CanBeginTurn =>
-        _turns.Current is null && (_due.IsDue || _mailbox.Next is not null || WatchersNeedTurn) && !Outbox.IsFull && !Instance.History.IsLagging;
+    private CrashGuard Guard => _guard ??= new CrashGuard(Runtime, Instance, Outbox);
+
+    private bool CanBeginTurn => _turns.Current is null
+        && (_due.IsDue || _mailbox.Next is not null || WatchersNeedTurn)
+        && !Outbox.IsFull && !Instance.History.IsLagging && _guard is not { IsWriting: true };
 
     /// <summary>Whether there are views to compute, or timers to start for the watchers.</summary>
     private bool WatchersNeedTurn => _watchers is { IsEmpty: false }
@@ -134,6 +146,15 @@ internal sealed class RoomDispatcher : IDisposable
         WatchNextDue(force: false);
         Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);
         MarkViewsStale();
+    }
+
+    /// <summary>Replaces the record between two turns, and has it written.</summary>
+    public void Change(RoomRecord record)
+    {
+        Instance.Record = record;
+        WatchNextDue(force: true);
+        MarkViewsStale();
+        Outbox.RequestWrite();
     }
 
     /// <summary>Has the watched views computed again, after a change that they may show.</summary>
@@ -201,6 +222,7 @@ internal sealed class RoomDispatcher : IDisposable
     public void PrepareMove()
     {
         Instance.IsMoving = true;
+        _chores?.Jobs.Cancel();
         if (Instance.MustContinue)
             Outbox.RequestWrite();
         if (_parent.MovesRooms && Instance is { IsStarted: true, Type.IsStartedBySubscribers: true })
@@ -222,10 +244,24 @@ internal sealed class RoomDispatcher : IDisposable
         _waitForGate.Unregister();
         _due.Dispose();
         _chores?.Dispose();
+        if (Instance.Type.State is not null && Instance.Problem is null && MayStrandJobs(Runtime.Node.Now))
+            Runtime.Recovery.Revisit(Instance.Key);
         if (_turns.Current is { } turn)
             Instance.Abandon(turn);
         Instance.Dispose();
     }
+
+    /// <summary>Ends the attempts that the previous instance has left open, and adds the marker to a record of version 0.9.</summary>
+    private void Recover()
+    {
+        if (!Instance.Jobs.IsEmpty)
+            JobAnswers.Recover(this);
+        if (WorkMarker.DueOf(Instance.Record) != Instance.Record.Marker?.Due)
+            Outbox.RequestWrite();
+    }
+
+    // After a failed write, either record may be the stored one.
+    private bool MayStrandJobs(long now) => !Instance.Committed.WakesForJobs(now) || !Instance.Record.WakesForJobs(now);
 
     /// <summary>Answers what needs neither the state nor the room's code, because one of them is missing. It refuses the rest.</summary>
     private void ServeWithoutCode()
@@ -254,6 +290,7 @@ internal sealed class RoomDispatcher : IDisposable
     {
         if ((_chores is not null || Instance.MustContinue || Instance.History.IsInUse) && _mailbox.MayAct())
             (_chores ??= new RoomChores(Runtime, Instance, _actor)).Continue();
+        _live.HasJobs = _chores is { Jobs.IsRunning: true };
     }
 
     /// <summary>Leaves the watchers and the jobs of a room that has closed to its next instance.</summary>
@@ -283,15 +320,51 @@ internal sealed class RoomDispatcher : IDisposable
         }
         else if (request is null)
         {
+            if (Instance.DueAlarm is { } alarm && !MayFire(alarm))
+                return;
             _due.IsDue = false;
             _lastTurnWasDue = true;
             _turns.Start(Instance.NewDueTurn(Outbox.Durable));
         }
-        else
+        else if (MayRun(request, (TurnRequest)request.Body))
         {
             _lastTurnWasDue = false;
             _turns.Start(Instance.NewTurn(_mailbox.Dequeue(), request.Callers, Outbox.Durable));
         }
+    }
+
+    /// <summary>Returns whether an alarm may fire now. Otherwise it is being counted, or has been postponed or set aside.</summary>
+    private bool MayFire(string name)
+    {
+        var alarm = Instance.Record.Alarms[name];
+        var isLate = Runtime.Node.Now - alarm.Due > SuspectAfter;
+        if (!isLate && Instance.Unfinished.IsEmpty)
+            return true;
+        var key = WorkItem.KeyOfAlarm(name);
+        var verdict = isLate || Instance.Unfinished.ContainsKey(key) ? Guard.Check(key, $"The alarm {name}") : Verdict.Run;
+        if (verdict == Verdict.Pause)
+        {
+            Change(Instance.Record with { Alarms = Instance.Record.Alarms.SetItem(name, alarm with { Due = Guard.PauseEndOf(key) }) });
+        }
+        else if (verdict == Verdict.GiveUp)
+        {
+            var problem = $"The alarm {name} is set aside. {UnfinishedTurn.Problem} Use 'clusteractors jobs' to retry or drop it.";
+            Runtime.Monitor!.Stuck(Instance.Type, Instance.Key.Id, "finish", problem);
+            Change(Instance.Record with { Alarms = Instance.Record.Alarms.SetItem(name, Alarm.SetAside), Unfinished = Instance.Unfinished.Remove(key) });
+        }
+
+        return verdict == Verdict.Run;
+    }
+
+    /// <summary>Returns whether the next request may run now. Otherwise it is being counted, or has been answered.</summary>
+    private bool MayRun(RoomRequest request, TurnRequest body)
+    {
+        var verdict = body.SuspectKey(Instance, request) is { } key ? Guard.Check(key, $"The call {body.Name}") : Verdict.Run;
+        if (verdict == Verdict.Pause)
+            Refuse(_mailbox.Dequeue(), RoomStatus.Retry, "The call is held back, because it may kill its process.");
+        else if (verdict == Verdict.GiveUp)
+            body.GiveUp(this, _mailbox.Dequeue());
+        return verdict == Verdict.Run;
     }
 
     private bool TryAnswerWithoutTurn(RoomRequest request)
@@ -310,6 +383,8 @@ internal sealed class RoomDispatcher : IDisposable
     private void EndTurn(RoomTurn turn, bool isAbandoned)
     {
         _turns.End(turn, isAbandoned);
+        if (!_turns.IsDiscarded)
+            _guard?.EndTurn();
         if (turn.Kind != TurnKind.View)
             MarkViewsStale();
         else if (_mailbox.Closed is null)

@@ -276,12 +276,12 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     public ValueTask<RoomReply> HandleAsync(SerializedCall call, CancellationToken cancel) =>
         type.MethodsByName[call.Name].InvokeAsync(Room!, Request!, call, runtime.Options.MaxCallBytes, cancel);
 
-    /// <summary>Removes a job that has failed for the last time, and tells the room's code.</summary>
-    public async ValueTask<RoomReply> GiveUpJobAsync(long run, string error, CancellationToken cancel)
+    /// <summary>Sets a job aside that was given up, and tells the room's code.</summary>
+    public async ValueTask<RoomReply> SetJobAsideAsync(long run, CancellationToken cancel)
     {
-        var job = Job.Find(Jobs, run).Key;
-        Jobs = Jobs.Remove(job);
-        await Room!.RunJobFailedAsync(job, error, cancel).ConfigureAwait(false);
+        var (jobName, job) = Jobs.FindRun(run);
+        Jobs = Jobs.WithSetAside(jobName, runtime.Jobs.PolicyOf(key, job!).MaxSetAside);
+        await Room!.RunJobFailedAsync(jobName, job!.FullProblem ?? job.Problem ?? "", cancel).ConfigureAwait(false);
         return RoomReply.Of(Request!, RoomStatus.Done);
     }
 

@@ -37,6 +37,9 @@ internal sealed class LiveRoom(IActorRef actor)
         set => Volatile.Write(ref _nextDue, value);
     }
 
+    /// <summary>Whether it has jobs that are running or queued, so that it is not idle.</summary>
+    public bool HasJobs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     public void NoteUse() => Volatile.Write(ref _lastUsed, Environment.TickCount64);
 }
 

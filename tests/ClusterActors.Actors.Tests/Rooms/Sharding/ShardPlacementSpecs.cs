@@ -15,17 +15,20 @@ public sealed class ShardPlacementSpecs : IShardAllocationStrategy
         public override IActorRefProvider Provider => throw new NotSupportedException();
     }
 
-    private static readonly Region A = new("a"), B = new("b");
+    private static readonly Region A = new("a"), B = new("b"), C = new("c");
 
     private static readonly Regions Shards = ImmutableDictionary<IActorRef, IImmutableList<string>>.Empty.Add(A, ["1", "2", "3"]).Add(B, ["4", "5", "6", "7"]);
 
     private static readonly IImmutableSet<string> None = [];
 
+    private readonly BusyShards _busy = new();
+    private IImmutableSet<string>? _choice;
+
     Task<IActorRef> IShardAllocationStrategy.AllocateShard(IActorRef requester, string shardId, Regions currentShardAllocations) =>
         Task.FromResult(currentShardAllocations.MinBy(region => region.Value.Count).Key);
 
     Task<IImmutableSet<string>> IShardAllocationStrategy.Rebalance(Regions currentShardAllocations, IImmutableSet<string> rebalanceInProgress) =>
-        Task.FromResult<IImmutableSet<string>>([.. currentShardAllocations.Keys.Select(region => $"balanced {region.Path.Address.Host}")]);
+        Task.FromResult(_choice ?? [.. currentShardAllocations.Keys.Select(region => $"balanced {region.Path.Address.Host}")]);
 
     [Fact]
     public async Task A_stopping_worker_loses_a_few_shards_at_a_time_and_gets_none()
@@ -65,6 +68,37 @@ public sealed class ShardPlacementSpecs : IShardAllocationStrategy
         Assert.Equal(keepers, string.Join(' ', keeping.Select(worker => worker.Host)));
     }
 
-    private ShardPlacement Placement(IActorRef[] stopping, bool areReachable = true) => new(this, () => new RoomHosts(
-        A.Path.Address, [.. Shards.Keys.Except(stopping).Select(region => region.Path.Address)], [.. stopping.Select(region => region.Path.Address)], areReachable));
+    [Fact]
+    public async Task A_shard_with_running_jobs_is_not_moved_for_balance()
+    {
+        var shards = Shards.Add(C, []).SetItem(A, []).SetItem(B, ["4", "5", "6"]);
+        var placement = Placement(stopping: []);
+        _choice = ["4"];
+        Assert.Equal(["4"], await placement.Rebalance(shards, None));
+
+        _busy.Set(B.Path.Address, [4, 5]);
+        Assert.Equal(["6"], await placement.Rebalance(shards, None));
+
+        _busy.Set(B.Path.Address, [4, 5, 6]);
+        Assert.Empty(await placement.Rebalance(shards, None));
+    }
+
+    [Fact]
+    public async Task A_stopping_worker_hands_its_shards_with_running_jobs_to_the_youngest_worker_first()
+    {
+        var shards = Shards.Add(C, []);
+        var placement = Placement(stopping: [A]);
+        _busy.Set(A.Path.Address, [3]);
+
+        Assert.Contains("3", await placement.Rebalance(shards, None));
+        Assert.Same(B, await placement.AllocateShard(A, "3", shards));
+        Assert.Same(C, await placement.AllocateShard(A, "1", shards));
+    }
+
+    private ShardPlacement Placement(IActorRef[] stopping, bool areReachable = true)
+    {
+        var leaving = stopping.Select(region => region.Path.Address).ToImmutableHashSet();
+        ImmutableHashSet<Address> all = [A.Path.Address, B.Path.Address, C.Path.Address];
+        return new(this, () => new RoomHosts(A.Path.Address, all.Except(leaving), leaving, areReachable) { Youngest = B.Path.Address }, _busy);
+    }
 }

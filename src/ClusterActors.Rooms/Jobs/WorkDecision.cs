@@ -1,0 +1,93 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
+
+namespace ClusterActors.Rooms.Jobs;
+
+/// <summary>What an operator can do with a <see cref="WorkItem"/>. The numbers are part of the wire format.</summary>
+internal enum WorkAction
+{
+    /// <summary>Gives an active job up.</summary>
+    Cancel = 0,
+
+    /// <summary>Runs set-aside work again, or ends the pause of a failing job.</summary>
+    Retry = 1,
+
+    /// <summary>Removes set-aside work.</summary>
+    Drop = 2,
+}
+
+/// <summary>The outcome of a <see cref="WorkDecision"/>. The names of all members are part of the wire format.</summary>
+/// <param name="Count">How many items it has changed.</param>
+/// <param name="Problem">Why it has left an item alone that it names.</param>
+internal sealed record WorkResult(int Count, string? Problem);
+
+/// <summary>An operator's decision about the work of one room. The names of all members are part of the wire format.</summary>
+/// <param name="Action">What to do.</param>
+/// <param name="Key">A <see cref="WorkItem.Key"/> or the name of a job; <see langword="null"/> for all items to which the action applies.</param>
+internal sealed record WorkDecision(WorkAction Action, string? Key)
+{
+    /// <summary>The error of a job that was cancelled.</summary>
+    public const string Cancelled = "An operator has cancelled the job.";
+
+    /// <summary>Has the room's own actor carry the decision out.</summary>
+    /// <exception cref="RoomException">The room cannot be reached, or its worker has version 0.9.</exception>
+    public async Task<WorkResult> SendAsync(RoomRuntime runtime, RoomKey room, CancellationToken cancellation)
+    {
+        var reply = await runtime.AskAsync<RoomReply>(room, new DecideRequest(this), cancellation).ConfigureAwait(false);
+        return JsonSerializer.Deserialize<WorkResult>(reply.Json, RoomRelations.Format)!;
+    }
+
+    /// <summary>Returns a record after the decision.</summary>
+    public (RoomRecord Record, WorkResult Result) ApplyTo(RoomRecord record, long now)
+    {
+        var jobs = record.Jobs;
+        var count = 0;
+        string? problem = null;
+        foreach (var (key, job) in record.Jobs.OrderBy(job => job.Value.StartedAt).Where(job => Names(job.Key, job.Value)))
+        {
+            if (Changed(jobs, key, job, now) is { } changed)
+            {
+                jobs = changed;
+                count++;
+            }
+            else if (Key is not null || (Action == WorkAction.Retry && job.IsGivenUp))
+            {
+                problem = WhyUnchanged(JobTable.NameOf(key, job), job);
+            }
+        }
+
+        record = record with { Jobs = jobs };
+        if (Action == WorkAction.Cancel)
+            return (record, new WorkResult(count, count > 0 ? null : problem));
+        var (relations, calls) = record.Relations.Resolved(new Resolution(Action == WorkAction.Drop, Key));
+        var due = record.Alarms.Where(alarm => alarm.Value.IsSetAside && (Key is null || Key == WorkItem.KeyOfAlarm(alarm.Key))).Select(alarm => alarm.Key).ToList();
+        var alarms = Action == WorkAction.Drop
+            ? record.Alarms.RemoveRange(due)
+            : record.Alarms.SetItems(due.Select(name => KeyValuePair.Create(name, new Alarm(now))));
+        return (record with { Relations = relations, Alarms = alarms }, new WorkResult(count + calls + due.Count, problem));
+    }
+
+    private bool Names(string key, Job job) => Key is null || Key == job.Key || Key == JobTable.NameOf(key, job);
+
+    /// <returns><see langword="null"/> if the action does not apply to the job.</returns>
+    private ImmutableDictionary<string, Job>? Changed(ImmutableDictionary<string, Job> jobs, string key, Job job, long now) => (Action, job.PhaseAt(now)) switch
+    {
+        (WorkAction.Cancel, not (JobPhase.GivenUp or JobPhase.SetAside)) => jobs.SetItem(key, job.GivenUp(Cancelled)),
+        (WorkAction.Drop, JobPhase.GivenUp or JobPhase.SetAside) => jobs.Remove(key),
+        (WorkAction.Retry, JobPhase.Pausing or JobPhase.GivenUp) => jobs.SetItem(key, job.Retried(now)),
+        (WorkAction.Retry, JobPhase.SetAside) when JobTable.NameOf(key, job) is var name && !jobs.ContainsKey(name) =>
+            jobs.Remove(key).Add(name, job.Retried(now)),
+        _ => null,
+    };
+
+    private string WhyUnchanged(string name, Job job) => Action switch
+    {
+        WorkAction.Cancel => $"The job {name} is set aside already.",
+        WorkAction.Drop => $"The job {name} is active. Cancel it before you drop it.",
+        _ when job.IsGivenUp => $"Another job named {name} is active. Retry {job.Key} when that one has ended.",
+        _ => $"The job {name} is running or about to run.",
+    };
+}

@@ -1,0 +1,99 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Globalization;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Event;
+using ClusterActors.Rooms.Hosting;
+using Cluster = Akka.Cluster.Cluster;
+
+namespace ClusterActors.Rooms.Sharding;
+
+/// <summary>
+/// Tells all workers in which shards this one runs jobs, because any of them may run <see cref="ShardPlacement"/>, and records what they tell.
+/// It also has the jobs of a removed worker recovered. It has no children and one behavior, and is silent while no job runs.
+/// </summary>
+/// <remarks>An announcement is an array with one byte for each shard.</remarks>
+internal sealed class BusyShardsActor(RoomRuntime runtime, BusyShards busy) : UntypedActor, IWithTimers
+{
+    private sealed record Changed : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private sealed record Announce : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>The actor's name, which is the same on all workers.</summary>
+    public const string Name = "busy-shards";
+
+    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RepeatInterval = TimeSpan.FromSeconds(2);
+
+    private readonly Cluster _cluster = Cluster.Get(Context.System);
+    private readonly IActorRef _self = Context.Self;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(RoomRuntime runtime, BusyShards busy) => Akka.Actor.Props.Create(() => new BusyShardsActor(runtime, busy));
+
+    protected override void PreStart()
+    {
+        runtime.Jobs.Executing.ShardsChanged += OnChanged;
+        _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberUp), typeof(ClusterEvent.MemberRemoved));
+    }
+
+    protected override void PostStop()
+    {
+        runtime.Jobs.Executing.ShardsChanged -= OnChanged;
+        _cluster.Unsubscribe(Self);
+    }
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Changed when !Timers.IsTimerActive(nameof(Changed)):
+                Timers.StartSingleTimer(nameof(Changed), new Announce(), MinInterval);
+                break;
+            case Announce:
+                AnnounceShards();
+                break;
+            case byte[] shards:
+                busy.Set(Sender.Path.Address, shards);
+                break;
+            case ClusterEvent.MemberUp up when up.Member.UniqueAddress == _cluster.SelfUniqueAddress:
+                runtime.Recovery.NoteJoined();
+                break;
+            case ClusterEvent.MemberRemoved removed when removed.Member.HasRole(ShardedRooms.Role):
+                busy.Remove(removed.Member.Address);
+                runtime.Recovery.NoteWorkerGone();
+                break;
+        }
+    }
+
+    private void OnChanged() => _self.Tell(new Changed(), ActorRefs.NoSender);
+
+    private void AnnounceShards()
+    {
+        var shards = runtime.Jobs.Executing.BusyShards;
+        busy.Set(_cluster.SelfAddress, shards);
+        foreach (var member in _cluster.State.Members.Where(member => member.HasRole(ShardedRooms.Role) && !member.Address.Equals(_cluster.SelfAddress)))
+            Context.ActorSelection(new RootActorPath(member.Address) / "user" / Name).Tell(shards, Self);
+        if (shards.Length > 0)
+            Timers.StartSingleTimer(nameof(Announce), new Announce(), RepeatInterval);
+    }
+}
+
+/// <summary>The shards in which each worker runs jobs. An announcement expires, because the one that ends it may get lost. Thread-safe.</summary>
+internal sealed class BusyShards
+{
+    private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(15);
+
+    private readonly ConcurrentDictionary<Address, (ImmutableHashSet<string> Shards, long At)> _byWorker = [];
+
+    public void Set(Address worker, IEnumerable<byte> shards) =>
+        _byWorker[worker] = ([.. shards.Select(shard => shard.ToString(CultureInfo.InvariantCulture))], Stopwatch.GetTimestamp());
+
+    public void Remove(Address worker) => _byWorker.TryRemove(worker, out _);
+
+    public bool Contains(Address worker, string shard) =>
+        _byWorker.TryGetValue(worker, out var known) && known.Shards.Contains(shard) && Stopwatch.GetElapsedTime(known.At) < Lifetime;
+}

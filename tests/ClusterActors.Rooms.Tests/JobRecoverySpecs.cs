@@ -1,0 +1,198 @@
+using System.Collections.Concurrent;
+using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
+using ClusterActors.TestSupport;
+
+namespace ClusterActors.Rooms.Tests;
+
+public class JobRecoverySpecs
+{
+    private static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
+
+    [Fact]
+    public async Task Running_and_waiting_jobs_cost_no_write_while_time_passes_and_sweeps_run()
+    {
+        await using var rig = new JobRig(options => options.MaxRunningJobs = 1);
+        rig.Script.OnJob = (_, cancel) => Task.Delay(Timeout.Infinite, cancel);
+        await rig.StartJobAsync("first");
+        await rig.ShowsAsync("first Running");
+        await rig.StartJobAsync("second", "b");
+        await Eventually.EqualsAsync(1, () => rig.Script.CountOf("job first 1"), "the attempts");
+        var writes = rig.Rooms.Store.Writes;
+
+        await rig.AdvanceAsync(TimeSpan.FromMinutes(59));
+        await rig.Rooms.Runtime.Recovery.RunAsync(default);
+
+        await rig.ShowsAsync("first Running", "second Waiting");
+        Assert.Equal(writes, rig.Rooms.Store.Writes);
+    }
+
+    [Fact]
+    public async Task After_a_crash_an_ordinary_index_entry_also_starts_the_job_as_version_0_9_needs()
+    {
+        await using var rig = new JobRig();
+        rig.Script.OnJob = (_, cancel) => Task.Delay(Timeout.Infinite, cancel);
+        await rig.StartJobAsync("a");
+        await rig.ShowsAsync("a Running");
+        await rig.Store.RemoveAlarmAsync(rig.Store.Alarms.Single(WorkMarker.Is), default);
+        await rig.CrashAsync();
+
+        await rig.AdvanceAsync(TimeSpan.FromHours(1));
+
+        await Eventually.EqualsAsync(1, () => rig.Script.CountOf("job a 2"), "the second attempts");
+    }
+
+    [Fact]
+    public async Task A_room_that_stops_because_a_write_fails_starts_its_job_again_and_counts_no_crash()
+    {
+        await using var rig = new JobRig();
+        await rig.Rooms.Runtime.Recovery.RunAsync(default);
+        rig.Script.OnJob = (_, cancel) => Task.Delay(Timeout.Infinite, cancel);
+        await rig.StartJobAsync("a");
+        await Eventually.EqualsAsync(1, () => rig.Script.CountOf("job a 1"), "the attempts");
+
+        rig.Rooms.Store.OnNextWrite(_ => throw new IOException("The disk has failed."));
+        await rig.Rooms.Room.CallAsync(new Increment());
+
+        await Eventually.EqualsAsync(1, () => rig.Script.CountOf("job a 2"), "the second attempts");
+        Assert.Equal(0, (await rig.ReadAsync()).Jobs["a"].Crashes);
+    }
+
+    [Fact]
+    public async Task A_sweep_removes_a_marker_that_no_record_names()
+    {
+        await using var rig = new JobRig();
+        await rig.Store.AddAlarmAsync(AlarmIndex.EntryOf(RoomHarness.Key, new IndexPosition(WorkMarker.All.Until, 5)), default);
+
+        await rig.Rooms.Runtime.Recovery.RunAsync(default);
+
+        Assert.Equal((0, 0), (rig.Markers, rig.Script.CountOf("start")));
+    }
+
+    [Fact]
+    public async Task After_a_move_the_next_attempt_waits_until_the_cancelled_one_has_ended()
+    {
+        await using var rig = new JobRig();
+        var rolledBack = RoomHarness.Gate();
+        rig.Rooms.Runtime.Jobs.StopTimeout = Eventually.Limit;
+        rig.Script.OnJob = (_, _) => rolledBack.Task;
+        await rig.StartJobAsync("a");
+        await Eventually.EqualsAsync(1, () => rig.Script.CountOf("job a 1"), "the attempts");
+
+        await rig.Rooms.StopRoomsAsync();
+        await rig.AdvanceAsync(Step);
+        await rig.Rooms.Room.CallAsync(new Increment());
+
+        var job = (await rig.ReadAsync()).Jobs["a"];
+        Assert.Equal((JobPhase.Leaving, 1), (job.PhaseAt(rig.Rooms.Runtime.Node.Now), job.Attempt));
+        rolledBack.SetResult();
+        await Eventually.EqualsAsync(1, () => rig.Script.CountOf("job a 2"), "the second attempts");
+    }
+
+    [Fact]
+    public async Task A_stopping_worker_waits_for_its_attempts_and_begins_no_more()
+    {
+        await using var rig = new JobRig();
+        var rolledBack = RoomHarness.Gate();
+        rig.Rooms.Runtime.Jobs.StopTimeout = Eventually.Limit;
+        rig.Script.OnJob = (_, _) => rolledBack.Task;
+        await rig.StartJobAsync("a");
+        await Eventually.EqualsAsync(1, () => rig.Script.CountOf("job a 1"), "the attempts");
+
+        var stopped = rig.Rooms.Runtime.Jobs.StopAsync();
+
+        await rig.Rooms.Room.CallAsync(new Increment());
+        Assert.False(stopped.IsCompleted);
+        rolledBack.SetResult();
+        await stopped.WaitAsync(Eventually.Limit);
+        await rig.ShowsAsync("a Waiting");
+        await Eventually.EqualsAsync((0, 1), () => (rig.Rooms.Runtime.Jobs.Running, rig.Rooms.Runtime.Jobs.Waiting), "the jobs");
+    }
+
+    [Fact]
+    public async Task A_job_that_kills_each_process_is_set_aside_and_the_jobs_beside_it_are_not()
+    {
+        await using var rig = new JobRig();
+        rig.Script.OnJob = (_, cancel) => Task.Delay(Timeout.Infinite, cancel);
+        foreach (var name in (string[])["a", "b", "poison", "c"])
+            await rig.StartJobAsync(name, name);
+
+        // The job kills its process a moment after it begins, when the other attempts that are due have begun too.
+        var crashes = 0;
+        await JobRig.UntilAsync(async () =>
+        {
+            var poison = (await rig.ListAsync()).FirstOrDefault(item => item.Name == "poison");
+            if (poison?.Phase == WorkPhase.Running)
+            {
+                await rig.AdvanceAsync(Step);
+                await rig.CrashAsync();
+                crashes++;
+            }
+
+            await rig.AdvanceAsync(Step / 2);
+            return poison?.Phase == WorkPhase.SetAside;
+        });
+
+        Assert.Equal(Job.MaxCrashes, crashes);
+        await JobRig.UntilAsync(async () =>
+        {
+            await rig.AdvanceAsync(10 * Step);
+            return (await rig.ListAsync(WorkPhase.Running)).Count(item => item.Crashes == 0) == 3;
+        });
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_alarm_or_a_one_way_call_that_kills_each_process_is_set_aside_and_can_be_retried(bool isAlarm)
+    {
+        await using var rig = new JobRig();
+        var fatal = new ConcurrentQueue<bool>();
+        var isFixed = false;
+        var hasRun = RoomHarness.Gate();
+        rig.Script.BeforeDue = (_, _) => RunAsync();
+        var call = rig.Script.Step(async (_, _) =>
+        {
+            await RunAsync();
+            return "";
+        });
+        await rig.Rooms.RunAsync(room =>
+        {
+            if (isAlarm)
+                room.Alarms.Set("poison", TimeSpan.Zero);
+            else
+                room.Send("b", call);
+        });
+        await Eventually.HoldsAsync(() => !fatal.IsEmpty, "it runs for the first time");
+
+        var crashes = 0;
+        await JobRig.UntilAsync(async () =>
+        {
+            if (fatal.TryDequeue(out _))
+            {
+                await rig.CrashAsync();
+                crashes++;
+            }
+
+            // A wake would wait for the turn that never ends.
+            rig.Clock.Advance(5 * Step);
+            rig.Rooms.Runtime.Send(new RoomRequest(RoomHarness.Key, new ResumeRequest(0), new RoomCallId(1, 0, rig.Rooms.Runtime.Node.Now), 0, 0));
+            return (await rig.ListAsync(WorkPhase.SetAside)).Count == 1;
+        });
+
+        Assert.Equal(UnfinishedTurn.MaxCrashes + 1, crashes);
+        isFixed = true;
+        Assert.Equal(1, (await rig.DecideAsync(WorkAction.Retry, (await rig.ListAsync())[0].Key)).Count);
+        await hasRun.Task.WaitAsync(Eventually.Limit);
+        await Eventually.EqualsAsync(0, () => rig.Markers, "the markers");
+
+        Task RunAsync()
+        {
+            if (isFixed)
+                return Task.FromResult(hasRun.TrySetResult());
+            fatal.Enqueue(true);
+            return RoomHarness.Gate().Task;
+        }
+    }
+}
