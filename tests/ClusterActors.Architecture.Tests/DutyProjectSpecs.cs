@@ -54,7 +54,7 @@ public class DutyProjectSpecs
         Type.GetType($"{Package}.{type}, {Package}", throwOnError: true)!.GetProperty(property, BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic));
 
     [Fact]
-    public void The_internals_that_the_hub_package_of_version_0_8_uses_still_exist_and_are_visible_to_it()
+    public void The_internals_that_released_hub_packages_use_still_exist_and_are_visible_to_them()
     {
         Assert.Empty(ReleasedInternals.UsedByHubs.Except(Assemblies.Product.SelectMany(ReleasedInternals.NamesIn)));
         Assert.All(ReleasedInternals.UsedByHubs.Select(line => line.Split(' ')[0]).Distinct(), project => Assert.Contains(

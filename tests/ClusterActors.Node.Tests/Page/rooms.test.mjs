@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { indent, roomRows } from "./roomfigures.js";
+import { indent, roomRows, roomTroubles } from "./roomfigures.js";
 
 test("a running room that has saved nothing is listed after the last page", () => {
   const first = { saved: ["a", "b"], unreadable: ["b"], next: "b", running: { a: "w1", aa: "w2" } };
@@ -13,4 +13,11 @@ test("a running room that has saved nothing is listed after the last page", () =
 test("an indented state keeps its numbers and texts", () => {
   assert.equal(indent('{"id":9007199254740993,"price":1.50,"text":"7 \\"8\\"","n":[-1E+5,true]}'),
     '{\n  "id": 9007199254740993,\n  "price": 1.50,\n  "text": "7 \\"8\\"",\n  "n": [\n    -1E+5,\n    true\n  ]\n}');
+});
+
+test("a worker that holds its jobs is reported with the reason", () => {
+  const host = (node, held) => ({ node, held, hasLease: true, overdueAlarms: 0 });
+  const troubles = roomTroubles({ hosts: [host("w1", null), host("w2", "worker.holdBackgroundWork is on")], silent: [] });
+
+  assert.deepEqual(troubles.map(trouble => trouble.text), ["w2 holds jobs, schedules and alarms, because worker.holdBackgroundWork is on"]);
 });
