@@ -84,7 +84,7 @@ public sealed class HeldWorkSpecs : IDisposable
         var otherStore = new MemoryRoomStore();
         await otherStore.AddAlarmAsync(_store.Alarms.MinBy(entry => entry.Due), CancellationToken.None);
         await using var other = new RoomHarness(otherStore, clock: _clock).WithKeeper();
-        await Eventually.HoldsAsync(() => !otherStore.Alarms.Any(), "the other scanners have made a pass");
+        await Eventually.HoldsAsync(() => otherStore.Alarms.Count == 0, "the other scanners have made a pass");
 
         Assert.Equal((0, 0, ""), (rooms.Store.Writes, rooms.Runtime.OverdueAlarms, Begun));
         await _started.CancelAsync();
