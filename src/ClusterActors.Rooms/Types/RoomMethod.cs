@@ -14,7 +14,8 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
         private readonly JsonCarrier _reply = new(json, typeof(TReply), "reply");
         private readonly Func<Room, object, CancellationToken, ValueTask<TReply>> _handle = handler.Compile<ValueTask<TReply>>();
 
-        public override async ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, SerializedCall serialized, int maxBytes, CancellationToken cancel)
+        public override async ValueTask<RoomReply> InvokeAsync(
+            Room room, RoomRequest request, SerializedCall serialized, int maxBytes, CancellationToken cancel)
         {
             object? result = await _handle(room, CallOf(serialized), cancel).ConfigureAwait(false);
             var shared = request.ReplyTo is PendingCall ? _reply.TryShare(result, maxBytes) : null;
@@ -26,7 +27,8 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
     {
         private readonly Func<Room, object, CancellationToken, ValueTask> _handle = handler.Compile<ValueTask>();
 
-        public override async ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, SerializedCall serialized, int maxBytes, CancellationToken cancel)
+        public override async ValueTask<RoomReply> InvokeAsync(
+            Room room, RoomRequest request, SerializedCall serialized, int maxBytes, CancellationToken cancel)
         {
             await _handle(room, CallOf(serialized), cancel).ConfigureAwait(false);
             return RoomReply.Of(request, RoomStatus.Done);
