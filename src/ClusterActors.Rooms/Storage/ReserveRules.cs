@@ -34,7 +34,8 @@ internal static class ReserveRules
 
         // The steps that follow a trim or lead to one: new limits, wakes, and the removal or writing of segments.
         var tidies = before.History.NeedsWake || after.History.NeedsWake || after.History.Archived > before.History.Archived;
-        var changesOnlyHistory = appended <= 0 && ReferenceEquals(before.State, after.State) && before.Jobs == after.Jobs && before.Alarms == after.Alarms;
-        return tidies && changesOnlyHistory && !addsRelations ? ReserveUse.Full : ReserveUse.None;
+        var writesEntries = appended > 0 || after.History.Revision > before.History.Revision;
+        var changesRest = addsRelations || !ReferenceEquals(before.State, after.State) || before.Jobs != after.Jobs || before.Alarms != after.Alarms;
+        return tidies && !writesEntries && !changesRest ? ReserveUse.Full : ReserveUse.None;
     }
 }
