@@ -78,6 +78,20 @@ public class CallReceiptsSpecs
         Assert.Equal(RoomStatus.Forgotten, _receipts.Find(Request(slot: 0, sequence: 1, sentAt: 100, isResend: true))!.Status);
     }
 
+    [Theory]
+    [InlineData(5, true)]
+    [InlineData(60, false)]
+    public void Receipts_that_were_dropped_under_a_clock_far_ahead_refuse_no_calls_after_its_correction(int minutesAhead, bool isRefused)
+    {
+        var wrong = minutesAhead * TimeSpan.MillisecondsPerMinute;
+        Record(Request(slot: 0, sequence: 1, sentAt: wrong, isResend: true));
+        _receipts.Trim(sentBefore: wrong + 1);
+
+        _receipts.FollowClock(now: 100);
+
+        Assert.Equal(isRefused, _receipts.Find(Request(slot: 1, sequence: 1, sentAt: 101)) is not null);
+    }
+
     [Fact]
     public void A_first_attempt_is_refused_if_its_resend_may_have_been_dropped()
     {

@@ -28,7 +28,7 @@ internal readonly record struct Receipt(RoomReply Reply, long SentAt, long Resen
 /// <remarks>
 /// When the replies are too large, the oldest are dropped and their ids remain, so that other calls are not affected. Whole
 /// receipts are dropped by age and by number. The room remembers how recent those were, and refuses a request that might belong
-/// to one of them. A call therefore never saves twice, whatever the clocks show.
+/// to one of them. A call therefore never saves twice, even if the clocks differ by minutes.
 /// </remarks>
 internal sealed class CallReceipts
 {
@@ -36,6 +36,9 @@ internal sealed class CallReceipts
 
     /// <summary>How many receipts without a reply are kept. Each has at most 80 bytes.</summary>
     public const int MaxIds = 2000;
+
+    // In milliseconds. It is the longest that a call can take.
+    private const long MaxClockDifference = 10 * TimeSpan.MillisecondsPerMinute;
 
     private Dictionary<(long Caller, int Slot), Receipt>? _bySlot;
     private long _recorded;
@@ -47,6 +50,15 @@ internal sealed class CallReceipts
     public long ResendsForgottenUpTo { get; set; }
 
     public IEnumerable<Receipt> All => _bySlot?.Values ?? Enumerable.Empty<Receipt>();
+
+    /// <summary>Takes back the times of dropped receipts that a wrong clock has put far into the future. The room would refuse calls until then.</summary>
+    public void FollowClock(long now)
+    {
+        if (ForgottenUpTo > now + MaxClockDifference)
+            ForgottenUpTo = now;
+        if (ResendsForgottenUpTo > now + MaxClockDifference)
+            ResendsForgottenUpTo = now;
+    }
 
     /// <summary>Returns the reply for a request that must not run, or <see langword="null"/> if it is new.</summary>
     public RoomReply? Find(RoomRequest request)

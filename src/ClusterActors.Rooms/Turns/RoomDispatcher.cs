@@ -371,9 +371,11 @@ internal sealed class RoomDispatcher : IDisposable
     {
         if (request.Body.IsRepeatable)
             return request.Body.TryAnswer(this, request);
+        var now = RoomRuntime.RealNow;
+        Instance.Receipts.FollowClock(now);
         if (Instance.Receipts.Find(request) is { } known)
             Outbox.Hold(new HeldReply(request, known));
-        else if (RoomActor.HasExpired(request.Deadline, RoomRuntime.RealNow))
+        else if (RoomActor.HasExpired(request.Deadline, now))
             Refuse(request, RoomStatus.Retry, "The deadline had passed on the clock of the room's worker. If this repeats, check the clocks.");
         else
             return request.Body.TryAnswer(this, request);
