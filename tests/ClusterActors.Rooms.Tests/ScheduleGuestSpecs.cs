@@ -29,6 +29,7 @@ public sealed class ScheduleGuestSpecs : IAsyncLifetime
     private readonly Runs _runs = new();
     private readonly List<RoomHarness> _guests = [];
     private ScheduleTiming _timing = new() { Poll = TimeSpan.FromMilliseconds(10), Refresh = TimeSpan.FromMilliseconds(50) };
+    private Action<JobOptions> _policy = job => job.MaxFailures = 1;
     private volatile RoomHarness _host = null!;
     private volatile bool _isCut;
 
@@ -62,6 +63,33 @@ public sealed class ScheduleGuestSpecs : IAsyncLifetime
 
         await UntilAsync(status => status is { Phase: SchedulePhase.Waiting, LastError: { } error } && error.Contains("No table.", StringComparison.Ordinal));
         Assert.Single(_runs.Times);
+    }
+
+    [Fact]
+    public async Task A_permanent_failure_on_a_guest_is_not_retried()
+    {
+        _runs.OnRun = _ => throw new PermanentJobException("No customer.");
+        _policy = job => job.MaxFailures = 100;
+        await StartAsync(guests: 1);
+
+        _clock.Advance(TimeSpan.FromHours(1));
+
+        await UntilAsync(status => status.LastError == "PermanentJobException: No customer.");
+        Assert.Single(_runs.Times);
+    }
+
+    [Fact]
+    public async Task A_guest_ends_a_run_at_the_timeout_of_its_policy()
+    {
+        _runs.OnRun = cancel => Task.Delay(Timeout.Infinite, cancel);
+        _policy += job => job.Timeout = TimeSpan.FromMinutes(5);
+        await StartAsync(guests: 1);
+        _clock.Advance(TimeSpan.FromHours(1));
+        await Eventually.EqualsAsync(1, () => _runs.Times.Count, "the runs");
+
+        _clock.Advance(TimeSpan.FromMinutes(5));
+
+        await UntilAsync(status => status.LastError?.Contains("JobOptions.Timeout", StringComparison.Ordinal) == true);
     }
 
     [Fact]
@@ -117,7 +145,7 @@ public sealed class ScheduleGuestSpecs : IAsyncLifetime
 
     private async Task StartAsync(int guests)
     {
-        _host = new RoomHarness(_store, options => options.MaxJobFailures = 1, _clock, services: services => services.AddSingleton(_timing).AddRoom<ScriptRoom>());
+        _host = new RoomHarness(_store, clock: _clock, services: services => services.AddSingleton(_timing).AddRoom<ScriptRoom>());
         while (_guests.Count < guests)
             await AddGuestAsync();
     }
@@ -129,7 +157,8 @@ public sealed class ScheduleGuestSpecs : IAsyncLifetime
             _store,
             clock: _clock,
             route: _ => new Link(this),
-            services: services => services.AddSingleton(_timing).AddSingleton(_runs).AddFleetSchedule<Cleanup>("0 3 * * *", zone));
+            services: services => services.AddSingleton(_timing).AddSingleton(_runs)
+                .AddFleetSchedule<Cleanup>("0 3 * * *", zone).ConfigureFleetSchedule<Cleanup>(_policy));
         _guests.Add(guest);
         await guest.Runtime.Schedules.RefreshAsync();
     }

@@ -33,6 +33,7 @@ public class ScheduleSpecs
     private readonly FakeTimeProvider _clock = new();
     private readonly MemoryRoomStore _store = new();
     private readonly Runs _runs = new();
+    private Action<JobOptions> _policy = _ => { };
 
     private IEnumerable<string> Times => _runs.Times.Select(time => time.UtcDateTime.ToString("dd HH:mm:ss", CultureInfo.InvariantCulture));
 
@@ -204,6 +205,36 @@ public class ScheduleSpecs
     }
 
     [Fact]
+    public async Task A_run_that_hangs_ends_at_the_timeout_of_its_policy()
+    {
+        _runs.OnRun = cancel => Task.Delay(Timeout.Infinite, cancel);
+        _policy = job => job.Timeout = TimeSpan.FromMinutes(5);
+        await using var rooms = await StartAsync("0 * * * *");
+        await AdvanceAsync(rooms, TimeSpan.FromHours(1), runs: 1, waitsForEnd: false);
+
+        await AdvanceAsync(rooms, TimeSpan.FromMinutes(5), runs: 1);
+
+        Assert.StartsWith("TimeoutException", (await StatusAsync(rooms)).LastError, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_retry_that_a_wrong_clock_has_put_into_the_future_happens_now()
+    {
+        const string Record = """
+            {"format":3,"stateVersion":1,
+             "state":{"cron":"0 * * * *","zone":"UTC","next":"2030-01-01T01:00:00+00:00","lastDue":"2030-01-01T00:00:00+00:00","lastProblem":null},
+             "jobs":{"run":{"type":"fleet.schedule","input":{"due":"2030-01-01T00:00:00+00:00"},"run":7,"attempt":1,"retryAt":1893456001000}}}
+            """;
+        await _store.TryWriteAsync(Key, Encoding.UTF8.GetBytes(Record), expected: null, lifetime: null, default);
+
+        await using var rooms = await StartAsync("0 * * * *");
+        await AdvanceAsync(rooms, TimeSpan.Zero, runs: 1);
+        await AdvanceAsync(rooms, TimeSpan.FromHours(1), runs: 2);
+
+        Assert.Equal([2030, 2000], _runs.Times.Select(time => time.Year));
+    }
+
+    [Fact]
     public async Task A_record_of_version_0_9_goes_on_with_its_run()
     {
         const string Record = """
@@ -261,7 +292,7 @@ public class ScheduleSpecs
             _store,
             options => options.MaxJobFailures = 1,
             _clock,
-            services: services => services.AddSingleton(_runs).AddFleetSchedule<Cleanup>(cron, zone, name));
+            services: services => services.AddSingleton(_runs).AddFleetSchedule<Cleanup>(cron, zone, name).ConfigureFleetSchedule<Cleanup>(_policy));
         await rooms.Runtime.Schedules.RefreshAsync();
         return rooms;
     }

@@ -28,7 +28,8 @@ public static class RoomServices
         services.TryAddSingleton<IRooms>(provider => provider.GetRequiredService<RoomRuntime>());
 
         // The room of a schedule can be placed on any worker that has rooms, also on one that registers no schedule.
-        services.TryAddKeyedSingleton<IJobOptionsByRoom, ScheduleOptions>(typeof(ScheduleRoom.RunJob));
+        services.TryAddSingleton<ScheduleOptions>();
+        services.TryAddKeyedSingleton<IJobOptionsByRoom>(typeof(ScheduleRoom.RunJob), (provider, _) => provider.GetRequiredService<ScheduleOptions>());
         return Registered<RoomClass>(services).Any(other => other.Type == typeof(ScheduleRoom))
             ? services.AddRoomJob<ScheduleRoom.RunJob>()
             : services.AddRoom<ScheduleRoom>();
@@ -91,6 +92,26 @@ public static class RoomServices
             throw new ArgumentException($"Two schedules are named {schedule.Name}. Pass another name for one of them.", nameof(name));
         services.TryAddScoped<TJob>();
         return services.AddRoom<ScheduleRoom>();
+    }
+
+    /// <summary>Sets the retries and the timeout of the runs of all schedules of a class.</summary>
+    /// <typeparam name="TJob">The class that you pass to <see cref="AddFleetSchedule{TJob}"/>.</typeparam>
+    /// <param name="services">The services to which you add the schedules.</param>
+    /// <param name="configure">
+    /// It is called immediately. <see cref="JobOptions.MaxSetAside"/> is 1 at first, and <see cref="JobOptions.MaxRunning"/> has no effect.
+    /// </param>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    public static IServiceCollection ConfigureFleetSchedule<TJob>(this IServiceCollection services, Action<JobOptions> configure)
+        where TJob : class, IScheduledJob
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(configure);
+        var policy = Registered<SchedulePolicy>(services).FirstOrDefault(other => other.Job == typeof(TJob));
+        if (policy is null)
+            services.AddSingleton(policy = new SchedulePolicy(typeof(TJob), ScheduleOptions.NewDefault()));
+        configure(policy.Options);
+        policy.Options.Checked($"the schedule {typeof(TJob).Name}");
+        return services;
     }
 
     private static IEnumerable<T> Registered<T>(IServiceCollection services) =>

@@ -41,7 +41,9 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
 
     private async Task<ScheduleRoom.Release> RunAsync(string claim, DateTimeOffset due, long askedAt, CancellationToken stop)
     {
-        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var limit = runtime.Schedules.Options.Find(schedule.Name).Timeout;
+        using var timeout = new CancellationTokenSource(limit ?? Timeout.InfiniteTimeSpan, runtime.Node.Clock);
+        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
         using var ended = new CancellationTokenSource();
         using var bound = runtime.LeaseBound.Add(cancel);
         var renewing = RenewAsync(claim, askedAt, cancel, ended.Token);
@@ -56,20 +58,31 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
             cancel.Token.ThrowIfCancellationRequested();
             return new(claim, GuestOutcome.Succeeded, "");
         }
+        catch (Exception failure) when (timeout.IsCancellationRequested)
+        {
+            return Failed(claim, new TimeoutException($"The attempt has run for longer than JobOptions.Timeout ({limit}).", failure));
+        }
         catch (Exception) when (cancel.IsCancellationRequested)
         {
             return new(claim, GuestOutcome.Running, "");
         }
         catch (Exception failure)
         {
-            runtime.Monitor!.Failed(runtime.TypeOf(typeof(ScheduleRoom)), schedule.Name, "job", failure);
-            return new(claim, GuestOutcome.Failed, string.Concat($"{failure.GetType().Name}: {failure.Message}".EnumerateRunes().Take(MaxErrorLength)));
+            return Failed(claim, failure);
         }
         finally
         {
             await ended.CancelAsync().ConfigureAwait(false);
             await renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    private ScheduleRoom.Release Failed(string claim, Exception failure)
+    {
+        runtime.Monitor!.Failed(runtime.TypeOf(typeof(ScheduleRoom)), schedule.Name, "job", failure);
+        var isPermanent = failure is PermanentJobException;
+        var error = isPermanent ? failure.Message : $"{failure.GetType().Name}: {failure.Message}";
+        return new(claim, isPermanent ? GuestOutcome.FailedPermanently : GuestOutcome.Failed, string.Concat(error.EnumerateRunes().Take(MaxErrorLength)));
     }
 
     /// <summary>Renews a claim until its run has ended, also after a cancellation, so that the next run waits for this one.</summary>

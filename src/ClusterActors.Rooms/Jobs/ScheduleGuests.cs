@@ -24,6 +24,7 @@ internal enum GuestOutcome
     Running = 0,
     Succeeded = 1,
     Failed = 2,
+    FailedPermanently = 3,
 }
 
 /// <summary>A run that a guest has claimed. The names of all members are part of the stored format.</summary>

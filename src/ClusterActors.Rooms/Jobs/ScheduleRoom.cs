@@ -15,7 +15,8 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
     /// <param name="Cron">The caller's expression.</param>
     /// <param name="Zone">The id of its time zone.</param>
     /// <param name="Rules">The serialized time zone, if it is not one of the system's; otherwise empty.</param>
-    public sealed record Offer(string Cron, string Zone, string Rules) : IRoomCall<Standing>;
+    /// <param name="Retries">The caller's policy.</param>
+    public sealed record Offer(string Cron, string Zone, string Rules, ScheduleRetries Retries) : IRoomCall<Standing>;
 
     public sealed record Standing(ScheduleStatus Status, bool NeedsGuest);
 
@@ -35,6 +36,7 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
         Wait,
         Finish,
         Fail,
+        GiveUp,
     }
 
     public sealed record Duty(DutyKind Kind, string Error = "");
@@ -67,6 +69,8 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
                 .ConfigureAwait(false);
             if (duty.Kind == DutyKind.Fail)
                 throw new GuestRunException(duty.Error);
+            if (duty.Kind == DutyKind.GiveUp)
+                throw new PermanentJobException(duty.Error);
             if (duty.Kind == DutyKind.RunHere)
                 await runtime.Schedules.Find(job.Room.Id)!.RunAsync(services, input.Due, cancel).ConfigureAwait(false);
             await RepeatAsync(FinishAsync, cancel).ConfigureAwait(false);
@@ -124,7 +128,12 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
     public Standing Handle(Offer offer)
     {
         if (Own is null)
+        {
             _guests = _guests.WithOffer(new Schedule(Id, Type: null, offer.Cron, ZoneOf(offer)), Elapsed);
+            runtime.Schedules.Options.Adopt(Id, offer.Retries);
+        }
+
+        HastenRetry();
         Settle();
         return new Standing(Status, NeedsGuest: Own is null);
     }
@@ -232,6 +241,7 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
     {
         { } run when _guests.IsAlive(run, Elapsed) => new(DutyKind.Wait),
         { Outcome: GuestOutcome.Succeeded } run when run.Due == due => new(DutyKind.Finish),
+        { Outcome: GuestOutcome.FailedPermanently } run when run.Due == due => new(DutyKind.GiveUp, run.Error!),
         { } run when run.Due == due => new(DutyKind.Fail, run.Error ?? "The instance that was running it has stopped replying."),
         _ => new(Own is null ? DutyKind.Wait : DutyKind.RunHere),
     };
@@ -240,6 +250,15 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
     {
         if (State == ScheduleState.None && Current is null)
             throw Refuse($"The fleet has no schedule named {Id}.", "no-schedule");
+    }
+
+    /// <summary>Ends a pause after a failure that is longer than any can be. The clock was ahead when it began.</summary>
+    private void HastenRetry()
+    {
+        var now = Now.ToUnixTimeMilliseconds();
+        var longest = runtime.Schedules.Options.Find(Id).MaxRetryDelay + ScheduleState.ClockTolerance;
+        if (Turn.Jobs.GetValueOrDefault(RunName) is { } job && job.PhaseAt(now) == JobPhase.Pausing && job.RetryAt - now > longest.TotalMilliseconds)
+            Turn.Jobs = Turn.Jobs.SetItem(RunName, job with { RetryAt = now });
     }
 
     private void SettleOrForget()

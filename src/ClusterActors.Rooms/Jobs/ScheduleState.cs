@@ -20,8 +20,9 @@ internal sealed record ScheduleState(string Cron, string Zone, DateTimeOffset? N
     /// <summary>How long it waits before it is deleted. That leaves time to repair a release that was rolled back.</summary>
     public static readonly TimeSpan ForgetAfter = TimeSpan.FromDays(7);
 
-    // A clock that is this much behind the last run may only differ from that of another worker.
-    private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
+    /// <summary>A clock that is this much behind the last run may only differ from that of another worker.</summary>
+    public static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
+
     private static readonly TimeSpan ReportMissingEvery = TimeSpan.FromHours(1);
 
     public static ScheduleState None { get; } = new("", "", null, null, null);

@@ -25,6 +25,8 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
 
     public ScheduleTiming Timing { get; } = runtime.Services.GetService<ScheduleTiming>() ?? new();
 
+    public ScheduleOptions Options { get; } = runtime.Services.GetRequiredService<ScheduleOptions>();
+
     /// <summary>Whether this worker has registered a schedule.</summary>
     public bool HasOwn => _own.Count > 0;
 
@@ -65,7 +67,7 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
     }
 
     /// <summary>Begins a run for the current time, also while the schedule is paused. Its next time stays.</summary>
-    /// <exception cref="RoomException">It is refused with the code <c>no-schedule</c>, <c>running</c> or <c>unregistered</c>, or the call has failed.</exception>
+    /// <exception cref="RoomException">The call has failed, or is refused with <c>no-schedule</c>, <c>running</c> or <c>unregistered</c>.</exception>
     public Task<ScheduleStatus> RunNowAsync(string name, CancellationToken cancellation) => CommandAsync(name, new ScheduleRoom.RunNow(), cancellation);
 
     /// <summary>Lets no further run begin. A run in progress goes on.</summary>
@@ -94,8 +96,11 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
             runtime.Monitor!.Stuck(Type, name, "schedule", problem);
     }
 
-    private static ScheduleRoom.Offer OfferOf(Schedule schedule) =>
-        new(schedule.Cron, schedule.Zone.Id, TimeZoneInfo.TryFindSystemTimeZoneById(schedule.Zone.Id, out _) ? "" : schedule.Zone.ToSerializedString());
+    private ScheduleRoom.Offer OfferOf(Schedule schedule) => new(
+        schedule.Cron,
+        schedule.Zone.Id,
+        TimeZoneInfo.TryFindSystemTimeZoneById(schedule.Zone.Id, out _) ? "" : schedule.Zone.ToSerializedString(),
+        ScheduleRetries.Of(Options.Find(schedule.Name)));
 
     // The work yields before it does anything, so none of it runs under the lock.
     private Task StartUnlessRunning(Dictionary<string, Task> tasks, Schedule schedule, Func<Schedule, Task> work)
@@ -132,7 +137,7 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
         catch (RoomException failure) when (failure.Error == RoomError.Unknown)
         {
             await room.CallAsync(new ScheduleRoom.Refresh()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await WatchFromOutsideAsync(schedule, "Its room is on an instance of version 0.9, which lacks it or is still busy with a run.").ConfigureAwait(false);
+            await WatchFromOutsideAsync(schedule, "Its room is on an instance of version 0.9, which lacks it or is busy with a run.").ConfigureAwait(false);
         }
         catch (Exception failure)
         {
