@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ClusterActors.Actors.Rooms;
@@ -22,7 +23,7 @@ internal sealed class HistoryJson
             var others = new JsonSerializerOptions(options);
             others.Converters.Remove(this);
             return (JsonConverter)Activator.CreateInstance(
-                typeof(Converter<>).MakeGenericType(typeToConvert), new ValueWriter(others, contracts), new ValueReader(others, contracts))!;
+                typeof(Converter<>).MakeGenericType(typeToConvert), WriterOf(typeToConvert, others, contracts), new ValueReader(others, contracts))!;
         }
     }
 
@@ -37,13 +38,12 @@ internal sealed class HistoryJson
 
     private readonly bool _hasRooms;
     private readonly RoomContracts _contracts;
-    private readonly ValueWriter _probe;
+    private readonly ConcurrentDictionary<Type, bool> _hasDerivedTypes = new();
 
     public HistoryJson(IEnumerable<RoomClass> rooms)
     {
         _hasRooms = rooms.Any();
         _contracts = RoomJson.ContractsOf(rooms);
-        _probe = new ValueWriter(JsonSerializerOptions.Web, _contracts);
     }
 
     /// <summary>Extends the options of hubs, minimal APIs and controllers. Call it once.</summary>
@@ -58,9 +58,15 @@ internal sealed class HistoryJson
         services.AddOptions<MvcJsonOptions>().PostConfigure<HistoryJson>((mvc, json) => json.Extend(mvc.JsonSerializerOptions, json.IsEntryOfDerivedTypes));
     }
 
-    public bool IsEntryOfDerivedTypes(Type type) => IsEntry(type) && _probe.HasDerivedTypes(type);
+    public bool IsEntryOfDerivedTypes(Type type) => IsEntry(type)
+        && _hasDerivedTypes.GetOrAdd(type, static (type, contracts) => WriterOf(type, JsonSerializerOptions.Web, contracts).HasDerivedTypes(type), _contracts);
 
-    private static bool IsEntry(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(HistoryEntry<>);
+    // A history with several kinds of entries is read as their base class.
+    private static ValueWriter WriterOf(Type entry, JsonSerializerOptions options, RoomContracts contracts) =>
+        new(options, contracts, whole: entry.GenericTypeArguments[0]);
+
+    private static bool IsEntry(Type type) =>
+        type.IsGenericType && type.GetGenericTypeDefinition() is var open && (open == typeof(HistoryEntry<>) || open == typeof(HistoryChange<>));
 
     private void Extend(JsonSerializerOptions options, Func<Type, bool> converts)
     {

@@ -29,6 +29,11 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
 
     public sealed record Quote(int Id, string Text, Move Quoted) : Say(Id, Text);
 
+    /// <summary>A base class with members, which a history names all the same.</summary>
+    public record Note(Move Move);
+
+    public sealed record Comment(Move Move, string User) : Note(Move);
+
     public sealed record Medal((int Row, int Seat) Place) : IPrize;
 
     [JsonDerivedType(typeof(Bonus), "bonus")]
@@ -59,7 +64,7 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
     public sealed record Stage(
         int Round, string Text, ImmutableList<Move> Moves, Dictionary<string, Move?> Seats, Score Score, IPrize? Prize, Team? Team, DateTimeOffset At);
 
-    public sealed record Show(Stage Stage, Move Move) : IRoomCall;
+    public sealed record Show(Stage Stage, Note Note) : IRoomCall;
 
     [Room("stage")]
     public sealed class StageRoom : Room<Stage>, IRoomView<Stage>
@@ -68,7 +73,7 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
 
         public void Handle(Show show)
         {
-            History.Append(show.Move);
+            History.Append(show.Note);
             Save(show.Stage);
         }
 
@@ -79,10 +84,13 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
     {
         public IAsyncEnumerable<RoomChange> Watch(CancellationToken cancel) => rooms.Get<StageRoom>("a").WatchChangesAsync(null, cancel);
 
-        public IAsyncEnumerable<HistoryEntry<Move>> Moves(long after, CancellationToken cancel) =>
-            rooms.Get<StageRoom>("a").WatchHistoryAsync<Move>(after, cancel);
+        public IAsyncEnumerable<HistoryEntry<Note>> Notes(long after, CancellationToken cancel) =>
+            rooms.Get<StageRoom>("a").WatchHistoryAsync<Note>(after, cancel);
 
-        public Task<IReadOnlyList<HistoryEntry<Move>>> Newest() => rooms.Get<StageRoom>("a").ReadHistoryAsync<Move>(limit: 1);
+        public IAsyncEnumerable<HistoryChange<Note>> Changes(long after, CancellationToken cancel) =>
+            rooms.Get<StageRoom>("a").WatchHistoryChangesAsync<Note>(after, cancel);
+
+        public Task<IReadOnlyList<HistoryEntry<Note>>> Newest() => rooms.Get<StageRoom>("a").ReadHistoryAsync<Note>(limit: 1);
     }
 
     private const int Rounds = 60;
@@ -108,7 +116,7 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
         var options = new LiveOptions { OnError = failure => Assert.Fail(failure.ToString()) };
         await using var server = room.WatchAsync<Stage>().GetAsyncEnumerator(limit.Token);
         await using var client = connection.WatchAsync<Stage>("Watch", [], options).GetAsyncEnumerator(limit.Token);
-        await using var moves = connection.FollowAsync<Move>("Moves", [], options).GetAsyncEnumerator(limit.Token);
+        await using var notes = connection.FollowAsync<Note>("Notes", [], options).GetAsyncEnumerator(limit.Token);
         using var http = new HttpClient();
         using var page = await StartPageAsync(url, protocol);
         var random = new Random(protocol.Length);
@@ -119,15 +127,16 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
             for (var round = 1; round <= Rounds; round++)
             {
                 stage = Change(random, stage) with { Round = round };
-                var move = MoveOf(random);
-                await room.CallAsync(new Show(stage, move));
+                var note = random.Next(2) == 0 ? new Note(MoveOf(random)) : new Comment(MoveOf(random), "Ann");
+                await room.CallAsync(new Show(stage, note));
 
                 var expected = Describe(stage).ToJsonString();
                 Assert.Equal(expected, Describe(await ViewOfAsync(server, round)).ToJsonString());
                 Assert.Equal(expected, Describe(await ViewOfAsync(client, round)).ToJsonString());
-                Assert.True(await moves.MoveNextAsync());
-                Assert.Equal(move, moves.Current.Value);
-                Assert.Equal(Describe(move)!.ToJsonString(), (await http.GetFromJsonAsync<JsonNode>($"{url}/newest", limit.Token))![0]!["value"]!.ToJsonString());
+                Assert.True(await notes.MoveNextAsync());
+                Assert.Equal(note, notes.Current.Value);
+                var newest = await http.GetFromJsonAsync<JsonNode>($"{url}/newest", limit.Token);
+                Assert.Equal(Describe(note).ToJsonString(), newest![0]!["value"]!.ToJsonString());
 
                 await page.StandardInput.WriteLineAsync($"{round}");
                 var line = await page.StandardOutput.ReadLineAsync(limit.Token);
@@ -135,8 +144,8 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
                 var inJavaScript = Describe(stage with { Seats = new(stage.Seats.OrderBy(seat => int.TryParse(seat.Key, out var index) ? index : 99)) });
                 Assert.Equal(inJavaScript.ToJsonString(), shown["patched"]!.ToJsonString());
                 Assert.Equal(inJavaScript.ToJsonString(), shown["fresh"]!.ToJsonString());
-                Assert.Equal(Describe(move)!.ToJsonString(), shown["followed"]!.ToJsonString());
-                Assert.Equal(Describe(move)!.ToJsonString(), shown["read"]!.ToJsonString());
+                Assert.Equal(Describe(note).ToJsonString(), shown["followed"]!.ToJsonString());
+                Assert.Equal(Describe(note).ToJsonString(), shown["read"]!.ToJsonString());
             }
         }
         finally
@@ -195,6 +204,10 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
         ["at"] = stage.At.ToString("yyyy-MM-ddTHH:mm:sszzz", null),
     };
 
+    private static JsonObject Describe(Note note) => note is Comment comment
+        ? new() { ["$type"] = "Comment", ["user"] = comment.User, ["move"] = Describe(note.Move) }
+        : new() { ["move"] = Describe(note.Move) };
+
     private static JsonNode? Describe(Move? move) => move switch
     {
         Quote quote => new JsonObject { ["$type"] = "Quote", ["quoted"] = Describe(quote.Quoted), ["text"] = quote.Text, ["id"] = quote.Id },
@@ -226,7 +239,7 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
         var app = builder.Build();
         app.MapClusterActorsScripts();
         app.MapHub<StageHub>("/stage");
-        app.MapGet("/newest", (IRooms rooms) => rooms.Get<StageRoom>("a").ReadHistoryAsync<Move>(limit: 1));
+        app.MapGet("/newest", (IRooms rooms) => rooms.Get<StageRoom>("a").ReadHistoryAsync<Note>(limit: 1));
         await app.StartAsync().WaitAsync(Eventually.Limit);
         return app;
     }

@@ -19,7 +19,7 @@ async function main(url, protocol) {
   let patched;
   await hub.start();
   watch(hub, "Watch", [], view => { patched = view; }, options);
-  follow(hub, "Moves", [], entry => entries.push(entry), options);
+  follow(hub, "Changes", [], entry => entries.push(entry), options);
 
   for await (const line of readline.createInterface({ input: process.stdin })) {
     const round = Number(line);

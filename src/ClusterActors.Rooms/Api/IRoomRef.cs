@@ -48,6 +48,7 @@ public interface IRoomRef
     /// <remarks>
     /// It pauses while the room moves or its worker has failed, and then continues. It costs no write, and keeps the room running.
     /// It ends with a <see cref="RoomException"/> if the view throws, refuses or is too large, or if the room cannot start.
+    /// In an HTTP response, it also ends when the application stops. See also <see cref="RoomAttribute.WatchOnlyIfExists"/>.
     /// </remarks>
     /// <typeparam name="TView">The type in the room's <see cref="IRoomView{TView}"/>, or <see cref="System.Text.Json.JsonElement"/>.</typeparam>
     /// <param name="viewer">Passed to <see cref="IRoomView{TView}.View"/>; at most 256 bytes. Take it from the server's knowledge of the user.</param>

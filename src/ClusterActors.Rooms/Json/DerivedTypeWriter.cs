@@ -12,7 +12,8 @@ namespace ClusterActors.Rooms.Json;
 /// </remarks>
 /// <param name="declared">The options without this converter.</param>
 /// <param name="contracts">Knows the names of derived types.</param>
-internal sealed class DerivedTypeWriter(JsonSerializerOptions declared, RoomContracts contracts) : JsonConverterFactory
+/// <param name="only">The one base type to convert, with or without members; <see langword="null"/> for all mere base types.</param>
+internal sealed class DerivedTypeWriter(JsonSerializerOptions declared, RoomContracts contracts, Type? only = null) : JsonConverterFactory
 {
     private sealed class Converter<TBase>(DerivedTypeWriter owner, JsonPolymorphismOptions? known) : JsonConverter<TBase>
     {
@@ -26,7 +27,7 @@ internal sealed class DerivedTypeWriter(JsonSerializerOptions declared, RoomCont
 
         private JsonTypeInfo ContractOf(Type type, JsonSerializerOptions options)
         {
-            // A class without members can be a mere base type itself, which would lead here again.
+            // The class can be a base type itself, which would lead here again.
             var source = owner.CanConvert(type) ? owner.Declared : options;
             var contract = source.TypeInfoResolver!.GetTypeInfo(type, source)!;
             if (contract.Kind != JsonTypeInfoKind.Object || type == typeof(TBase))
@@ -44,10 +45,10 @@ internal sealed class DerivedTypeWriter(JsonSerializerOptions declared, RoomCont
     private JsonSerializerOptions Declared => declared;
 
     public override bool CanConvert(Type typeToConvert) =>
-        !typeToConvert.IsSealed && !RoomContracts.IsFramework(typeToConvert)
+        (only is null || typeToConvert == only) && !typeToConvert.IsSealed && !RoomContracts.IsFramework(typeToConvert)
         && declared.TypeInfoResolver!.GetTypeInfo(typeToConvert, declared) is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null } contract
         && (typeToConvert is { IsAbstract: true, IsInterface: false }
-            || (contract.Properties.Count == 0 && (typeToConvert.IsInterface || contracts.FindDerivedTypes(typeToConvert) is not null)));
+            || ((only is not null || contract.Properties.Count == 0) && (typeToConvert.IsInterface || contracts.FindDerivedTypes(typeToConvert) is not null)));
 
     public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
         (JsonConverter)Activator.CreateInstance(typeof(Converter<>).MakeGenericType(typeToConvert), this, contracts.FindDerivedTypes(typeToConvert))!;

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -8,28 +7,29 @@ namespace ClusterActors.Rooms.Json;
 /// <summary>Writes values for readers outside their room, with the shapes that a state can have. <see cref="ValueReader"/> reads them. Thread-safe.</summary>
 internal sealed class ValueWriter
 {
-    private readonly ConcurrentDictionary<Type, bool> _hasDerivedTypes = new();
     private readonly JsonSerializerOptions _declared;
-    private readonly DerivedTypeWriter _derived;
     private readonly JsonSerializerOptions _options;
     private readonly JsonSerializerOptions? _withFields;
 
     /// <param name="chosen">The user's options.</param>
     /// <param name="contracts">Finds derived types.</param>
     /// <param name="isExact">Whether to add only derived types to the options, and neither fields nor numbers such as NaN.</param>
-    public ValueWriter(JsonSerializerOptions chosen, RoomContracts contracts, bool isExact = false)
+    /// <param name="whole">A type that never hides the members of its derived types.</param>
+    public ValueWriter(JsonSerializerOptions chosen, RoomContracts contracts, bool isExact = false, Type? whole = null)
     {
         _declared = new(chosen) { TypeInfoResolver = JsonTypeInfoResolver.Combine(chosen.TypeInfoResolver, new DefaultJsonTypeInfoResolver()) };
         if (!isExact)
             _declared.NumberHandling |= JsonNumberHandling.AllowNamedFloatingPointLiterals;
-        _declared.MakeReadOnly();
-        _derived = new DerivedTypeWriter(_declared, contracts);
-        _options = new(_declared) { Converters = { _derived } };
-        if (isExact || chosen.IncludeFields)
-            return;
-        var withFields = new JsonSerializerOptions(_declared) { IncludeFields = true };
-        withFields.MakeReadOnly();
-        _withFields = new(withFields) { Converters = { new DerivedTypeWriter(withFields, contracts) } };
+        _options = WithDerivedTypes(_declared);
+        _withFields = isExact || chosen.IncludeFields ? null : WithDerivedTypes(new(_declared) { IncludeFields = true });
+
+        JsonSerializerOptions WithDerivedTypes(JsonSerializerOptions options) => whole is null ? Add(options, null) : Add(Add(options, null), whole);
+
+        JsonSerializerOptions Add(JsonSerializerOptions options, Type? only)
+        {
+            options.MakeReadOnly();
+            return new(options) { Converters = { new DerivedTypeWriter(options, contracts, only) } };
+        }
     }
 
     public byte[] Write(object? value, Type type)
@@ -46,7 +46,7 @@ internal sealed class ValueWriter
     }
 
     /// <summary>Whether a value of a type can be or contain one whose class is named in its JSON.</summary>
-    public bool HasDerivedTypes(Type type) => _hasDerivedTypes.GetOrAdd(type, static (type, writer) => writer.HasDerivedTypes(type, []), this);
+    public bool HasDerivedTypes(Type type) => HasDerivedTypes(type, []);
 
     private bool HasDerivedTypes(Type type, HashSet<Type> seen)
     {
@@ -57,7 +57,7 @@ internal sealed class ValueWriter
                 && !type.CustomAttributes.Any(attribute => attribute.AttributeType.FullName == "MessagePack.UnionAttribute")
                 && _declared.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type) is var contract
                 && (contract.PolymorphismOptions is not null
-                    || _derived.CanConvert(type)
+                    || _options.Converters.OfType<DerivedTypeWriter>().Any(derived => derived.CanConvert(type))
                     || (contract.ElementType is { } item && HasDerivedTypes(item, seen))
                     || contract.Properties.Any(property => property.Get is not null && HasDerivedTypes(property.PropertyType, seen)));
         }
