@@ -47,7 +47,8 @@ public class RequestKindSpecs
     });
 
     [Fact]
-    public void The_table_covers_every_kind() => Assert.Empty(Enum.GetValues<RequestKind>().Except(Requests.Select(request => request.Body.Kind)));
+    public void The_table_covers_every_kind_but_the_envelope() =>
+        Assert.Equal([RequestKind.Enveloped], Enum.GetValues<RequestKind>().Except(Requests.Select(request => request.Body.Kind)));
 
     [Theory]
     [InlineData(200, "anything")]

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ClusterActors.Actors.Worker;
 
 namespace ClusterActors.Rooms;
@@ -10,6 +11,16 @@ public interface IRoomRef
 
     /// <summary>The group that receives what the room publishes, for example for <see cref="IGroups.WhoIsInAsync"/>.</summary>
     string Group { get; }
+
+    /// <summary>Returns a reference to the same room that acts for a user. The room reads the name as <c>Caller</c>.</summary>
+    /// <param name="user">
+    /// At most 256 bytes of UTF-8 without control characters; <see langword="null"/> for an anonymous user. Take it from the server's knowledge of the user.
+    /// </param>
+    /// <exception cref="ArgumentException">The name is empty, too long or has a control character.</exception>
+    IRoomRef As(string? user) => throw NotImplemented();
+
+    /// <summary>Returns a reference to the same room that acts for the application itself.</summary>
+    IRoomRef AsServer() => throw NotImplemented();
 
     /// <summary>Calls the room and returns its reply, once everything that the call saved is durable.</summary>
     /// <remarks>While the room is moving or its worker has failed, the call waits, for at most <see cref="RoomOptions.CallTimeout"/>.</remarks>
@@ -30,8 +41,7 @@ public interface IRoomRef
     /// <summary>Returns whether the room has a saved state, a history, an alarm or a job. It reads the store, and does not start the room.</summary>
     /// <param name="cancellation">Stops waiting.</param>
     /// <exception cref="RoomException">The store cannot be read within <see cref="RoomOptions.CallTimeout"/>.</exception>
-    Task<bool> ExistsAsync(CancellationToken cancellation = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement IRoomRef.ExistsAsync.");
+    Task<bool> ExistsAsync(CancellationToken cancellation = default) => throw NotImplemented();
 
     /// <summary>Sends a client everything that the room publishes from now on, until it unsubscribes or disconnects.</summary>
     /// <remarks>If a message may have been lost, the client and the handler learn of a gap, as for any group. Subscribing again has no effect.</remarks>
@@ -85,5 +95,5 @@ public interface IRoomRef
     /// <inheritdoc cref="WatchHistoryAsync"/>
     IAsyncEnumerable<HistoryChange<T>> WatchHistoryChangesAsync<T>(long after = 0, CancellationToken cancellation = default) => throw NotImplemented();
 
-    private NotSupportedException NotImplemented() => new($"{GetType().Name} does not implement the views and the history of IRoomRef.");
+    private NotSupportedException NotImplemented([CallerMemberName] string member = "") => new($"{GetType().Name} does not implement IRoomRef.{member}.");
 }

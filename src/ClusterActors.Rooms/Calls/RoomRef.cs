@@ -50,6 +50,9 @@ internal sealed class RoomRef : IRoomRef
     /// <summary>The attempt of the job that has this reference; <see langword="null"/> for any other caller.</summary>
     public JobAttempt? Attempt { get; init; }
 
+    /// <summary>The caller that the reference names. Without one, a job's reference and a call from a room's code are the server's.</summary>
+    public Caller Caller { get; init; }
+
     private RoomKey Key => new(_type.Name, Id);
 
     /// <summary>Whether a text is a valid id. Half a surrogate pair is not, because two such ids would be stored as one.</summary>
@@ -67,6 +70,14 @@ internal sealed class RoomRef : IRoomRef
 
         return bytes <= MaxIdBytes;
     }
+
+    public IRoomRef As(string? user) => user is null || IsId(user)
+        ? With(Caller.Of(user))
+        : throw new ArgumentException(
+            $"The user {Wording.Quote(user)} must have 1-{MaxIdBytes} bytes of UTF-8 without control characters, or be null for an anonymous user.",
+            nameof(user));
+
+    public IRoomRef AsServer() => With(Caller.Server);
 
     public Task<TReply> CallAsync<TReply>(IRoomCall<TReply> call, CancellationToken cancellation = default) => Call<TReply>(call, cancellation);
 
@@ -153,6 +164,16 @@ internal sealed class RoomRef : IRoomRef
         return (method.Name, Serialize(method, call));
     }
 
+    private RoomRef With(Caller caller) => new(_runtime, _type, Id) { Attempt = Attempt, Caller = caller };
+
+    /// <summary>Returns the envelope that states the caller of a request that is made now.</summary>
+    private Envelope? CallerEnvelope()
+    {
+        var isInside = Attempt is not null || RoomTurn.Current is { IsOver: false };
+        var caller = Caller.Kind == CallerKind.None && isInside ? Caller.Server : Caller;
+        return caller.Kind == CallerKind.None ? null : new Envelope(caller, IsRequired: caller.Kind == CallerKind.User);
+    }
+
     private RoomMethod MethodOf(object call)
     {
         ArgumentNullException.ThrowIfNull(call);
@@ -199,7 +220,7 @@ internal sealed class RoomRef : IRoomRef
     private Task<TReply> Send<TReply>(RequestBody body, CancellationToken cancellation)
     {
         var now = RoomRuntime.RealNow;
-        var call = new OutgoingCall(Key, body, now, _runtime.DeadlineAfter(now)) { TraceParent = Activity.Current?.Id };
+        var call = new OutgoingCall(Key, body.In(CallerEnvelope()), now, _runtime.DeadlineAfter(now)) { TraceParent = Activity.Current?.Id };
         if (RoomTurn.Current is not { IsOver: false } turn)
             return _runtime.Caller.Start<TReply>(call, cancellation);
 

@@ -15,6 +15,9 @@ namespace ClusterActors.Rooms.Requests;
 /// <param name="Numbers">The position of a one-way call, or the attempt of a job; the default for none.</param>
 internal sealed record WireBody(RequestKind Kind, string Call, byte[] Payload, (long First, long Second) Numbers = default)
 {
+    /// <summary>An <see cref="Envelope"/> that the request can do without. A released worker ignores it.</summary>
+    public byte[]? Trailer { get; init; }
+
     /// <summary>Creates one whose payload is a value as JSON.</summary>
     public static WireBody OfJson<T>(RequestKind kind, T value) => new(kind, "", JsonSerializer.SerializeToUtf8Bytes(value, RoomRelations.Format));
 
@@ -30,11 +33,16 @@ internal abstract class RequestBody
 
     public abstract RequestKind Kind { get; }
 
+    /// <summary>The caller and the key; <see langword="null"/> if the request has neither.</summary>
+    public Envelope? Envelope { get; private set; }
+
+    public Caller Caller => Envelope?.Caller ?? Caller.None;
+
     /// <summary>The name for logs and traces.</summary>
     public virtual string Name => Kind.ToString();
 
     /// <summary>The wire format. A body that has arrived keeps its bytes, so that this worker forwards what it does not understand too.</summary>
-    public WireBody Wire => _wire ??= Encode();
+    public WireBody Wire => _wire ??= Envelope?.Wrap(Encode()) ?? Encode();
 
     /// <summary>Whether each attempt may take effect, even after its deadline. The room then keeps no receipt.</summary>
     public virtual bool IsRepeatable => false;
@@ -45,6 +53,17 @@ internal abstract class RequestBody
         var body = RequestKinds.Decode(wire);
         body._wire = wire;
         return body;
+    }
+
+    /// <summary>Returns the same request in an envelope.</summary>
+    public RequestBody In(Envelope? envelope)
+    {
+        if (envelope == Envelope)
+            return this;
+        var copy = (RequestBody)MemberwiseClone();
+        copy.Envelope = envelope;
+        copy._wire = null;
+        return copy;
     }
 
     /// <summary>Whether this worker's version of a room type can handle the request.</summary>

@@ -39,6 +39,7 @@ internal enum RequestKind : byte
     Attempt = 15,
     JobGivenUp = 16,
     Decide = 17,
+    Enveloped = 30,
 }
 
 /// <summary>Reads the wire format of all requests to rooms.</summary>
@@ -55,9 +56,10 @@ internal static class RequestKinds
     {
         try
         {
-            return Enum.IsDefined(wire.Kind) ? Read(wire) : new UnknownRequest(wire);
+            var body = Enum.IsDefined(wire.Kind) ? Read(wire) : new UnknownRequest(wire);
+            return wire.Trailer is { } trailer ? body.In(Envelope.Read(trailer, isRequired: false)) : body;
         }
-        catch (JsonException failure)
+        catch (Exception failure) when (failure is JsonException or FormatException)
         {
             return new UnusableRequest(wire, RoomStatus.Failed, $"The room's worker cannot read the request: {failure.Message}");
         }
@@ -96,7 +98,14 @@ internal static class RequestKinds
             RequestKind.Attempt => new AttemptRequest(wire.ReadJson<AttemptReport>()),
             RequestKind.JobGivenUp => new JobGivenUpRequest(wire.ReadJson<long>()),
             RequestKind.Decide => new DecideRequest(wire.ReadJson<WorkDecision>()),
+            RequestKind.Enveloped => Unwrap(wire),
         };
+    }
+
+    private static RequestBody Unwrap(WireBody wire)
+    {
+        var (envelope, content) = Envelope.Unwrap(wire);
+        return Decode(content).In(envelope);
     }
 }
 

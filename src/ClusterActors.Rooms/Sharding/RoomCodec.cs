@@ -12,7 +12,8 @@ namespace ClusterActors.Rooms.Sharding;
 /// <remarks>
 /// A batch is a sequence of items. An item is a tag byte, a 32-bit length and that many bytes. Readers skip unknown tags and
 /// additional bytes in an item, so that later versions can add both. Numbers are little-endian. Text and JSON have a 32-bit
-/// length, which is -1 for null. A request ends with its two <see cref="WireBody.Numbers"/> if it has any, so further fields must follow those.
+/// length, which is -1 for null. A request ends with its two <see cref="WireBody.Numbers"/> if it has any. A
+/// <see cref="WireBody.Trailer"/> follows those, which are then always written.
 /// </remarks>
 internal static class RoomCodec
 {
@@ -115,7 +116,8 @@ internal static class RoomCodec
     public static void Write(IBufferWriter<byte> output, RoomRequest request, bool wantsReply, string? origin = null)
     {
         var body = request.Body.Wire;
-        var size = FixedBytes + body.Payload.Length + SizeOf(request.Room) + SizeOf(body.Call) + SizeOf(request.TraceParent) + SizeOf(origin);
+        var size = FixedBytes + body.Payload.Length + (body.Trailer?.Length ?? 0)
+            + SizeOf(request.Room) + SizeOf(body.Call) + SizeOf(request.TraceParent) + SizeOf(origin);
         foreach (var caller in request.Callers)
             size += SizeOf(caller);
         var item = new Writer(output.GetSpan(size));
@@ -132,12 +134,14 @@ internal static class RoomCodec
         item.Byte((byte)request.Callers.Length);
         foreach (var caller in request.Callers)
             item.Key(caller);
-        if (body.Numbers != default)
+        if (body.Numbers != default || body.Trailer is not null)
         {
             item.Int64(body.Numbers.First);
             item.Int64(body.Numbers.Second);
         }
 
+        if (body.Trailer is { } trailer)
+            item.Bytes(trailer);
         output.Advance(item.Finish(RequestTag));
     }
 
@@ -192,8 +196,10 @@ internal static class RoomCodec
             callers[index] = item.Key();
         if (origin is not null && !ActorPath.TryParseAddress(origin, out sender))
             throw new SerializationException("A room request names a caller that is not an Akka address.");
-        var numbers = item.Remaining < 2 * sizeof(long) ? default : (item.Int64(), item.Int64());
-        var request = new RoomRequest(room, RequestBody.Decode(new WireBody(kind, call, payload, numbers)), id, sentAt, deadline)
+        var hasNumbers = item.Remaining >= 2 * sizeof(long);
+        var numbers = hasNumbers ? (item.Int64(), item.Int64()) : default;
+        var trailer = hasNumbers && item.Remaining >= sizeof(int) && item.Int32() is > 0 and var length ? item.Take(length).ToArray() : null;
+        var request = new RoomRequest(room, RequestBody.Decode(new WireBody(kind, call, payload, numbers) { Trailer = trailer }), id, sentAt, deadline)
         {
             IsResend = (flags & IsResend) != 0,
             TraceParent = trace,

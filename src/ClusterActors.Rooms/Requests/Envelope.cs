@@ -1,0 +1,141 @@
+using System.Text;
+using ClusterActors.Rooms.Keys;
+
+namespace ClusterActors.Rooms.Requests;
+
+/// <summary>Who makes a request. The numbers are part of the wire format.</summary>
+internal enum CallerKind : byte
+{
+    /// <summary>The reference names no caller.</summary>
+    None = 0,
+
+    /// <summary>The application itself.</summary>
+    Server = 1,
+
+    /// <summary>A user, who may be anonymous.</summary>
+    User = 2,
+}
+
+/// <summary>The caller of a request.</summary>
+/// <param name="Kind">Who it is.</param>
+/// <param name="User">The name of a user; <see langword="null"/> for an anonymous one, and for the other kinds.</param>
+internal readonly record struct Caller(CallerKind Kind, string? User)
+{
+    public static Caller None => default;
+
+    public static Caller Server => new(CallerKind.Server, null);
+
+    public static Caller Of(string? user) => new(CallerKind.User, user);
+}
+
+/// <summary>The caller and the key of a request of any kind.</summary>
+/// <remarks>
+/// It travels in one of two ways. A required envelope wraps its request as <see cref="RequestKind.Enveloped"/>, which a worker of version 0.9
+/// forwards whole and refuses to run. Any other follows its request in the codec's item, where version 0.9 ignores it, and drops it when it forwards.
+/// </remarks>
+/// <param name="Caller">The caller.</param>
+/// <param name="IsRequired">Whether the request must not run without the envelope.</param>
+internal sealed record Envelope(Caller Caller, bool IsRequired)
+{
+    [Flags]
+    private enum Parts : byte
+    {
+        None = 0,
+        User = 1,
+        Key = 2,
+    }
+
+    /// <summary>The key of a call that must take effect once.</summary>
+    public CallKey? Key { get; init; }
+
+    /// <summary>Reads an envelope. Later versions can add parts at its end.</summary>
+    /// <exception cref="FormatException">The bytes are malformed.</exception>
+    public static Envelope Read(byte[] bytes, bool isRequired) => Binary.Read(bytes, reader =>
+    {
+        var kind = (CallerKind)reader.ReadByte();
+        var parts = (Parts)reader.ReadByte();
+        if (!Enum.IsDefined(kind))
+            throw new FormatException($"The kind of caller {kind} is unknown.");
+        var caller = new Caller(kind, parts.HasFlag(Parts.User) ? reader.ReadString() : null);
+        return new Envelope(caller, isRequired) { Key = parts.HasFlag(Parts.Key) ? CallKey.Read(reader) : null };
+    });
+
+    /// <summary>Takes the envelope and the request out of one of the kind <see cref="RequestKind.Enveloped"/>.</summary>
+    /// <exception cref="FormatException">The payload is malformed.</exception>
+    public static (Envelope Envelope, WireBody Content) Unwrap(WireBody wire) => Binary.Read(wire.Payload, reader =>
+    {
+        var envelope = Read(reader.ReadBlock(), isRequired: true);
+        var kind = (RequestKind)reader.ReadByte();
+        var numbers = (reader.Read7BitEncodedInt64(), reader.Read7BitEncodedInt64());
+        return kind == RequestKind.Enveloped
+            ? throw new FormatException("The envelope contains another one.")
+            : (envelope, new WireBody(kind, wire.Call, reader.ReadBlock(), numbers));
+    });
+
+    /// <summary>Returns the wire format of a request with this envelope.</summary>
+    public WireBody Wrap(WireBody content) => !IsRequired
+        ? content with { Trailer = ToBytes() }
+        : new WireBody(RequestKind.Enveloped, content.Call, Binary.Write(writer =>
+        {
+            writer.WriteBlock(ToBytes());
+            writer.Write((byte)content.Kind);
+            writer.Write7BitEncodedInt64(content.Numbers.First);
+            writer.Write7BitEncodedInt64(content.Numbers.Second);
+            writer.WriteBlock(content.Payload);
+        }));
+
+    private byte[] ToBytes() => Binary.Write(writer =>
+    {
+        writer.Write((byte)Caller.Kind);
+        writer.Write((byte)((Caller.User is null ? Parts.None : Parts.User) | (Key is null ? Parts.None : Parts.Key)));
+        if (Caller.User is { } user)
+            writer.Write(user);
+        Key?.Write(writer);
+    });
+}
+
+/// <summary>Reads and writes small binary values.</summary>
+internal static class Binary
+{
+    public static byte[] Write(Action<BinaryWriter> write)
+    {
+        using var stream = new MemoryStream();
+        using var writer = new BinaryWriter(stream, Encoding.UTF8);
+        write(writer);
+        return stream.ToArray();
+    }
+
+    /// <exception cref="FormatException">The bytes end early or are malformed.</exception>
+    public static T Read<T>(byte[] bytes, Func<BinaryReader, T> read)
+    {
+        try
+        {
+            using var reader = new BinaryReader(new MemoryStream(bytes, writable: false), Encoding.UTF8);
+            return read(reader);
+        }
+        catch (IOException failure)
+        {
+            throw new FormatException($"The value of {bytes.Length} bytes is incomplete.", failure);
+        }
+    }
+
+    public static void WriteBlock(this BinaryWriter writer, byte[] bytes)
+    {
+        writer.Write7BitEncodedInt(bytes.Length);
+        writer.Write(bytes);
+    }
+
+    public static byte[] ReadBlock(this BinaryReader reader) => reader.Read7BitEncodedInt() is >= 0 and var length && length <= reader.Remaining()
+        ? reader.ReadBytes(length)
+        : throw new EndOfStreamException();
+
+    public static void WriteUInt128(this BinaryWriter writer, UInt128 value)
+    {
+        writer.Write((ulong)(value >> 64));
+        writer.Write((ulong)value);
+    }
+
+    public static UInt128 ReadUInt128(this BinaryReader reader) => new(reader.ReadUInt64(), reader.ReadUInt64());
+
+    public static long Remaining(this BinaryReader reader) => reader.BaseStream.Length - reader.BaseStream.Position;
+}
