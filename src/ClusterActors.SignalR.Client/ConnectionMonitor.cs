@@ -33,8 +33,7 @@ internal sealed class ConnectionMonitor
         connection.Reconnecting += failure =>
         {
             Reconnecting.Value?.Value = this;
-            RecordFailure(failure);
-            return Task.CompletedTask;
+            return SetOutageIn(HubConnectionState.Reconnecting, new(LiveState.Reconnecting, failure));
         };
         connection.Reconnected += _ => SetOutageIn(HubConnectionState.Connected, LiveStatus.Opening);
         connection.Closed += failure =>

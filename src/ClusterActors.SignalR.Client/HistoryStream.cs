@@ -40,9 +40,10 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
             {
                 value = change.Kind == FollowedChangeKind.Erased ? default : change.ReadValue();
             }
-            catch (Exception failure) when (failure is JsonException or NotSupportedException)
+            catch (Exception failure)
             {
-                Options.OnError(new JsonException($"Entry {change.Number} of {method} does not fit {typeof(T).Name}, and is skipped. {failure.Message}", failure));
+                var problem = $"Entry {change.Number} of {method} does not fit {typeof(T).Name}, and is skipped. {failure.Message}";
+                Options.OnError(new JsonException(problem, failure));
                 continue;
             }
 

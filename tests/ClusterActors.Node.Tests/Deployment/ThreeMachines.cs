@@ -70,7 +70,8 @@ internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
     public async Task StartAsync()
     {
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-        var (exitCode, output) = await Tools.RunAsync("dotnet", NodeProcess.Root, "publish", "samples/WebShop", "--no-build", "-c", configuration, "-o", Application);
+        var (exitCode, output) = await Tools.RunAsync(
+            "dotnet", NodeProcess.Root, "publish", "samples/WebShop", "--no-build", "-c", configuration, "-o", Application);
         Assert.True(exitCode == 0, output);
         _files.Write("fleet.secret", RandomNumberGenerator.GetHexString(64));
         WriteCertificate();

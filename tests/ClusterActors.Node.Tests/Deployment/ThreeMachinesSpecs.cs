@@ -65,7 +65,8 @@ public sealed class ThreeMachinesSpecs(ITestOutputHelper output)
             while (await home.RunAsync(isShown) != "true")
             {
                 await home.HoldsAsync(
-                    $"hub.state === 'Connected' && !(window.used = hub.connectionId).startsWith('{ThreeMachines.NodeOf(without)}') && document.querySelector('#state').textContent === 'live'");
+                    $"hub.state === 'Connected' && !(window.used = hub.connectionId).startsWith('{ThreeMachines.NodeOf(without)}') "
+                    + "&& document.querySelector('#state').textContent === 'live'");
                 await home.RunAsync($"(form => (form.elements.text.value = '{text}', form.requestSubmit()))(document.forms[0])");
                 await home.HoldsAsync($"{isShown} || hub.connectionId !== window.used");
             }
