@@ -1,6 +1,7 @@
 using ClusterActors.Benchmarks.Authority;
 using ClusterActors.Benchmarks.Commands;
 using ClusterActors.Benchmarks.Failover;
+using ClusterActors.Benchmarks.Jobs;
 using ClusterActors.Benchmarks.Kestrel;
 using ClusterActors.Benchmarks.Links;
 using ClusterActors.Benchmarks.Micro;
@@ -21,6 +22,9 @@ return args switch
     ["authority", .. var options] when AuthorityOptions.TryParse(options, out var authority) => await AuthorityScenario.RunAsync(authority),
     ["failover", .. var options] when FailoverOptions.Parse(options) is { Events.Count: > 0 } failover => await FailoverScenario.RunAsync(failover),
     ["failover-instance", .. var options] => await ProbingApplication.RunAsync(options),
+    ["waiting-jobs", var jobs, var seconds] => await WaitingJobsScenario.RunAsync(int.Parse(jobs), int.Parse(seconds), database: null),
+    ["waiting-jobs", var jobs, var seconds, var database] => await WaitingJobsScenario.RunAsync(int.Parse(jobs), int.Parse(seconds), database),
+    [WaitingJobsApplication.Command, .. var options] => await WaitingJobsApplication.RunAsync(options),
     ["rollout", var clients, "--", .. var program] when int.TryParse(clients, out var count) && count > 0 && program.Length > 0 => await RolloutScenario.RunAsync(count, program),
     ["postgresql", var database, var pairs, var seconds] => await PutsScenario.RunAsync(database, int.Parse(pairs), int.Parse(seconds)),
     ["postgresql-watch", var database] => await WatchScenario.RunAsync(database),
@@ -42,6 +46,7 @@ static int Usage()
                ClusterActors.Benchmarks threads --port N [--rounds N] [--seconds N] [--clients N]
                ClusterActors.Benchmarks authority [EVENT...] [--rounds N] [--pause N] [--load N] -- NODE run [OPTION...]
                ClusterActors.Benchmarks failover EVENT... [--postgresql CONNECTION_STRING] [--lease SECONDS] [--seconds N] [--timeline] [-- OPTION...]
+               ClusterActors.Benchmarks waiting-jobs JOBS SECONDS [CONNECTION_STRING]
                ClusterActors.Benchmarks rollout CLIENTS -- NODE
                ClusterActors.Benchmarks postgresql CONNECTION_STRING PAIRS SECONDS
                ClusterActors.Benchmarks postgresql-watch CONNECTION_STRING

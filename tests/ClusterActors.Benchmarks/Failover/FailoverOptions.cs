@@ -11,7 +11,7 @@ internal sealed record FailoverOptions
     public IReadOnlyList<string> Events { get; private init; } = [];
 
     /// <summary>A connection string; null for the embedded store.</summary>
-    public string? PostgreSql { get; private init; }
+    public string? PostgreSql { get; init; }
 
     /// <summary>The setting <c>authority.lease</c>, in seconds.</summary>
     public int Lease { get; private init; } = 5;

@@ -10,7 +10,9 @@ using static System.FormattableString;
 namespace ClusterActors.Benchmarks.Failover;
 
 /// <summary>Three processes of <see cref="ProbingApplication"/> on loopback, named n0 to n2.</summary>
-internal sealed class ProbingFleet(FailoverOptions options) : IAsyncDisposable
+/// <param name="options">The storage mode and the settings.</param>
+/// <param name="application">The command that runs an instance, if that is another application.</param>
+internal sealed class ProbingFleet(FailoverOptions options, string application = "failover-instance") : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
@@ -93,7 +95,7 @@ internal sealed class ProbingFleet(FailoverOptions options) : IAsyncDisposable
         ];
         string[] arguments =
         [
-            typeof(ProbingFleet).Assembly.Location, "failover-instance", "--urls=http://127.0.0.1:0",
+            typeof(ProbingFleet).Assembly.Location, application, "--urls=http://127.0.0.1:0",
             .. settings.Select(setting => $"--ClusterActors:{setting}"),
             .. options.PostgreSql is null ? [] : new[] { $"--postgresql={options.PostgreSql}" },
             .. options.Arguments,
