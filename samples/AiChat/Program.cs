@@ -7,7 +7,7 @@ using OpenAI.Chat;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddSignalR().AddClusterActors().WithoutStickySessions();
-builder.Services.AddRoom<ChatRoom>().AddRoomJob<AnswerJob>();
+builder.Services.AddRoom<ChatRoom>().AddRoomJob<AnswerJob>(job => job.MaxSetAside = 0);   // a failed answer is useless later
 builder.Services.AddSingleton(CreateModel(builder.Configuration.GetSection("Model")));
 
 // Without a database, the chats are kept in the embedded store.

@@ -18,7 +18,7 @@ public sealed record StoredRoom(ReadOnlyMemory<byte> Json, string Version);
 
 /// <summary>An entry of the alarm index, which tells when to wake a room.</summary>
 /// <param name="Shard">The part of the index that holds the entry.</param>
-/// <param name="Due">When to wake the room, in Unix milliseconds. Not negative.</param>
+/// <param name="Due">When to wake the room, in Unix milliseconds. Not negative, and below 2^48. It can lie after the year 9999.</param>
 /// <param name="Token">A positive random number. Together with the shard and the time it identifies the entry.</param>
 /// <param name="Room">The room.</param>
 [EditorBrowsable(Never)]
