@@ -1,32 +1,32 @@
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Turns;
 
-/// <summary>What to do with a turn that is repeated after a crash.</summary>
-internal enum Verdict
-{
-    Run,
-
-    /// <summary>Ask again when the next write has ended.</summary>
-    WaitForWrite,
-
-    /// <summary>Ask again at <see cref="CrashGuard.PauseEndOf"/>.</summary>
-    Pause,
-
-    GiveUp,
-}
-
 /// <summary>Holds back the turns that the fleet repeats by itself, if they kill their process. It belongs to one <see cref="RoomActor"/>.</summary>
 /// <remarks>
 /// A turn that may be a repetition is counted in the record before it runs, and its end removes the count. Only a crash leaves the count behind.
-/// Other turns cost no write for this.
+/// Other turns cost no write for this. A turn that the guard allows must be the next one to run.
 /// </remarks>
-internal sealed class CrashGuard(RoomRuntime runtime, RoomInstance instance, RoomOutbox outbox)
+internal sealed class CrashGuard(RoomDispatcher room, RoomMailbox mailbox)
 {
+    private enum Verdict
+    {
+        Run,
+        WaitForWrite,
+        Pause,
+        GiveUp,
+    }
+
     /// <summary>The error type with which a room refuses a one-way call for good, so that its sender sets it aside.</summary>
     public const string ErrorType = "crash:";
+
+    // An alarm that is this many milliseconds late may have run in a process that has ended.
+    private const long SuspectAfter = 2000;
+
+    private readonly RoomInstance _instance = room.Instance;
 
     // The turns that this instance has counted, and that have not run yet.
     private readonly HashSet<string> _counted = [];
@@ -36,40 +36,38 @@ internal sealed class CrashGuard(RoomRuntime runtime, RoomInstance instance, Roo
     /// <summary>Whether no turn may begin, because a count is being written.</summary>
     public bool IsWriting => !_written.IsCompleted;
 
-    /// <summary>Decides about a turn. After <see cref="Verdict.Run"/>, it must be the next one to run.</summary>
-    /// <param name="key">Identifies the turn in all its runs.</param>
-    /// <param name="description">Names the turn in the log.</param>
-    public Verdict Check(string key, string description)
+    /// <summary>Returns whether an alarm may fire now. Otherwise it is being counted, or has been postponed or set aside.</summary>
+    public bool MayFire(string name)
     {
-        var now = runtime.Node.Now;
-        if (_counted.Remove(key))
+        var alarms = _instance.Record.Alarms;
+        var key = WorkItem.KeyOfAlarm(name);
+        var isSuspect = room.Runtime.Node.Now - alarms[name].Due > SuspectAfter || _instance.Unfinished.ContainsKey(key);
+        var verdict = isSuspect ? Judge(key, $"The alarm {name}") : Verdict.Run;
+        if (verdict == Verdict.Pause)
         {
-            _running = key;
-            return Verdict.Run;
+            room.Change(_instance.Record with { Alarms = alarms.SetItem(name, alarms[name] with { Due = _instance.Unfinished[key].At }) });
+        }
+        else if (verdict == Verdict.GiveUp)
+        {
+            Log("finish", $"The alarm {name} is set aside. {UnfinishedTurn.Problem} Use 'clusteractors jobs' to retry or drop it.");
+            room.Change(_instance.Record with { Alarms = alarms.SetItem(name, Alarm.SetAside), Unfinished = _instance.Unfinished.Remove(key) });
         }
 
-        switch (instance.Unfinished.GetValueOrDefault(key))
-        {
-            case { Runs: >= UnfinishedTurn.MaxCrashes }:
-                return Verdict.GiveUp;
-            case { IsPaused: false } crashed:
-                var problem = $"{description} is held back, because its last {crashed.Runs} runs did not end. It may kill its process.";
-                runtime.Monitor!.Stuck(instance.Type, instance.Key.Id, "crash", problem);
-                instance.Unfinished = instance.Unfinished.SetItem(key, crashed.Paused(now, Random.Shared.NextDouble()));
-                outbox.RequestWrite();
-                return Verdict.Pause;
-            case { } paused when now < paused.At:
-                return Verdict.Pause;
-            default:
-                instance.Unfinished = UnfinishedTurn.Begun(instance.Unfinished, key, now);
-                _counted.Add(key);
-                outbox.RequestWrite();
-                _written = outbox.Durable;
-                return Verdict.WaitForWrite;
-        }
+        return verdict == Verdict.Run;
     }
 
-    public long PauseEndOf(string key) => instance.Unfinished[key].At;
+    /// <summary>Returns whether the mailbox's next request may run now. Otherwise it is being counted, or has been answered.</summary>
+    /// <param name="request">That request.</param>
+    /// <param name="key">Its <see cref="TurnRequest.SuspectKey"/>.</param>
+    public bool MayRun(RoomRequest request, string key)
+    {
+        var verdict = Judge(key, $"The call {request.Body.Name}");
+        if (verdict == Verdict.Pause)
+            room.Refuse(mailbox.Dequeue(), RoomStatus.Retry, "The call is held back, because it may kill its process.");
+        else if (verdict == Verdict.GiveUp)
+            ((TurnRequest)request.Body).GiveUp(room, mailbox.Dequeue());
+        return verdict == Verdict.Run;
+    }
 
     /// <summary>Notes that the running turn has ended in any way, so that its process has survived it.</summary>
     public void EndTurn()
@@ -77,7 +75,38 @@ internal sealed class CrashGuard(RoomRuntime runtime, RoomInstance instance, Roo
         if (_running is not { } key)
             return;
         _running = null;
-        instance.Unfinished = instance.Unfinished.Remove(key);
-        outbox.RequestWrite();
+        _instance.Unfinished = _instance.Unfinished.Remove(key);
+        room.Outbox.RequestWrite();
     }
+
+    private Verdict Judge(string key, string description)
+    {
+        var now = room.Runtime.Node.Now;
+        if (_counted.Remove(key))
+        {
+            _running = key;
+            return Verdict.Run;
+        }
+
+        switch (_instance.Unfinished.GetValueOrDefault(key))
+        {
+            case { Runs: >= UnfinishedTurn.MaxCrashes }:
+                return Verdict.GiveUp;
+            case { IsPaused: false } crashed:
+                Log("crash", $"{description} is held back, because it may kill its process. Runs in a row that did not end: {crashed.Runs}.");
+                _instance.Unfinished = _instance.Unfinished.SetItem(key, crashed.Paused(now, Random.Shared.NextDouble()));
+                room.Outbox.RequestWrite();
+                return Verdict.Pause;
+            case { } paused when now < paused.At:
+                return Verdict.Pause;
+            default:
+                _instance.Unfinished = UnfinishedTurn.Begun(_instance.Unfinished, key, now);
+                _counted.Add(key);
+                room.Outbox.RequestWrite();
+                _written = room.Outbox.Durable;
+                return Verdict.WaitForWrite;
+        }
+    }
+
+    private void Log(string operation, string problem) => room.Runtime.Monitor!.Stuck(_instance.Type, _instance.Key.Id, operation, problem);
 }

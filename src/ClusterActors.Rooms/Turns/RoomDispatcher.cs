@@ -24,9 +24,6 @@ internal sealed class RoomDispatcher : IDisposable
     // How soon a room that nothing calls cancels its jobs, when its worker has lost the right to run it.
     private const long JobCheckInterval = 500;
 
-    // An alarm that is later than this may have run in a process that has ended.
-    private const long SuspectAfter = 2000;
-
     private readonly RoomMailbox _mailbox;
     private readonly IRoomParent _parent;
     private readonly IActorRef _actor;
@@ -92,7 +89,7 @@ internal sealed class RoomDispatcher : IDisposable
         Math.Min(Math.Min(_answerWakesAt, Instance.ConfirmMessagesAt), _watchers?.NextCheck ?? CheckTimer.Never),
         _chores is { Jobs.HasAttempts: true } ? RoomRuntime.RealNow + JobCheckInterval : CheckTimer.Never);
 
-    private CrashGuard Guard => _guard ??= new CrashGuard(Runtime, Instance, Outbox);
+    private CrashGuard Guard => _guard ??= new CrashGuard(this, _mailbox);
 
     private bool CanBeginTurn => _turns.Current is null
         && (_due.IsDue || _mailbox.Next is not null || WatchersNeedTurn)
@@ -320,51 +317,17 @@ internal sealed class RoomDispatcher : IDisposable
         }
         else if (request is null)
         {
-            if (Instance.DueAlarm is { } alarm && !MayFire(alarm))
+            if (Instance.DueAlarm is { } alarm && !Guard.MayFire(alarm))
                 return;
             _due.IsDue = false;
             _lastTurnWasDue = true;
             _turns.Start(Instance.NewDueTurn(Outbox.Durable));
         }
-        else if (MayRun(request, (TurnRequest)request.Body))
+        else if (((TurnRequest)request.Body).SuspectKey(Instance, request) is not { } key || Guard.MayRun(request, key))
         {
             _lastTurnWasDue = false;
             _turns.Start(Instance.NewTurn(_mailbox.Dequeue(), request.Callers, Outbox.Durable));
         }
-    }
-
-    /// <summary>Returns whether an alarm may fire now. Otherwise it is being counted, or has been postponed or set aside.</summary>
-    private bool MayFire(string name)
-    {
-        var alarm = Instance.Record.Alarms[name];
-        var isLate = Runtime.Node.Now - alarm.Due > SuspectAfter;
-        if (!isLate && Instance.Unfinished.IsEmpty)
-            return true;
-        var key = WorkItem.KeyOfAlarm(name);
-        var verdict = isLate || Instance.Unfinished.ContainsKey(key) ? Guard.Check(key, $"The alarm {name}") : Verdict.Run;
-        if (verdict == Verdict.Pause)
-        {
-            Change(Instance.Record with { Alarms = Instance.Record.Alarms.SetItem(name, alarm with { Due = Guard.PauseEndOf(key) }) });
-        }
-        else if (verdict == Verdict.GiveUp)
-        {
-            var problem = $"The alarm {name} is set aside. {UnfinishedTurn.Problem} Use 'clusteractors jobs' to retry or drop it.";
-            Runtime.Monitor!.Stuck(Instance.Type, Instance.Key.Id, "finish", problem);
-            Change(Instance.Record with { Alarms = Instance.Record.Alarms.SetItem(name, Alarm.SetAside), Unfinished = Instance.Unfinished.Remove(key) });
-        }
-
-        return verdict == Verdict.Run;
-    }
-
-    /// <summary>Returns whether the next request may run now. Otherwise it is being counted, or has been answered.</summary>
-    private bool MayRun(RoomRequest request, TurnRequest body)
-    {
-        var verdict = body.SuspectKey(Instance, request) is { } key ? Guard.Check(key, $"The call {body.Name}") : Verdict.Run;
-        if (verdict == Verdict.Pause)
-            Refuse(_mailbox.Dequeue(), RoomStatus.Retry, "The call is held back, because it may kill its process.");
-        else if (verdict == Verdict.GiveUp)
-            body.GiveUp(this, _mailbox.Dequeue());
-        return verdict == Verdict.Run;
     }
 
     private bool TryAnswerWithoutTurn(RoomRequest request)
