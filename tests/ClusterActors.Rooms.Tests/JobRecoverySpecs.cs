@@ -111,6 +111,25 @@ public class JobRecoverySpecs
     }
 
     [Fact]
+    public async Task A_job_whose_shard_should_move_lets_other_waiting_jobs_go_first()
+    {
+        await using var rig = new JobRig(options => options.MaxRunningJobs = 1);
+        var first = RoomHarness.Gate();
+        rig.Script.OnJob = (job, cancel) => job.Name == "first" ? first.Task : Task.Delay(Timeout.Infinite, cancel);
+        await rig.StartJobAsync("first");
+        await rig.ShowsAsync("first Running");
+        await rig.StartJobAsync("second");
+        await Eventually.EqualsAsync(1, () => rig.Rooms.Runtime.Jobs.Waiting, "the waiting jobs");
+        await rig.StartJobAsync("elsewhere", "b");
+        await Eventually.EqualsAsync(2, () => rig.Rooms.Runtime.Jobs.Waiting, "the waiting jobs");
+
+        rig.Rooms.Runtime.Jobs.Executing.Drain(shards: 1);
+        first.SetResult();
+
+        await rig.ShowsAsync("second Waiting", "elsewhere Running");
+    }
+
+    [Fact]
     public async Task A_job_that_kills_each_process_is_set_aside_and_the_jobs_beside_it_are_not()
     {
         await using var rig = new JobRig();
@@ -160,7 +179,7 @@ public class JobRecoverySpecs
         await rig.Rooms.RunAsync(room =>
         {
             if (isAlarm)
-                room.Alarms.Set("poison", TimeSpan.Zero);
+                room.Alarms.Set("poison", room.Now - Step);
             else
                 room.Send("b", call);
         });

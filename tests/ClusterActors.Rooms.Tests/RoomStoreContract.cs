@@ -1,9 +1,10 @@
 using System.Text;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Storage;
-using ClusterActors.Testing;
 using ClusterActors.TestSupport;
+using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 
@@ -212,6 +213,26 @@ public abstract class RoomStoreContract
 
         await Eventually.EqualsAsync(1, () => after.Script.CountOf("alarm close"), "the alarm has fired");
         Assert.Equal((11, 10), (await after["3"].CallAsync(new Count()), await after["4"].CallAsync(new Count())));
+    }
+
+    [Fact]
+    public async Task Jobs_are_listed_counted_and_started_again_when_all_workers_restart()
+    {
+        var store = await CreateAsync();
+        var script = new Script { OnJob = (job, cancel) => job.Name == "bad" ? throw new PermanentJobException("No.") : Task.Delay(Timeout.Infinite, cancel) };
+        await using (var before = new RoomHarness(store, script: script))
+        {
+            await before["a"].CallAsync(script.Step(room => room.Jobs.Start("good", new Work())));
+            await before["b"].CallAsync(script.Step(room => room.Jobs.Start("bad", new Work())));
+            await JobRig.UntilAsync(async () => (await new WorkListing().ReadAsync(before.Runtime, default)).Items
+                .Count(item => item is { Name: "good", Phase: WorkPhase.Running } or { Name: "bad", Phase: WorkPhase.SetAside }) == 2);
+            before.Store.Outage = new IOException("The worker has died.");
+        }
+
+        await using var after = new RoomHarness(store, script: script).WithKeeper();
+
+        await Eventually.EqualsAsync(1, () => script.CountOf("job good 2"), "the second attempts");
+        Assert.Equal(1, (await WorkListing.CountSetAsideAsync(after.Runtime, default))["script"].Jobs);
     }
 
     protected abstract Task<IRoomStore> CreateAsync();

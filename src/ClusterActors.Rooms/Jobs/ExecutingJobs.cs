@@ -26,9 +26,13 @@ internal sealed class ExecutingJobs
     /// <summary>How long to wait for a cancelled attempt's report. Without one, the next attempt only begins later.</summary>
     public static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(2);
 
+    // In milliseconds. The coordinator repeats its request each second.
+    private const long DrainLifetime = 3000;
+
     private readonly Lock _lock = new();
     private readonly HashSet<Entry> _entries = [];
     private readonly int[] _byShard = new int[RoomShards.Count];
+    private readonly long[] _drainsUntil = new long[RoomShards.Count];
     private bool _isClosed;
 
     /// <summary>Raised on any thread when <see cref="BusyShards"/> may have changed.</summary>
@@ -70,6 +74,22 @@ internal sealed class ExecutingJobs
         if (isFirst)
             ShardsChanged?.Invoke();
         return entry;
+    }
+
+    /// <summary>Chooses the shards with the fewest attempts, so that they can run empty and move to another worker.</summary>
+    public void Drain(int shards)
+    {
+        lock (_lock)
+        {
+            foreach (var shard in Enumerable.Range(0, _byShard.Length).Where(each => _byShard[each] > 0).OrderBy(each => _byShard[each]).Take(shards))
+                _drainsUntil[shard] = Environment.TickCount64 + DrainLifetime;
+        }
+    }
+
+    public bool IsDraining(RoomKey room)
+    {
+        lock (_lock)
+            return Environment.TickCount64 < _drainsUntil[RoomShards.Of(room)];
     }
 
     /// <summary>Lets no further attempt begin.</summary>

@@ -45,6 +45,13 @@ internal sealed class JobQueue(int slots)
             await turn.Task.ConfigureAwait(false);
     }
 
+    /// <summary>Whether a job of a class is waiting.</summary>
+    public bool HasWaiting(Type type)
+    {
+        lock (_lock)
+            return _lanes.TryGetValue(type, out var lane) && lane.Waiting.Count > 0;
+    }
+
     public void Leave(Type type)
     {
         lock (_lock)

@@ -28,6 +28,8 @@ internal sealed class JobRunner
     private const int MaxErrorLength = 2000;
 
     private static readonly TimeSpan UnknownDelay = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan YieldInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxYield = TimeSpan.FromMinutes(10);
 
     private readonly RoomRuntime _runtime;
     private readonly FrozenDictionary<string, Known> _byName;
@@ -160,7 +162,7 @@ internal sealed class JobRunner
     private async Task<ExecutingJobs.Entry> EnterAsync(JobExecution execution, Known known)
     {
         if (known.Policy.IsQueued)
-            await _queue.EnterAsync(known.Class.Type, known.Policy.MaxRunning, isFirst: execution.Job.Crashes > 0, execution.Token).ConfigureAwait(false);
+            await TakeSlotAsync(execution, known.Class.Type, known.Policy.MaxRunning).ConfigureAwait(false);
         if (Executing.TryAdd(execution) is { } entry)
             return entry;
 
@@ -168,6 +170,23 @@ internal sealed class JobRunner
         await LeaveAfterAsync(Task.CompletedTask, known).ConfigureAwait(false);
         await Task.Delay(Timeout.Infinite, execution.Token).ConfigureAwait(false);
         throw new UnreachableException();
+    }
+
+    /// <summary>Waits for a slot. A job whose shard should move lets others go first, because a shard with running jobs stays where it is.</summary>
+    private async Task TakeSlotAsync(JobExecution execution, Type type, int maxRunning)
+    {
+        var isSuspect = execution.Job.Crashes > 0;
+        await _queue.EnterAsync(type, maxRunning, isFirst: isSuspect, execution.Token).ConfigureAwait(false);
+        if (isSuspect || !ShouldYield())
+            return;
+        _queue.Leave(type);
+        var started = Stopwatch.GetTimestamp();
+        do
+            await Task.Delay(YieldInterval, TimeProvider.System, execution.Token).ConfigureAwait(false);
+        while (ShouldYield() && Stopwatch.GetElapsedTime(started) < MaxYield);
+        await _queue.EnterAsync(type, maxRunning, isFirst: true, execution.Token).ConfigureAwait(false);
+
+        bool ShouldYield() => Executing.IsDraining(execution.Room) && _queue.HasWaiting(type);
     }
 
     // Code that ignores its cancellation keeps its slot, because the limits protect what that code uses.

@@ -64,20 +64,24 @@ internal sealed class ShardPlacement(IShardAllocationStrategy balancer, Func<Roo
 
     private bool IsBusy(RoomHosts current, IActorRef region, string shard) => busy.Contains(current.AddressOf(region), shard) || IsSettling(shard);
 
-    /// <summary>Returns the balancer's choice. If that has running jobs, it chooses a shard without any instead.</summary>
+    /// <summary>Returns the balancer's choice. If that has running jobs, it chooses a shard without any, or has the workers free some.</summary>
     private async Task<IImmutableSet<string>> BalanceAsync(Regions regions, RoomHosts current, IImmutableSet<string> inProgress)
     {
         var chosen = await balancer.Rebalance(regions, inProgress).ConfigureAwait(false);
         if (chosen.Count == 0 || !regions.Any(region => region.Value.Any(shard => chosen.Contains(shard) && IsBusy(current, region.Key, shard))))
             return chosen;
         var fewest = regions.Min(region => region.Value.Count);
-        return
-        [
-            .. regions.Where(region => region.Value.Count > fewest + 1)
-                .OrderByDescending(region => region.Value.Count)
-                .SelectMany(region => region.Value.Where(shard => !IsBusy(current, region.Key, shard)))
-                .Take(1),
-        ];
+        var share = (int)Math.Ceiling(regions.Average(region => region.Value.Count));
+        string? free = null;
+        foreach (var (region, shards) in regions.Where(region => region.Value.Count > fewest + 1).OrderByDescending(region => region.Value.Count))
+        {
+            if (shards.FirstOrDefault(shard => !IsBusy(current, region, shard)) is { } shard)
+                free ??= shard;
+            else if (shards.Count > share)
+                busy.NoteSurplus(current.AddressOf(region), shards.Count - share);
+        }
+
+        return free is null ? [] : [free];
     }
 }
 

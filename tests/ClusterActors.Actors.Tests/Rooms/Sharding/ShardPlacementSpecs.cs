@@ -80,7 +80,10 @@ public sealed class ShardPlacementSpecs : IShardAllocationStrategy
         Assert.Equal(["6"], await placement.Rebalance(shards, None));
 
         _busy.Set(B.Path.Address, [4, 5, 6]);
+        List<(Address, int)> surplus = [];
+        _busy.SurplusFound += (worker, count) => surplus.Add((worker, count));
         Assert.Empty(await placement.Rebalance(shards, None));
+        Assert.Equal([(B.Path.Address, 2)], surplus);
     }
 
     [Fact]

@@ -1,0 +1,52 @@
+using System.Collections.Concurrent;
+using ClusterActors.Testing;
+using ClusterActors.TestSupport;
+
+namespace ClusterActors.Rooms.Tests;
+
+[Trait("Category", "Slow")]
+public class JobFleetSpecs
+{
+    private const int Jobs = 24;
+
+    private readonly Script _script = new();
+    private readonly ConcurrentDictionary<string, int> _running = [];
+    private readonly ConcurrentDictionary<string, int> _attempts = [];
+    private int _overlaps;
+
+    [Fact]
+    public async Task A_rolling_deployment_restarts_each_job_at_most_twice_and_no_two_attempts_overlap()
+    {
+        _script.OnJob = RunAsync;
+        await using var fleet = await TestFleet.StartAsync(_script.AddTo);
+        var start = _script.Step(room => room.Jobs.Start("a", new Work()));
+        await Task.WhenAll(Enumerable.Range(0, Jobs).Select(id => fleet.Workers[0].Rooms.Get<ScriptRoom>($"{id}").CallAsync(start)));
+        await AllRunAsync();
+
+        // A shard can move for balance in the moment in which its job begins.
+        var before = _attempts.ToDictionary();
+        foreach (var worker in fleet.Workers)
+        {
+            await worker.StopAsync();
+            await worker.RestartAsync();
+            await AllRunAsync();
+        }
+
+        Assert.All(_attempts, job => Assert.InRange(job.Value - before[job.Key], 1, 2));
+        Assert.Equal(0, _overlaps);
+    }
+
+    private Task AllRunAsync() => Eventually.EqualsAsync(Jobs, () => _running.Values.Sum(), "the running jobs");
+
+    private async Task RunAsync(RoomJobContext job, CancellationToken cancel)
+    {
+        _attempts.AddOrUpdate(job.Room.Id, 1, (_, count) => count + 1);
+        if (_running.AddOrUpdate(job.Room.Id, 1, (_, count) => count + 1) > 1)
+            Interlocked.Increment(ref _overlaps);
+        await Task.Delay(Timeout.Infinite, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // The job rolls back for longer than its room needs to move.
+        await Task.Delay(TimeSpan.FromSeconds(2), CancellationToken.None);
+        _running.AddOrUpdate(job.Room.Id, 0, (_, count) => count - 1);
+    }
+}
