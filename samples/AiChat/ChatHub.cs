@@ -7,11 +7,14 @@ public sealed class ChatHub(IRooms rooms) : Hub
     /// <summary>Asks a question. It completes when the question is saved, and the answer arrives on the two streams.</summary>
     public Task Ask(string id, string text) => rooms.Get<ChatRoom>(id).CallAsync(new Ask(text));
 
+    /// <summary>Erases a line from the store and from every window that shows the chat.</summary>
+    public Task Erase(string id, long number) => rooms.Get<ChatRoom>(id).CallAsync(new Erase(number));
+
     /// <summary>Streams the chat's <see cref="ChatView"/>, for <c>watch</c> in the page.</summary>
     public IAsyncEnumerable<RoomChange> Watch(string id, CancellationToken cancel) =>
         rooms.Get<ChatRoom>(id).WatchChangesAsync(viewer: null, cancel);
 
-    /// <summary>Streams the lines after the last one that the client has, for <c>follow</c> in the page.</summary>
-    public IAsyncEnumerable<HistoryEntry<Line>> Lines(string id, long after, CancellationToken cancel) =>
-        rooms.Get<ChatRoom>(id).WatchHistoryAsync<Line>(after, cancel);
+    /// <summary>Streams the lines after the last one that the client has, and the erasures, for <c>follow</c> in the page.</summary>
+    public IAsyncEnumerable<HistoryChange<Line>> Lines(string id, long after, CancellationToken cancel) =>
+        rooms.Get<ChatRoom>(id).WatchHistoryChangesAsync<Line>(after, cancel);
 }

@@ -22,6 +22,14 @@ public sealed class ChatRoom(IConfiguration settings) : Room<bool>, IRoomView<Ch
         Jobs.Start(JobName, ask);
     }
 
+    public void Handle(Erase erase)
+    {
+        // The job has a copy of its question until it ends.
+        if (Jobs.IsActive(JobName))
+            throw Refuse("Wait until this answer is complete.");
+        History.Erase(erase.Number);
+    }
+
     public void Handle(Draft draft) => _draft = draft.Text;
 
     public void Handle(Finish finish) => EndAnswer(finish.Answer);

@@ -45,4 +45,24 @@ public class LiveFleetSpecs
         await Eventually.HoldsAsync(() => runs.Times.Count > before, "the schedule runs again");
         Assert.Equal(runs.Times.Order(), runs.Times);
     }
+
+    [Fact]
+    public async Task A_follower_gets_the_edits_from_before_and_after_the_worker_of_the_room_is_killed()
+    {
+        var script = new Script();
+        await using var fleet = await TestFleet.StartAsync(script.AddTo);
+        await fleet.Workers[0].Rooms.Get<ScriptRoom>("a").CallAsync(script.Step(each => HistorySpecs.Append(each, 200)));
+        var host = fleet.WorkerOf<ScriptRoom>("a");
+        var room = fleet.Workers.First(worker => worker != host).Rooms.Get<ScriptRoom>("a");
+        await using var changes = room.WatchHistoryChangesAsync<long>(after: -1).Read();
+        await changes.NextAsync();
+
+        await room.CallAsync(script.Step(each => each.History.Erase(2)));
+        await host.KillAsync(loseDisk: true);
+        await room.CallAsync(script.Step(each => each.History.Replace(3, -3L)));
+
+        Assert.Equal(new(2, HistoryChangeKind.Erased, 0), await changes.NextAsync());
+        Assert.Equal(new(3, HistoryChangeKind.Replaced, -3), await changes.NextAsync());
+        Assert.Equal([-3, 1], (await room.ReadHistoryAsync<long>(before: 4)).Select(entry => entry.Value));
+    }
 }

@@ -50,6 +50,22 @@ public sealed class AiChatSpecs
     }
 
     [Fact]
+    public async Task The_model_does_not_see_an_erased_line()
+    {
+        using var model = new UnreliableModel { IsDown = false };
+        await using var room = TestRoom.Start<ChatRoom>(services: services =>
+            services.AddRoomJob<AnswerJob>().AddSingleton<IChatClient>(model).AddSingleton<IConfiguration>(new ConfigurationManager()));
+        await room.CallAsync(new Ask("My password is 1234"));
+        await room.WaitForJobsAsync();
+
+        await room.CallAsync(new Erase(1));
+        await room.CallAsync(new Ask("Two"));
+        await room.WaitForJobsAsync();
+
+        Assert.Equal(["assistant: Hi", "user: Two"], model.LastChat);
+    }
+
+    [Fact]
     public async Task A_model_that_keeps_failing_ends_with_an_error_and_the_next_question_is_answered()
     {
         using var model = new UnreliableModel();

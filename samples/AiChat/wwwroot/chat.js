@@ -18,12 +18,19 @@ watch(connection, "Watch", [id], view => {
   if (newestDraft) draft.textContent = newestDraft;
 });
 
-follow(connection, "Lines", [id], ({ role, text }) => {
-  lines.append(Object.assign(document.createElement("p"), { className: role, textContent: text }));
+follow(connection, "Lines", [id], showLine, { onErased: number => lines.querySelector(`[data-number="${number}"]`)?.remove() });
+
+function showLine({ role, text }, number) {
+  const line = Object.assign(document.createElement("p"), { className: role, textContent: text });
+  const erase = Object.assign(document.createElement("button"), { ariaLabel: "Erase this line" });
+  erase.onclick = () => connection.invoke("Erase", id, number).catch(error => notice.textContent = error.message);
+  line.dataset.number = number;
+  line.append(erase);
+  lines.append(line);
   if (role !== "user") notice.textContent = "";
   draft.textContent = newestDraft;
   draft.hidden = role !== "user";
-});
+}
 
 form.onsubmit = async event => {
   event.preventDefault();

@@ -49,6 +49,8 @@ public sealed class AiChatSpecs(PostgreSqlServer server) : IClassFixture<Postgre
         // A late duplicate would appear before the next answer.
         await AskAsync("Thanks");
         await ShowsAsync($"user: {Question} | assistant: {Beginning}{Ending} | user: Thanks | assistant: {Beginning}{Ending}");
+        await page.RunAsync("(document.querySelector('#lines button').click(), true)");
+        await ShowsAsync($"assistant: {Beginning}{Ending} | user: Thanks | assistant: {Beginning}{Ending}");
 
         Task AskAsync(string text) =>
             page.HoldsAsync($"(form => form.querySelector('button:enabled') !== null && (form.question.value = '{text}', form.requestSubmit(), true))(document.forms[0])");
