@@ -114,6 +114,8 @@ using System.Runtime.CompilerServices;
 [assembly: TypeForwardedTo(typeof(ClusterActors.IFleetActor<>))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.IFleetStore))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.AlarmEntry))]
+[assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.HistoryChange<>))]
+[assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.HistoryChangeKind))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.HistoryEntry<>))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.IHandle<,>))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.IHandle<>))]
