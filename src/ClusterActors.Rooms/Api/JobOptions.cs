@@ -16,7 +16,7 @@ public sealed class JobOptions
     /// <summary>The pause after the first failure, 1 ms to 30 days. It doubles with each further failure. The default is 1 second.</summary>
     public TimeSpan FirstRetryDelay { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The longest pause, from <see cref="FirstRetryDelay"/> to 30 days. The default is 5 minutes, or <see cref="FirstRetryDelay"/> if that is longer.</summary>
+    /// <summary>The longest pause, from <see cref="FirstRetryDelay"/> to 30 days. The default is 5 minutes, or the first pause if that is longer.</summary>
     public TimeSpan MaxRetryDelay
     {
         get => field == default ? TimeSpan.FromTicks(Math.Max(FirstRetryDelay.Ticks, 5 * TimeSpan.TicksPerMinute)) : field;

@@ -28,8 +28,9 @@ internal enum JobPhase
     SetAside,
 }
 
-/// <summary>A job that has not ended, with the steps of its life. The names of all members are part of the stored format. Times are Unix milliseconds.</summary>
+/// <summary>A job that has not ended, with the steps of its life. Times are Unix milliseconds.</summary>
 /// <remarks>
+/// The names of all members are part of the stored format.
 /// Version 0.9 keeps only the members up to <see cref="TraceParent"/>. The last two phases are therefore stored as a <see cref="RetryAt"/>
 /// that never arrives, so that it neither runs nor loses such a job.
 /// </remarks>

@@ -5,10 +5,11 @@ using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Jobs;
 
-/// <summary>Keeps the rooms with jobs running, and removes the markers that no record names. A room that is running writes nothing for it. Thread-safe.</summary>
+/// <summary>Keeps the rooms with jobs running, and removes the markers that no record names. Thread-safe.</summary>
 /// <remarks>
 /// A sweep visits the room of each <see cref="WorkMarker"/>. Each worker sweeps when it joins, and the one that keeps the scanners also sweeps when
 /// another has gone. That one also repeats the sweep slowly, for example for restored rooms. A room that stops on a live worker is visited by that worker.
+/// A room that is running writes nothing for a visit.
 /// </remarks>
 internal sealed class JobRecovery(RoomRuntime runtime)
 {

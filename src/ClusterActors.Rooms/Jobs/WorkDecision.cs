@@ -63,11 +63,11 @@ internal sealed record WorkDecision(WorkAction Action, string? Key)
         if (Action == WorkAction.Cancel)
             return (record, new WorkResult(count, count > 0 ? null : problem));
         var (relations, calls) = record.Relations.Resolved(new Resolution(Action == WorkAction.Drop, Key));
-        var due = record.Alarms.Where(alarm => alarm.Value.IsSetAside && (Key is null || Key == WorkItem.KeyOfAlarm(alarm.Key))).Select(alarm => alarm.Key).ToList();
+        var names = record.Alarms.Keys.Where(name => record.Alarms[name].IsSetAside && (Key is null || Key == WorkItem.KeyOfAlarm(name))).ToList();
         var alarms = Action == WorkAction.Drop
-            ? record.Alarms.RemoveRange(due)
-            : record.Alarms.SetItems(due.Select(name => KeyValuePair.Create(name, new Alarm(now))));
-        return (record with { Relations = relations, Alarms = alarms }, new WorkResult(count + calls + due.Count, problem));
+            ? record.Alarms.RemoveRange(names)
+            : record.Alarms.SetItems(names.Select(name => KeyValuePair.Create(name, new Alarm(now))));
+        return (record with { Relations = relations, Alarms = alarms }, new WorkResult(count + calls + names.Count, problem));
     }
 
     private bool Names(string key, Job job) => Key is null || Key == job.Key || Key == JobTable.NameOf(key, job);

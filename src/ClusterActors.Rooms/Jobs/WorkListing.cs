@@ -80,7 +80,7 @@ internal sealed record WorkListing(WorkPhase? Phase = null, string? RoomType = n
             && long.TryParse(tokenText, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var token)
             && token > 0
                 ? AlarmIndex.EntryOf(default, new IndexPosition(due, token))
-                : throw new FormatException($"{Wording.Quote(After)} is not a position in the list of jobs. Use the value that the previous page has returned.");
+                : throw new FormatException($"{Wording.Quote(After)} is not a position in the list of jobs. Use the one from the previous page.");
     }
 
     private async Task<WorkItem[]> ItemsOfAsync(RoomRuntime runtime, AlarmEntry marker, CancellationToken cancellation)

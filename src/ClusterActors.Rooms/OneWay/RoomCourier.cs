@@ -34,7 +34,7 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
         foreach (var call in due.Where(call => !_sending.Contains(call.Stream)).Intersect(committed))
         {
             _sending.Add(call.Stream);
-            SendAsync(call).PipeTo(actor, success: () => new Ended(this, call, null), failure: failure => new Ended(this, call, failure));
+            SendAsync(call).PipeTo(actor, success: _ => new Ended(this, call, null), failure: failure => new Ended(this, call, failure));
         }
 
         return due.Count > 0 || instance.Relations.Outgoing != committed;
@@ -70,7 +70,7 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
     private static bool CountsAsAttempt(Exception failure) =>
         failure is RoomException { MayHaveHappened: false, Error: RoomError.Failed or RoomError.Unknown or RoomError.TooLarge or RoomError.Cycle };
 
-    private Task SendAsync(OneWayCall call)
+    private Task<NoReply> SendAsync(OneWayCall call)
     {
         var now = RoomRuntime.RealNow;
         var attempt = new OutgoingCall(call.Target, RequestOf(call), now, runtime.DeadlineAfter(now)) { IsResend = _inherited.Remove(call) };

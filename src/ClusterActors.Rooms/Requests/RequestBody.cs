@@ -109,8 +109,8 @@ internal abstract class TurnRequest : RequestBody
     public virtual string? SuspectKey(RoomInstance room, RoomRequest request) => null;
 
     /// <summary>Answers it without running it, because its runs have killed too many processes.</summary>
-    public virtual void GiveUp(RoomDispatcher room, RoomRequest request) =>
-        room.Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Failed, UnfinishedTurn.Problem) with { ErrorType = CrashGuard.ErrorType }, changesRecord: true);
+    public virtual void GiveUp(RoomDispatcher room, RoomRequest request) => room.Outbox.Answer(
+        request, RoomReply.Of(request, RoomStatus.Failed, UnfinishedTurn.Problem) with { ErrorType = CrashGuard.ErrorType }, changesRecord: true);
 
     /// <summary>Runs the room's code. Called outside the room's actor.</summary>
     public abstract ValueTask<RoomReply> RunAsync(RoomTurn turn, CancellationToken cancel);

@@ -24,7 +24,7 @@ internal static class WaitingJobsScenario
         var idle = await MeasureAsync(fleet, Math.Min(seconds, 30));
         var started = Stopwatch.StartNew();
         await AskAsync(fleet, index: 0, jobs);
-        Console.WriteLine(Invariant($"Started {jobs} jobs in {started.Elapsed.TotalSeconds:0} s on {(database is null ? "the embedded store" : "PostgreSQL")}."));
+        Console.WriteLine(Invariant($"Started {jobs} jobs in {started.Elapsed.TotalSeconds:0} s."));
         await Task.Delay(SettleTime);
         var cores = await MeasureAsync(fleet, seconds);
 
@@ -35,8 +35,8 @@ internal static class WaitingJobsScenario
             var (running, waiting) = await AskAsync(fleet, index, jobs: 0);
             found += running + waiting;
             instance.Refresh();
-            Console.WriteLine(Invariant(
-                $"{ProbingFleet.NameOf(index),-8} {running,8} {waiting,8} {100 * cores[index],12:0.0} {100 * idle[index],13:0.0} {instance.WorkingSet64 >> 20,13}"));
+            Console.Write(Invariant($"{ProbingFleet.NameOf(index),-8} {running,8} {waiting,8} "));
+            Console.WriteLine(Invariant($"{100 * cores[index],12:0.0} {100 * idle[index],13:0.0} {instance.WorkingSet64 >> 20,13}"));
         }
 
         if (found != jobs)
