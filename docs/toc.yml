@@ -85,6 +85,8 @@
       href: operate/dashboard.md
     - name: Rooms
       href: operate/rooms.md
+    - name: Jobs and schedules
+      href: operate/jobs.md
     - name: Scale and drain
       href: operate/scale.md
     - name: Leadership

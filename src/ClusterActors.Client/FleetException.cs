@@ -48,6 +48,11 @@ public sealed class CommandUncertainException(string node, string seq, FleetExce
 public sealed class AuthorityUncertainException(string what, FleetException cause)
     : FleetException($"{cause.Message} However, {what}. Check with 'clusteractors status'.");
 
+/// <summary>An order about a job or a schedule was sent, but no reply arrived.</summary>
+/// <param name="cause">The failure at the managers.</param>
+internal sealed class OrderUncertainException(FleetException cause)
+    : FleetException($"{cause.Message} The order may have been carried out. Check with 'clusteractors jobs list' before you repeat it.");
+
 /// <summary>A worker refused a data request (PROTOCOL.md section 8).</summary>
 /// <param name="worker">The worker's client port.</param>
 /// <param name="code">One of <see cref="DataCode"/>, or a code of a newer version.</param>

@@ -297,6 +297,17 @@ public sealed class ManagerClient : IAsyncDisposable
             : view;
     }
 
+    /// <summary>Asks any manager about the fleet's jobs and schedules. An order is never sent twice.</summary>
+    /// <exception cref="OrderUncertainException">An order was sent, but no reply arrived.</exception>
+    internal Task<Protocol.Rooms.JobsView> JobsAsync(Protocol.Rooms.JobsRequest request, CancellationToken cancellation)
+    {
+        var call = new ManagerCall(request, _settings.CommandTimeout);
+        return AskAsync(
+            request.Order is null ? call : call with { IsSentOnce = true, Uncertain = cause => new OrderUncertainException(cause) },
+            Replies.ReadJobs,
+            cancellation);
+    }
+
     /// <summary>Makes the first server in the list read its configuration again.</summary>
     internal Task<Protocol.Reloading.ReloadResult> ReloadAsync(Protocol.Reloading.ReloadRequest request, CancellationToken cancellation) => AskAsync(
         new ManagerCall(request, _settings.CommandTimeout) { IsFirstManagerOnly = true },

@@ -19,9 +19,10 @@ internal sealed class ManagerRequester(IReadOnlyList<ServerAddress> managers, Cl
     public async Task<T> AskAsync<T>(ManagerCall call, Func<ManagerReply, T> read, CancellationToken cancellation)
     {
         // The open connection may lead to another manager than the first.
+        // It may also have died long ago, which would leave the outcome of a request that is sent once unknown.
         // After a rotation, both sides prove the current secrets on a new one.
         var secrets = settings.Key?.Secrets ?? [];
-        if (call.IsFirstManagerOnly || !secrets.SequenceEqual(_secrets))
+        if (call.IsFirstManagerOnly || call.IsSentOnce || !secrets.SequenceEqual(_secrets))
             await CloseAsync();
         _secrets = secrets;
         var (start, sent) = (time.GetTimestamp(), false);
@@ -55,6 +56,8 @@ internal sealed class ManagerRequester(IReadOnlyList<ServerAddress> managers, Cl
                     var again = call.IsRepeatable && !sent;
                     sent = true;
                     Forget();
+                    if (call.IsSentOnce)
+                        throw call.Uncertain!(search.Failed(failure.Message).Outcome());
                     if (isReused)
                         search = Begin(call, kept: null);
                     else if (!again)

@@ -205,6 +205,9 @@ internal sealed record ManagerCall(Message Request, TimeSpan Timeout)
     /// <summary>Whether the request is sent once, only to the first manager, without following redirects.</summary>
     public bool IsFirstManagerOnly { get; init; }
 
+    /// <summary>Whether only the first manager that accepts a connection gets the request. It needs <see cref="Uncertain"/>.</summary>
+    public bool IsSentOnce { get; init; }
+
     /// <summary>
     /// Creates the exception for a request that was sent but got no reply. <see langword="null"/> if it changes nothing.
     /// </summary>

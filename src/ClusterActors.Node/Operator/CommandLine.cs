@@ -6,6 +6,7 @@ using ClusterActors.Core.Configuration;
 using ClusterActors.Node.Dev;
 using ClusterActors.Node.Operator.Backups;
 using ClusterActors.Node.Operator.Inventory;
+using ClusterActors.Node.Operator.Jobs;
 using ClusterActors.Node.Operator.Kubernetes;
 using ClusterActors.Node.Operator.Rollouts;
 using ClusterActors.Node.Run;
@@ -105,6 +106,7 @@ internal static class CommandLine
         root.Add(BackupCommand.Create(console));
         root.Add(LocateCommand.Create(console));
         root.Add(RoomsCommand.Create(console));
+        root.Add(JobsCommand.Create(console));
         root.Add(ExchangeCommand.Create(console));
         root.Add(HandoverCommand.CreateHandover(console));
         root.Add(HandoverCommand.CreateTakeover(console));

@@ -23,7 +23,7 @@ internal static class DeleteRoomsCommand
             if (room is null != result.GetValue(all))
                 result.AddError("Name either one room by its ID, or all with --all.");
             else if (result.GetResult(type) is { Tokens: [var typeToken] })
-                RoomsCommand.Validate(result, new RoomsRequest { Type = typeToken.Value, Id = room, Deletes = true, Node = "any" });
+                RoomsCommand.Validate(result, new RoomsRequest { Type = typeToken.Value, Id = room, Deletes = true, Node = "any" }.WhyNot());
         });
         command.SetAction(async (parsed, cancellation) =>
         {

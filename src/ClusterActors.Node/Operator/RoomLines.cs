@@ -7,7 +7,8 @@ internal static class RoomLines
 {
     public static IEnumerable<string> Of(RoomsView view)
     {
-        var (calls, jobs) = (view.Stored?.Calls ?? RoomCalls.None, view.Stored?.Jobs ?? []);
+        var calls = view.Stored?.Calls ?? RoomCalls.None;
+        var jobs = view.Stored?.Jobs ?? [];
         return
         [
             .. Of(view.Subscribers),
@@ -22,8 +23,16 @@ internal static class RoomLines
     }
 
     public static string Of(RoomSchedule schedule) =>
-        $"schedule {schedule.Name}: {schedule.Cron} ({schedule.Zone}), next run {TimeOf(schedule.Next) ?? "unknown"}, "
-        + $"last run {TimeOf(schedule.Last) ?? "never"}{(schedule.IsRunning ? " (running)" : schedule.HasFailed ? " (failed)" : "")}";
+        $"schedule {schedule.Name}: {schedule.Cron} ({schedule.Zone}), {(schedule.IsPaused ? "paused" : $"next run {TimeOf(schedule.Next) ?? "unknown"}")}, "
+        + $"last run {TimeOf(schedule.Last ?? schedule.RunningSince ?? schedule.LastFailure ?? schedule.LastSuccess) ?? "never"}"
+        + $"{(schedule.IsRunning ? " (running)" : schedule.HasFailed ? " (failed)" : "")}";
+
+    public static string Of(SetAsideFigures figures) =>
+        $"set aside in {figures.Type}: jobs {HumanUnits.Count(figures.Jobs)}, one-way calls {HumanUnits.Count(figures.Calls)}, "
+        + $"alarms {HumanUnits.Count(figures.Alarms)}. See 'jobs list --state set-aside'.";
+
+    public static string? TimeOf(long? time) =>
+        time is { } known ? FormattableString.Invariant($"{DateTimeOffset.FromUnixTimeMilliseconds(known):yyyy-MM-dd HH:mm:ss} UTC") : null;
 
     private static IEnumerable<string> Of(RoomSubscribers? subscribers) => subscribers is null or { Count: 0 } ? [] :
     [
@@ -35,7 +44,14 @@ internal static class RoomLines
         .Prepend($"  {(call.Key is null ? "" : $"{call.Key}  ")}{call.Call} to {call.Type}/{call.Id}  {call.Json}");
 
     private static IEnumerable<string> Of(RoomJob job) => Failures(job.Failures, job.RetryAt, job.Problem)
-        .Prepend($"  {job.Name} ({job.Input})  {(job.Attempt == 0 ? "waiting" : $"attempt {HumanUnits.Count(job.Attempt)}")}");
+        .Prepend($"  {(job.Key is null ? "" : $"{job.Key}  ")}{job.Name} ({job.Input})  {ProgressOf(job)}");
+
+    private static string ProgressOf(RoomJob job) => job switch
+    {
+        { Attempt: 0 } => job.State?.Replace('-', ' ') ?? "waiting",
+        { State: { } state } => $"{state.Replace('-', ' ')}, attempt {HumanUnits.Count(job.Attempt)}",
+        _ => $"attempt {HumanUnits.Count(job.Attempt)}",
+    };
 
     private static IEnumerable<string> Section(string title, long count, IEnumerable<string> lines) =>
         count == 0 ? [] : lines.Prepend($"{title}: {HumanUnits.Count(count)}");
@@ -44,7 +60,4 @@ internal static class RoomLines
     [
         $"    failures: {HumanUnits.Count(failures)}{(retryAt is null ? "" : $", next attempt at {TimeOf(retryAt)}")}. {problem}".TrimEnd(),
     ];
-
-    private static string? TimeOf(long? time) =>
-        time is { } known ? FormattableString.Invariant($"{DateTimeOffset.FromUnixTimeMilliseconds(known):yyyy-MM-dd HH:mm:ss} UTC") : null;
 }

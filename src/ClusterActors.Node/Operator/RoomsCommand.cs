@@ -27,10 +27,10 @@ internal static class RoomsCommand
         SetAsideCallsCommand.CreateDrop(console),
     };
 
-    /// <summary>Reports an invalid request as an error of the command line.</summary>
-    public static void Validate(System.CommandLine.Parsing.CommandResult result, RoomsRequest request)
+    /// <summary>Reports why a request is invalid, if it is, as an error of the command line.</summary>
+    public static void Validate(System.CommandLine.Parsing.CommandResult result, string? whyNot)
     {
-        if (request.WhyNot() is { } wrong)
+        if (whyNot is { } wrong)
             result.AddError($"{char.ToUpperInvariant(wrong[0])}{wrong[1..]}.");
     }
 
@@ -45,7 +45,7 @@ internal static class RoomsCommand
             DefaultValueFactory = _ => UsualCount,
         };
         var command = new Command("list", "Count the rooms by type and worker, and list the schedules and the running rooms.") { type, count };
-        command.Validators.Add(result => Validate(result, new RoomsRequest { Type = result.GetValue(type) }));
+        command.Validators.Add(result => Validate(result, new RoomsRequest { Type = result.GetValue(type) }.WhyNot()));
         return WithAction(command, console, parsed => new RoomsRequest { Type = parsed.GetValue(type), Count = parsed.GetValue(count) }, List);
     }
 
@@ -57,7 +57,7 @@ internal static class RoomsCommand
         command.Validators.Add(result =>
         {
             if (result.GetResult(type) is { Tokens: [var typeToken] } && result.GetResult(id) is { Tokens: [var idToken] })
-                Validate(result, new RoomsRequest { Type = typeToken.Value, Id = idToken.Value });
+                Validate(result, new RoomsRequest { Type = typeToken.Value, Id = idToken.Value }.WhyNot());
         });
         return WithAction(command, console, parsed => new RoomsRequest { Type = parsed.GetValue(type), Id = parsed.GetValue(id) }, Show);
     }
@@ -122,6 +122,8 @@ internal static class RoomsCommand
         })));
         foreach (var schedule in view.Schedules ?? [])
             console.WriteLine(RoomLines.Of(schedule));
+        foreach (var figures in view.SetAside ?? [])
+            console.WriteLine(RoomLines.Of(figures));
         if (view.Running.Count == 0)
             return ExitCodes.Success;
         console.WriteLine("");
@@ -141,7 +143,9 @@ internal static class RoomsCommand
             return ExitCodes.Failed;
         }
 
-        var (state, alarms) = (StateOf(view.Stored), (view.Stored?.Alarms ?? new Dictionary<string, DateTimeOffset>()).OrderBy(alarm => alarm.Value).ToList());
+        var state = StateOf(view.Stored);
+        var alarms = (view.Stored?.Alarms ?? new Dictionary<string, DateTimeOffset>()).OrderBy(alarm => alarm.Value).ToList();
+        var setAside = view.Stored?.SetAsideAlarms ?? [];
         var worker = view.Running is [var first, ..] ? first.Node : null;
         var calls = view.Stored?.Calls ?? RoomCalls.None;
         if (json)
@@ -155,12 +159,17 @@ internal static class RoomsCommand
                 ["state"] = state,
                 ["alarms"] = due,
                 ["problem"] = view.Stored?.Problem,
+                ["subscriberCount"] = view.Subscribers?.Count,
+                ["subscribers"] = JsonSerializer.SerializeToNode(view.Subscribers?.First ?? [], Web),
+                ["waitingCount"] = calls.WaitingCount,
+                ["waiting"] = JsonSerializer.SerializeToNode(calls.Waiting, Web),
+                ["setAsideCount"] = calls.SetAsideCount,
+                ["setAside"] = JsonSerializer.SerializeToNode(calls.SetAside, Web),
+                ["setAsideAlarms"] = JsonSerializer.SerializeToNode(setAside, Web),
+                ["watchers"] = view.Watchers,
+                ["history"] = JsonSerializer.SerializeToNode(view.Stored?.History, Web),
+                ["jobs"] = JsonSerializer.SerializeToNode(view.Stored?.Jobs ?? [], Web),
             };
-            (room["subscriberCount"], room["subscribers"]) = (view.Subscribers?.Count, JsonSerializer.SerializeToNode(view.Subscribers?.First ?? [], Web));
-            (room["waitingCount"], room["waiting"]) = (calls.WaitingCount, JsonSerializer.SerializeToNode(calls.Waiting, Web));
-            (room["setAsideCount"], room["setAside"]) = (calls.SetAsideCount, JsonSerializer.SerializeToNode(calls.SetAside, Web));
-            (room["watchers"], room["history"]) = (view.Watchers, JsonSerializer.SerializeToNode(view.Stored?.History, Web));
-            room["jobs"] = JsonSerializer.SerializeToNode(view.Stored?.Jobs ?? [], Web);
             console.WriteLine(room.ToJsonString());
         }
         else
@@ -168,7 +177,7 @@ internal static class RoomsCommand
             console.WriteLine(
                 $"{request.Type}/{request.Id}  {(worker is null ? "not running (it starts with its next call or alarm)" : $"running on {worker}")}");
             foreach (var (name, due) in alarms)
-                console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"alarm {name} is due at {due.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC"));
+                console.WriteLine($"alarm {name} is {(setAside.Contains(name) ? "set aside" : $"due at {RoomLines.TimeOf(due.ToUnixTimeMilliseconds())}")}");
             foreach (var line in RoomLines.Of(view))
                 console.WriteLine(line);
             foreach (var line in (state?.ToJsonString(Indented) ?? (view.Stored?.Problem is null ? "no saved state" : "")).Split(

@@ -34,7 +34,7 @@ internal static class SetAsideCallsCommand
             if (call is null != result.GetValue(all))
                 result.AddError("Name either one call by its KEY, or all with --all.");
             else if (result.GetResult(type) is { Tokens: [var typeToken] } && result.GetResult(id) is { Tokens: [var idToken] })
-                RoomsCommand.Validate(result, new RoomsRequest { Type = typeToken.Value, Id = idToken.Value, Resolve = name, Key = call });
+                RoomsCommand.Validate(result, new RoomsRequest { Type = typeToken.Value, Id = idToken.Value, Resolve = name, Key = call }.WhyNot());
         });
         command.SetAction(async (parsed, cancellation) =>
         {

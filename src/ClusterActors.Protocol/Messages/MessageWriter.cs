@@ -50,6 +50,9 @@ public static class MessageWriter
             case Rooms.RoomsRequest rooms:
                 rooms.Write(Begin(writer, Rooms.RoomsRequest.Action, rooms.Seq));
                 break;
+            case Rooms.JobsRequest jobs:
+                jobs.Write(Begin(writer, Rooms.JobsRequest.Action, jobs.Seq));
+                break;
             case AuthenticateRequest authenticate:
                 authenticate.Write(Begin(writer, AuthenticateRequest.Action, authenticate.Seq));
                 break;

@@ -17,9 +17,10 @@ public sealed record RoomsRequest : Message
     internal const int Action = 80;
     internal const string Retry = "retry";
     internal const string Drop = "drop";
+    internal const string TypeLetters = "a room type has only ASCII letters, digits, dots, hyphens and underscores";
+    internal const int MaxIdBytes = 256;
 
     private const int MaxTypeBytes = 64;
-    private const int MaxIdBytes = 256;
 
     /// <summary>Parameter <c>type</c>: selects one room type.</summary>
     public string? Type { get; init; }
@@ -75,8 +76,7 @@ public sealed record RoomsRequest : Message
         { Resolve: not (null or Retry or Drop) } => $"resolve must be {Retry} or {Drop}",
         { Resolve: not null } when Id is null || Deletes => "resolve needs a room type and an id, and excludes delete",
         { Key: { } key } when key.Length != 16 || !key.All(char.IsAsciiHexDigitLower) => "the key of a call has 16 hexadecimal digits in lower case",
-        { Type: { } type } when (Deletes || Resolve is not null) && !type.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_') =>
-            "a room type has only ASCII letters, digits, dots, hyphens and underscores",
+        { Type: { } type } when (Deletes || Resolve is not null) && !HasTypeLetters(type) => TypeLetters,
         { Count: < 0 or > MaxCount } => $"count must be a whole number from 0 to {MaxCount}",
         _ => null,
     };
@@ -118,5 +118,7 @@ public sealed record RoomsRequest : Message
         parameters.AddIfAny("by"u8, By);
     }
 
-    private static bool IsName(string text, int maxBytes) => text.Length > 0 && Encoding.UTF8.GetByteCount(text) <= maxBytes && !text.Any(char.IsControl);
+    internal static bool HasTypeLetters(string type) => type.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_');
+
+    internal static bool IsName(string text, int maxBytes) => text.Length > 0 && Encoding.UTF8.GetByteCount(text) <= maxBytes && !text.Any(char.IsControl);
 }

@@ -41,6 +41,10 @@ public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<
     [JsonInclude]
     internal RoomSchedule[]? Schedules { get; set; }
 
+    /// <summary>The room types that have set work aside, if the request names no room; otherwise null.</summary>
+    [JsonInclude]
+    internal SetAsideFigures[]? SetAside { get; set; }
+
     /// <summary>The watchers of the requested room on the workers that have replied.</summary>
     internal int Watchers => Workers.Sum(worker => worker.Watchers ?? 0);
 
@@ -63,6 +67,7 @@ public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<
             Subscribers = views.Select(view => view.Subscribers).FirstOrDefault(subscribers => subscribers is not null),
             Resolved = views.Select(view => view.Resolved).FirstOrDefault(resolved => resolved is not null),
             Schedules = views.Select(view => view.Schedules).FirstOrDefault(schedules => schedules is not null),
+            SetAside = views.Select(view => view.SetAside).FirstOrDefault(figures => figures is not null),
         };
     }
 
@@ -168,6 +173,10 @@ public sealed record SavedRoom(ReadOnlyMemory<byte> State, IReadOnlyDictionary<s
     [JsonInclude]
     internal RoomJob[]? Jobs { get; set; }
 
+    /// <summary>Those of the <see cref="Alarms"/> that wait for an operator; null from version 0.9.</summary>
+    [JsonInclude]
+    internal string[]? SetAsideAlarms { get; set; }
+
     /// <summary>Its history; null if it has none.</summary>
     [JsonInclude]
     internal RoomHistory? History { get; set; }
@@ -178,5 +187,5 @@ public sealed record SavedRoom(ReadOnlyMemory<byte> State, IReadOnlyDictionary<s
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
-[JsonSerializable(typeof(RoomsView))]
+[JsonSerializable(typeof(RoomsView)), JsonSerializable(typeof(JobsView))]
 internal sealed partial class RoomsJsonContext : JsonSerializerContext;

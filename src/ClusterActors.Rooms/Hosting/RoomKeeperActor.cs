@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
@@ -7,12 +8,17 @@ using ClusterActors.Rooms.Subscribers;
 namespace ClusterActors.Rooms.Hosting;
 
 /// <summary>Does a worker's periodic work for rooms.</summary>
-/// <remarks>It keeps the alarm scanners, jobs, schedules and subscribed rooms running, stops idle rooms and finds disconnected subscribers.</remarks>
+/// <remarks>
+/// It keeps the alarm scanners, jobs, schedules and subscribed rooms running, stops idle rooms, finds disconnected subscribers, and
+/// counts set-aside work.
+/// </remarks>
 internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWithTimers, IDisposable
 {
     private sealed record KeepScannersAlive : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record StopIdleRooms : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private sealed record CountSetAside : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record StartSubscribed : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -44,6 +50,7 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
     {
         Timers.StartPeriodicTimer(nameof(KeepScannersAlive), new KeepScannersAlive(), TimeSpan.Zero, KeepAliveInterval);
         Timers.StartPeriodicTimer(nameof(StopIdleRooms), new StopIdleRooms(), runtime.Options.IdleTimeout / 4);
+        Timers.StartPeriodicTimer(nameof(CountSetAside), new CountSetAside(), SetAsideCensus.Interval);
         if (runtime.Types.Any(type => type.IsStartedBySubscribers))
             Timers.StartPeriodicTimer(nameof(StartSubscribed), new StartSubscribed(), SubscribedRooms.StartInterval);
         if (runtime.Types.Any(type => type.KnowsSubscribers))
@@ -68,6 +75,10 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
                 break;
             case StopIdleRooms:
                 _stopping = _stopping.IsCompleted ? SubscribedRooms.StopIdleAsync(runtime) : _stopping;
+                break;
+            case CountSetAside:
+                if (runtime.KeepsScanners)
+                    _ = runtime.SetAside.RefreshAsync();
                 break;
             case StartSubscribed:
                 _starting = _starting.IsCompleted ? SubscribedRooms.StartAllAsync(runtime) : _starting;

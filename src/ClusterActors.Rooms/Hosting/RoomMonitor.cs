@@ -5,6 +5,7 @@ using ClusterActors.Core.Logs;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Types;
@@ -14,7 +15,7 @@ namespace ClusterActors.Rooms.Hosting;
 /// <summary>The metrics, traces and log of a worker's rooms. Thread-safe.</summary>
 internal sealed class RoomMonitor : IDisposable
 {
-    private const string TypeTag = "clusteractors.room.type";
+    public const string TypeTag = "clusteractors.room.type";
 
     private static readonly ActivitySource Activities = new("ClusterActors.Rooms");
     private static readonly double[] Buckets = [0.0001, 0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30];
@@ -49,6 +50,7 @@ internal sealed class RoomMonitor : IDisposable
         meter.CreateObservableUpDownCounter("clusteractors.rooms.jobs.running", () => runtime.Jobs.Running, "{job}", "Jobs that are running on this worker.");
         meter.CreateObservableUpDownCounter("clusteractors.rooms.jobs.waiting", () => runtime.Jobs.Waiting, "{job}", "Jobs that wait for others to end.");
         _appended = meter.CreateCounter<long>("clusteractors.rooms.history.entries", "{entry}", "Entries that rooms on this worker have appended.");
+        JobInstruments.AddTo(meter, runtime);
         runtime.Hosting.Changed += LogHosting;
         _failures = meter.CreateCounter<long>("clusteractors.rooms.failures", "{failure}", "Failures in the rooms on this worker, by what failed.");
         _callErrors = meter.CreateCounter<long>("clusteractors.rooms.call.errors", "{call}", "Calls from this worker that ended with an exception, by error.");
@@ -65,6 +67,8 @@ internal sealed class RoomMonitor : IDisposable
 
     /// <summary>Receives the arguments of <see cref="Failed"/>, so that a user's test sees a failure that no caller does.</summary>
     public Action<RoomKey, string, object>? OnFailure { get; set; }
+
+    public static KeyValuePair<string, object?> Tag(string name, string value) => new(name, value);
 
     /// <summary>Starts the span of a call, if anything listens.</summary>
     public static Activity? StartActivity(RoomRequest request) => Activities.HasListeners()
@@ -163,6 +167,23 @@ internal sealed class RoomMonitor : IDisposable
         "audit: rooms {Action} {RoomType} {RoomId} {Key} by {By}: {Count} calls",
         request.Resolve, request.Type, request.Id, request.Key ?? "--all", Wording.Name(request.By ?? "unknown"), count);
 
+    /// <summary>Writes the audit line of an operator's order about jobs or a schedule, also if it has failed.</summary>
+    public void Ordered(JobsRequest request, JobsView outcome) => _log.Info(
+        "audit: jobs {Action} {Subject} by {By}: {Outcome}",
+        WireNames.Of(request.Order!.Value),
+        request.Subject,
+        Wording.Name(request.By ?? "unknown"),
+        outcome switch
+        {
+            { Failure: null, Count: null } => "done",
+            { Failure: null } => $"{outcome.Count} changed",
+            { Failure: var (code, problem), Count: > 0 } => $"{outcome.Count} changed, {code}: {Wording.WithoutControls(problem)}",
+            { Failure: var (code, problem) } => $"{code}: {Wording.WithoutControls(problem)}",
+        });
+
+    public void CensusFailed(Exception failure) => _throttle.Log(
+        _log, LogLevel.WarningLevel, "rooms count set aside", "Cannot count the work that is set aside, which is tried again: {Problem}", failure.Message);
+
     /// <summary>Logs a failure of the alarm index, which is tried again later.</summary>
     public void IndexFailed(string operation, Exception failure) => _throttle.Log(
         _log, LogLevel.WarningLevel, $"room alarms {operation}", "Cannot {Operation}, so alarms may be late: {Problem}", operation, failure.Message);
@@ -193,6 +214,4 @@ internal sealed class RoomMonitor : IDisposable
         else if (after.Problem is null && before.Problem is not null)
             _log.Info("This worker can use the store of its rooms again");
     }
-
-    private static KeyValuePair<string, object?> Tag(string name, string value) => new(name, value);
 }

@@ -80,6 +80,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         Caller = new RoomCaller(this);
         Subscriptions = new LocalSubscriptions(this);
         Feeds = new RoomFeeds(this);
+        SetAside = new SetAsideCensus(this);
         Segments = new SegmentStore(this);
         Jobs = new JobRunner(this, services.GetServices<JobClass>());
         Recovery = new JobRecovery(this);
@@ -102,6 +103,8 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public LocalSubscriptions Subscriptions { get; }
 
     public RoomFeeds Feeds { get; }
+
+    public SetAsideCensus SetAside { get; }
 
     public SegmentStore Segments { get; }
 

@@ -67,11 +67,13 @@ internal sealed class RoomsFeature : INodeFeature
             _surveys = system.ActorOf(RoomSurveysActor.Props(), "room-surveys");
             system.RegisterOnTermination(() => _surveys = null);
         };
-        node.Get<RequestRoutes>()
-            .Add<RoomsRequest>((request, _) => _surveys is { } surveys ? new Route(surveys, request) : Route.Refuse(RoomSurveysActor.NotAMember));
+        node.Get<RequestRoutes>().Add<RoomsRequest>((request, _) => RouteOf(request));
+        node.Get<RequestRoutes>().Add<JobsRequest>((request, _) => RouteOf(request));
         if (Find(node) is { } runtime)
             Run(node, runtime, membership);
     }
+
+    private Route RouteOf(Message request) => _surveys is { } surveys ? new Route(surveys, request) : Route.Refuse(RoomSurveysActor.NotAMember);
 
     private static void Run(NodeContext node, RoomRuntime runtime, FleetMembership? membership)
     {

@@ -43,6 +43,7 @@ internal static class SetAsideCalls
         {
             var room = new RoomKey(request.Type!, request.Id!);
             var count = await runtime.AskAsync<int>(room, new ResolveRequest(resolution), timeout.Token).ConfigureAwait(false);
+            runtime.SetAside.Expire();
             runtime.Monitor!.Resolved(request, count);
             return new ResolvedCalls(count);
         }

@@ -5,17 +5,18 @@ using ClusterActors.Membership.Leases;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Operations;
 
 namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>Reports this worker's rooms to a <see cref="RoomSurveyActor"/> on any member. It has no children and no state.</summary>
 /// <remarks>
 /// Managers have no serializer for rooms, so both directions use byte arrays. A query is one byte that asks for the stored
-/// state, followed by action 80. The report is JSON in parts of <see cref="PartBytes"/>, of which the last is shorter.
+/// state, followed by action 80 or 81. The report is JSON in parts of <see cref="PartBytes"/>, of which the last is shorter.
 /// </remarks>
 internal sealed class RoomReportActor : UntypedActor
 {
-    private sealed record Ready(IActorRef To, RoomsView View) : INoSerializationVerificationNeeded;
+    private sealed record Ready(IActorRef To, string Json) : INoSerializationVerificationNeeded;
 
     /// <summary>The actor's name, which is the same on all workers.</summary>
     public const string Name = "room-reports";
@@ -35,7 +36,7 @@ internal sealed class RoomReportActor : UntypedActor
     public static Props Props(RoomRuntime runtime, string node) => Akka.Actor.Props.Create(() => new RoomReportActor(runtime, node));
 
     /// <summary>Encodes a query.</summary>
-    public static byte[] Query(RoomsRequest request, bool readsStore)
+    public static byte[] Query(Message request, bool readsStore)
     {
         var output = new ArrayBufferWriter<byte>();
         output.Write([readsStore ? (byte)1 : (byte)0]);
@@ -47,18 +48,36 @@ internal sealed class RoomReportActor : UntypedActor
     {
         switch (message)
         {
-            case byte[] { Length: > 1 } query when MessageReader.TryRead(query.AsSpan(1), out var read, out _) && read is RoomsRequest request:
-                var sender = Sender;
-                RoomReports.OfAsync(_runtime, _node, MemberLease.Of(Context.System).IsHeld, request, readsStore: query[0] == 1)
-                    .PipeTo(Self, success: view => new Ready(sender, view));
+            case byte[] { Length: > 1 } query when MessageReader.TryRead(query.AsSpan(1), out var read, out _):
+                Report(read, readsStore: query[0] == 1, Sender);
                 break;
             case Ready ready:
-                var json = Encoding.UTF8.GetBytes(ready.View.ToJson());
+                var json = Encoding.UTF8.GetBytes(ready.Json);
                 for (var start = 0; start <= json.Length; start += PartBytes)
                     ready.To.Tell(json[start..Math.Min(start + PartBytes, json.Length)]);
                 break;
             default:
                 Unhandled(message);
+                break;
+        }
+    }
+
+    private void Report(Message? request, bool readsStore, IActorRef survey)
+    {
+        var hasLease = MemberLease.Of(Context.System).IsHeld;
+        switch (request)
+        {
+            case RoomsRequest rooms:
+                RoomReports.OfAsync(_runtime, _node, hasLease, rooms, readsStore).PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
+                break;
+            case JobsRequest when !hasLease:
+                Self.Tell(new Ready(survey, JobsView.Failed(FailureCode.Unreachable, $"The worker {_node} has no lease from the leader. Try again.").ToJson()));
+                break;
+            case JobsRequest jobs:
+                JobOperations.RunAsync(_runtime, jobs).PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
+                break;
+            default:
+                Unhandled(request);
                 break;
         }
     }

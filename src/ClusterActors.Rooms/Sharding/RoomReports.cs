@@ -56,7 +56,8 @@ internal static class RoomReports
             Saved = readsStore && request.Prefix is { } prefix
                 ? await ListAsync(runtime, new(request.Type!, prefix, request.After, PageSize)).ConfigureAwait(false)
                 : null,
-            Schedules = readsStore && request.Type is null ? await LiveReports.SchedulesAsync(runtime, timeout.Token).ConfigureAwait(false) : null,
+            Schedules = readsStore && request.Type is null ? await JobReports.SchedulesForViewersAsync(runtime, timeout.Token).ConfigureAwait(false) : null,
+            SetAside = readsStore && request.Type is null ? await runtime.SetAside.ReadAsync(timeout.Token).ConfigureAwait(false) : null,
         };
     }
 
@@ -76,8 +77,9 @@ internal static class RoomReports
             return new SavedRoom(Encoding.UTF8.GetBytes(stored.State ?? ""), stored.Alarms, stored.Problem)
             {
                 Calls = SetAsideCalls.Describe(stored.Relations),
-                Jobs = LiveReports.JobsOf(stored.Record),
-                History = await LiveReports.HistoryOfAsync(runtime, key, stored.Record.History, timeout.Token).ConfigureAwait(false),
+                Jobs = JobReports.JobsOf(key, stored.Record, runtime.Node.Now),
+                SetAsideAlarms = [.. stored.Record.Alarms.Where(alarm => alarm.Value.IsSetAside).Select(alarm => alarm.Key).Order(StringComparer.Ordinal)],
+                History = await HistoryReports.HistoryOfAsync(runtime, key, stored.Record.History, timeout.Token).ConfigureAwait(false),
             };
         }
         catch (Exception failure)

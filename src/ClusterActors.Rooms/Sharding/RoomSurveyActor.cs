@@ -11,82 +11,58 @@ using Cluster = Akka.Cluster.Cluster;
 namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>
-/// Answers one <see cref="RoomsRequest"/> by querying every worker that has rooms. It runs in the membership system, and stops
-/// when all have replied or after a timeout. It has no children.
+/// Answers one request of an operator by sending the queries of its <see cref="Survey"/> to the workers that have rooms. It runs in
+/// the membership system, and stops when no query is open or after a timeout. It has no children.
 /// </summary>
 internal sealed class RoomSurveyActor : UntypedActor, IWithTimers
 {
     private sealed record TimedOut : INoSerializationVerificationNeeded;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
-
     private readonly Cluster _cluster = Cluster.Get(Context.System);
-    private readonly Dictionary<Address, (string Node, ArrayBufferWriter<byte> Report)> _pending = [];
-    private readonly List<RoomsView> _views = [];
-    private readonly List<string> _silent = [];
-    private readonly RoomsRequest _request;
-    private readonly IActorRef _replyTo;
-    private Address? _storeReader;
-    private string? _coordinator;
 
-    public RoomSurveyActor(RoomsRequest request, IActorRef replyTo)
+    // The parts that have arrived from each worker that was asked, by its index in the survey.
+    private readonly Dictionary<int, ArrayBufferWriter<byte>> _reports = [];
+    private readonly List<Address> _addresses;
+    private readonly Message _request;
+    private readonly IActorRef _replyTo;
+    private Survey _survey;
+
+    public RoomSurveyActor(Message request, IActorRef replyTo)
     {
+        var state = _cluster.State;
+        var hosts = state.Members
+            .Where(member => member.HasRole(ShardedRooms.Role) && member.Status is not (MemberStatus.Exiting or MemberStatus.Down))
+            .Order(Member.AgeOrdering)
+            .DistinctBy(member => member.Address)
+            .ToList();
+        _addresses = [.. hosts.Select(member => member.Address)];
         _request = request;
         _replyTo = replyTo;
+        _survey = Survey.Of(request, [.. hosts.Select(Describe)]);
+
+        SurveyedWorker Describe(Member member) => new(
+            AkkaClusterConfig.NodeOf(member.Roles) ?? member.Address.ToString(), !state.Unreachable.Contains(member), member.HasRole(JobsSurvey.Role));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(RoomsRequest request, IActorRef replyTo) => Akka.Actor.Props.Create(() => new RoomSurveyActor(request, replyTo));
+    public static Props Props(Message request, IActorRef replyTo) => Akka.Actor.Props.Create(() => new RoomSurveyActor(request, replyTo));
 
     protected override void PreStart()
     {
-        var state = _cluster.State;
-        var hosts = state.Members.Where(member => member.HasRole(ShardedRooms.Role) && member.Status is not (MemberStatus.Exiting or MemberStatus.Down));
-        foreach (var member in hosts.Order(Member.AgeOrdering))
-        {
-            // The coordinator is a singleton, which runs on the oldest member.
-            var node = AkkaClusterConfig.NodeOf(member.Roles) ?? member.Address.ToString();
-            _coordinator ??= node;
-            if (_request.Deletes && node != _request.Node)
-                continue;
-            if (state.Unreachable.Contains(member) || !_pending.TryAdd(member.Address, (node, new ArrayBufferWriter<byte>())))
-            {
-                _silent.Add(node);
-                continue;
-            }
-
-            if (_request.Node is null || node == _request.Node)
-                _storeReader ??= member.Address;
-            Context.ActorSelection(new RootActorPath(member.Address) / "user" / RoomReportActor.Name)
-                .Tell(RoomReportActor.Query(_request, readsStore: member.Address.Equals(_storeReader)), Self);
-        }
-
-        var writes = _request.Deletes || _request.Resolve is not null;
-        Timers.StartSingleTimer(nameof(TimedOut), new TimedOut(), writes ? RoomDeletion.Timeout + TimeSpan.FromSeconds(1) : Timeout);
-        StopIfComplete();
+        Timers.StartSingleTimer(nameof(TimedOut), new TimedOut(), _survey.Timeout);
+        Continue();
     }
 
     // Replying here also covers the end of the membership system.
-    protected override void PostStop()
-    {
-        _silent.AddRange(_pending.Values.Select(worker => worker.Node));
-        var isStateUnknown = !_request.Deletes && (_request.Id ?? _request.Prefix) is not null && _silent.Count > 0
-            && (_storeReader is null || _pending.ContainsKey(_storeReader));
-        _replyTo.Tell(
-            isStateUnknown
-                ? Reply.Failed(FailureCode.Unreachable, $"the room's state cannot be read, because {string.Join(", ", _silent)} did not reply; try again")
-                : (RoomsView.Merge(_views, _silent, _request) with { Coordinator = _coordinator }).ToReply(),
-            ActorRefs.NoSender);
-    }
+    protected override void PostStop() => _replyTo.Tell(_survey.ToReply(), ActorRefs.NoSender);
 
     protected override void OnReceive(object message)
     {
         switch (message)
         {
             case byte[] part:
-                Add(Sender.Path.Address.HasGlobalScope ? Sender.Path.Address : _cluster.SelfAddress, part);
-                StopIfComplete();
+                Add(_addresses.IndexOf(Sender.Path.Address.HasGlobalScope ? Sender.Path.Address : _cluster.SelfAddress), part);
                 break;
             case TimedOut:
                 Context.Stop(Self);
@@ -97,22 +73,30 @@ internal sealed class RoomSurveyActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Add(Address from, byte[] part)
+    private void Add(int worker, byte[] part)
     {
-        if (!_pending.TryGetValue(from, out var worker))
+        if (!_reports.TryGetValue(worker, out var report))
             return;
-        worker.Report.Write(part);
-        if (part.Length < RoomReportActor.PartBytes && RoomsView.Parse(Encoding.UTF8.GetString(worker.Report.WrittenSpan)) is { } view)
-        {
-            _views.Add(view);
-            _pending.Remove(from);
-        }
+        report.Write(part);
+        if (part.Length == RoomReportActor.PartBytes)
+            return;
+        _survey = _survey.With(worker, Encoding.UTF8.GetString(report.WrittenSpan));
+        Continue();
     }
 
-    private void StopIfComplete()
+    private void Continue()
     {
-        if (_pending.Count == 0)
+        var open = _survey.Open.ToList();
+        if (open.Count == 0)
             Context.Stop(Self);
+        foreach (var query in open)
+        {
+            if (_reports.TryAdd(query.Worker, new ArrayBufferWriter<byte>()))
+            {
+                Context.ActorSelection(new RootActorPath(_addresses[query.Worker]) / "user" / RoomReportActor.Name)
+                    .Tell(RoomReportActor.Query(_request, query.ReadsStore), Self);
+            }
+        }
     }
 }
 
@@ -131,10 +115,10 @@ internal sealed class RoomSurveysActor : UntypedActor
 
     protected override void OnReceive(object message)
     {
-        if (message is not RoomsRequest request)
+        if (message is not Message request || request is not (RoomsRequest or JobsRequest))
             Unhandled(message);
         else if (Cluster.Get(Context.System).State.Members.Count == 0)
-            Sender.Tell(RoomSurveysActor.NotAMember);
+            Sender.Tell(NotAMember);
         else if (Context.GetChildren().Count() >= MaxSurveys)
             Sender.Tell(Reply.Failed(FailureCode.NoCapacity, $"{MaxSurveys} requests about rooms are already in progress; try again"));
         else

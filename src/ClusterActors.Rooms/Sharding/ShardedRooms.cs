@@ -6,6 +6,7 @@ using ClusterActors.Membership;
 using ClusterActors.Membership.Leases;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Subscribers;
 
@@ -51,7 +52,7 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
     private Running? _running;
 
     /// <summary>What to run in each membership system.</summary>
-    public MemberWorkload Workload => new([Role, StoreAgreementActor.Role], Serializers(), StartAsync);
+    public MemberWorkload Workload => new([Role, StoreAgreementActor.Role, JobsSurvey.Role], Serializers(), StartAsync);
 
     /// <inheritdoc/>
     public bool KeepsScanners => Volatile.Read(ref _running)?.Hosts().KeepsScanners == true;

@@ -31,6 +31,8 @@ internal static class ApiJson
 [JsonSerializable(typeof(Problem)), JsonSerializable(typeof(JsonNode)), JsonSerializable(typeof(DataJson)), JsonSerializable(typeof(RoomsJson))]
 [JsonSerializable(typeof(RoomListJson)), JsonSerializable(typeof(RoomJson)), JsonSerializable(typeof(RebalanceBody)), JsonSerializable(typeof(RebalanceJson))]
 [JsonSerializable(typeof(SetAsideCallsBody)), JsonSerializable(typeof(ResolvedCallsJson))]
+[JsonSerializable(typeof(JobListJson)), JsonSerializable(typeof(JobsBody)), JsonSerializable(typeof(ChangedJobsJson))]
+[JsonSerializable(typeof(ScheduleListJson)), JsonSerializable(typeof(ScheduleBody))]
 [JsonSerializable(typeof(Dictionary<string, string>)), JsonSerializable(typeof(WireArrays))]
 [JsonSerializable(typeof(PushBody)), JsonSerializable(typeof(PushDisconnectBody)), JsonSerializable(typeof(PushResult)), JsonSerializable(typeof(Presence))]
 internal sealed partial class ApiJsonContext : JsonSerializerContext;

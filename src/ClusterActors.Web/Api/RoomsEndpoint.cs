@@ -96,7 +96,8 @@ internal static class RoomsEndpoint
 internal sealed record RoomsJson(
     [Description("The workers that have rooms and replied.")] RoomWorkerJson[] Hosts,
     [Description("Node ids of the workers that have rooms and did not reply.")] string[] Silent,
-    [Description("The schedules.")] RoomSchedule[] Schedules)
+    [Description("The schedules.")] RoomSchedule[] Schedules,
+    [Description("The room types that have set work aside. The counts can be a few seconds old.")] SetAsideFigures[] SetAside)
 {
     public static RoomsJson Of(RoomsView view) => new(
         [
@@ -109,7 +110,8 @@ internal sealed record RoomsJson(
                 worker.Held)),
         ],
         [.. view.Silent],
-        view.Schedules ?? []);
+        view.Schedules ?? [],
+        view.SetAside ?? []);
 }
 
 internal sealed record RoomWorkerJson(
@@ -158,7 +160,8 @@ internal sealed record RoomJson(
     [Description("The oldest 50 of them.")] RoomCall[] SetAside,
     [Description("How many watch its view or its history.")] int Watchers,
     [Description("Its jobs.")] RoomJob[] Jobs,
-    [Description("Its history; missing if it has none.")] RoomHistory? History)
+    [Description("Its history; missing if it has none.")] RoomHistory? History,
+    [Description("The names of those alarms that are set aside.")] string[] SetAsideAlarms)
 {
     public static RoomJson Of(RoomsView view) => new(
         view.Running is [var running, ..] ? running.Node : null,
@@ -174,7 +177,8 @@ internal sealed record RoomJson(
         [.. view.Stored?.Calls?.SetAside ?? []],
         view.Watchers,
         view.Stored?.Jobs ?? [],
-        view.Stored?.History);
+        view.Stored?.History,
+        view.Stored?.SetAsideAlarms ?? []);
 }
 
 internal sealed record SetAsideCallsBody(

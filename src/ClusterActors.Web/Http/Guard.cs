@@ -40,9 +40,12 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
             : RequiredAccess.Command;
     }
 
-    // Client lists, and the ids and states of rooms, contain personal data and require operator access (PROTOCOL.md section 6).
+    // Client lists, the ids and states of rooms, and the errors of jobs contain personal data and require operator access (PROTOCOL.md section 6).
     private static bool HasPersonalData(PathString path) => path.Value!.TrimEnd('/') is var route
-        && (route.EndsWith("/clients", StringComparison.OrdinalIgnoreCase) || route.StartsWith("/api/v1/rooms/", StringComparison.OrdinalIgnoreCase));
+        && (route.EndsWith("/clients", StringComparison.OrdinalIgnoreCase)
+            || route.StartsWith("/api/v1/rooms/", StringComparison.OrdinalIgnoreCase)
+            || path.StartsWithSegments("/api/v1/jobs", StringComparison.OrdinalIgnoreCase)
+            || path.StartsWithSegments("/api/v1/schedules", StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Returns the caller of a request that has passed this middleware.</summary>
     public static WebUser UserOf(HttpContext context) => (WebUser)context.Items[typeof(WebUser)]!;

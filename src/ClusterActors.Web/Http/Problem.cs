@@ -30,10 +30,12 @@ internal sealed record Problem(
     {
         RequestRefusedException refusal => Of(StatusOf(refusal.Code), refusal.Code, refusal.Reason) with { Explain = WireArray.Of(refusal.Explanation) },
         PushException push => Of(StatusOf(push.Code), push.Code, push.Message),
-        CommandUncertainException or AuthorityUncertainException =>
+        CommandUncertainException or AuthorityUncertainException or OrderUncertainException =>
             Of(StatusCodes.Status504GatewayTimeout, FailureCode.Timeout, failure.Message) with { Seq = (failure as CommandUncertainException)?.Seq },
         _ => Of(StatusCodes.Status503ServiceUnavailable, FailureCode.Unreachable, failure.Message),
     };
+
+    public static Problem Of(string code, string detail) => Of(StatusOf(code), code, detail);
 
     public Task WriteAsync(HttpContext context)
     {

@@ -86,6 +86,7 @@ internal static class WebServer
         stream.Map(routes, stop);
         new DataEndpoint(managers).Map(routes, stop);
         routes.MapRooms(managers, node);
+        new JobEndpoints(managers, node).Map(routes);
     }
 
     private static void Configure(KestrelServerOptions kestrel, ClaimedListener listener, ConnectionSlots slots, PortTls? tls)

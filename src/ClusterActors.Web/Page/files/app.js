@@ -6,6 +6,8 @@ import { Data, useData } from "./data.js";
 import { bytes, count, duration, isStandalone, isLost, Level, number, rates, sentence, servers, signs, spareVoters, totals, troubles, versions } from "./fleet.js";
 import { Moves } from "./moves.js";
 import { History, ranges } from "./history.js";
+import { jobTroubles } from "./jobfigures.js";
+import { Jobs } from "./jobs.js";
 import { MarkKeys, Plot } from "./plots.js";
 import { roomTroubles } from "./roomfigures.js";
 import { Rooms, useRooms } from "./rooms.js";
@@ -65,8 +67,9 @@ function Page() {
     plots: html`<${Plots} plot=${plot} onRange=${setRange} isApplication=${session.application}/>`,
     data: html`<${Data} ...${stored} isStandalone=${isStandalone(fleet)}/>`,
     rooms: html`<${Rooms} ...${rooms} isOperator=${session.maySteer}/>`,
+    jobs: html`<${Jobs} rooms=${rooms} isOperator=${session.maySteer}/>`,
   };
-  const order = session.application ? ["rooms", "plots", "servers", "data"] : ["servers", "plots", "data", "rooms"];
+  const order = session.application ? ["rooms", "jobs", "plots", "servers", "data"] : ["servers", "plots", "data", "rooms", "jobs"];
   return html`
     <${Top} session=${session} fleet=${fleet} onSession=${loadSession}/>
     <${Summary} fleet=${fleet} rows=${rows} link=${link} stored=${stored} rooms=${rooms}/>
@@ -120,7 +123,7 @@ function Top({ session, fleet, onSession }) {
 function Summary({ fleet, rows, link, stored, rooms }) {
   const found = link.state === "lost" ? [{ level: Level.trouble, text: "The dashboard server is not responding. The data shown is stale" }]
     : link.state === "unknown" ? [{ level: Level.trouble, text: `No manager is responding. The data shown is stale. ${link.why.replace(/\.$/, "")}` }]
-    : troubles(fleet, rows, [...dataTroubles(stored, rows.flatMap(server => server.troubles)), ...roomTroubles(rooms.view)]);
+    : troubles(fleet, rows, [...dataTroubles(stored, rows.flatMap(server => server.troubles)), ...roomTroubles(rooms.view), ...jobTroubles(rooms.view)]);
   const level = found[0]?.level ?? Level.fact;
   const worst = level > Level.fact ? sentence(found[0]) : stored.data ? headings[Level.fact] : "Checking the data …";
   const others = level > Level.fact ? found.slice(1) : found;

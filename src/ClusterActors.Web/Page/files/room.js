@@ -2,6 +2,7 @@
 import { html, useState } from "./lib/preact.js";
 import { post } from "./api.js";
 import { count, duration, number } from "./fleet.js";
+import { stateText } from "./jobfigures.js";
 import { usePoll } from "./poll.js";
 import { indent } from "./roomfigures.js";
 
@@ -28,7 +29,9 @@ export function Room({ type, id }) {
       <//>`}
       ${reply.jobs.length > 0 && html`<${Part} title="Jobs" count=${reply.jobs.length}>${reply.jobs.map(job => html`<${Job} ...${job}/>`)}<//>`}
       <${Part} title="Alarms" count=${alarms.length}>
-        ${alarms.map(([name, due]) => html`<li><div><span>${name}</span><span title=${new Date(due).toISOString()}>${dueText(due)}</span></div></li>`)}
+        ${alarms.map(([name, due]) => html`<li><div><span>${name}</span>${reply.setAsideAlarms.includes(name)
+          ? html`<span class="level-2">set aside</span>`
+          : html`<span title=${new Date(due).toISOString()}>${dueText(due)}</span>`}</div></li>`)}
       <//>
       ${history && html`<${Part} title="History" count=${history.last - history.first + 1}>
         ${history.newest.map((json, index) => html`<li><div><code>${json}</code><span class="quiet number">${number.format(history.last - index)}</span></div></li>`)}
@@ -53,12 +56,15 @@ const Call = ({ type, id, call, json, failures, retryAt, problem, onResolve }) =
   </div>`}
 </li>`;
 
-const Job = ({ name, input, attempt, failures, retryAt, problem }) => html`<li>
-  <div><span>${name} (${input})</span><span class=${failures > 0 ? "level-2" : "quiet"}>${attempt > 0 ? `attempt ${attempt}` : "waiting"}</span></div>
+const Job = ({ name, input, state, attempt, failures, retryAt, problem }) => html`<li>
+  <div>
+    <span>${name} (${input})</span>
+    <span class=${failures > 0 ? "level-2" : "quiet"}>${[state && stateText(state), attempt > 0 && `attempt ${attempt}`].filter(Boolean).join(", ") || "waiting"}</span>
+  </div>
   ${problem && html`<div class="quiet">${problem}${retryAt && ` Next attempt: ${dueText(retryAt)}.`}</div>`}
 </li>`;
 
-export const dueText = due => `${new Date(due).toLocaleString()} (${due > Date.now() ? `in ${duration(due - Date.now())}` : "due"})`;
+const dueText = due => `${new Date(due).toLocaleString()} (${due > Date.now() ? `in ${duration(due - Date.now())}` : "due"})`;
 
 /** Says that a reply is loading, stale, incomplete or an error. */
 export function Status({ reply, at, why }) {

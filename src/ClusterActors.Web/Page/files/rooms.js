@@ -4,7 +4,6 @@ import { count, number } from "./fleet.js";
 import { usePoll } from "./poll.js";
 import { RoomBrowser } from "./roombrowser.js";
 import { overdueAlarms, roomTypes, total } from "./roomfigures.js";
-import { Schedules } from "./schedules.js";
 
 const pollMs = 2000;
 
@@ -15,10 +14,10 @@ const rate = value => value === undefined ? "–" : number.format(value < 10 ? M
 const milliseconds = value => value === undefined ? "–" : `${number.format(Number(value.toPrecision(2)))} ms`;
 const hasRooms = view => view.hosts.length + view.silent.length > 0;
 
-/** Polls the rooms. Returns the last reply as "view", its rows as "types", and "why" while it is stale. */
+/** Polls the rooms. Returns the last reply as "view", its rows as "types", "why" while it is stale, and "reload". */
 export function useRooms(isAllowed) {
-  const { reply: view, at, before, why } = usePoll(isAllowed && "rooms", { intervalOf: view => hasRooms(view) ? pollMs : idlePollMs });
-  return { view, types: view && roomTypes(view, before?.reply, (at - before?.at) / 1000), why };
+  const { reply: view, at, before, why, reload } = usePoll(isAllowed && "rooms", { intervalOf: view => hasRooms(view) ? pollMs : idlePollMs });
+  return { view, types: view && roomTypes(view, before?.reply, (at - before?.at) / 1000), why, reload };
 }
 
 export function Rooms({ view, types, why, isOperator }) {
@@ -53,7 +52,6 @@ export function Rooms({ view, types, why, isOperator }) {
         </td></tr>`}`)}
       </tbody>
     </table>
-    <${Schedules} schedules=${view.schedules}/>
   </section>`;
 }
 

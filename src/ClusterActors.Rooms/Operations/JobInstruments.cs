@@ -1,0 +1,42 @@
+using System.Diagnostics.Metrics;
+using ClusterActors.Protocol.Rooms;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Jobs;
+
+namespace ClusterActors.Rooms.Operations;
+
+/// <summary>The gauges of the work that needs an operator. They describe the whole fleet, so a query takes their maximum over the workers.</summary>
+internal static class JobInstruments
+{
+    public static void AddTo(Meter meter, RoomRuntime runtime)
+    {
+        meter.CreateObservableGauge(
+            "clusteractors.rooms.set_aside", () => SetAside(runtime), "{item}", "Jobs, one-way calls and alarms of the fleet that wait for an operator.");
+        meter.CreateObservableGauge(
+            "clusteractors.rooms.schedule.lateness",
+            () => BySchedule(runtime, status => status.Lateness.TotalSeconds),
+            "s",
+            "How long the next run of a schedule has been due, or its run has lasted too long.");
+        meter.CreateObservableGauge(
+            "clusteractors.rooms.schedule.paused", () => BySchedule(runtime, status => status.IsPaused ? 1 : 0), unit: null, "1 while a schedule is paused.");
+    }
+
+    private static IEnumerable<Measurement<long>> SetAside(RoomRuntime runtime)
+    {
+        if (!runtime.KeepsScanners || runtime.SetAside.Latest is not { } counted)
+            return [];
+
+        // A type without such work reports zeros, so that a graph shows the end of a backlog.
+        var none = runtime.Counts().Select(counts => new SetAsideFigures(counts.Type, Jobs: 0, Calls: 0, Alarms: 0));
+        return counted.UnionBy(none, figures => figures.Type).SelectMany(figures => new[]
+        {
+            Of(figures.Type, "job", figures.Jobs), Of(figures.Type, "call", figures.Calls), Of(figures.Type, "alarm", figures.Alarms),
+        });
+
+        static Measurement<long> Of(string type, string kind, long count) =>
+            new(count, RoomMonitor.Tag(RoomMonitor.TypeTag, type), RoomMonitor.Tag("clusteractors.work.kind", kind));
+    }
+
+    private static IEnumerable<Measurement<double>> BySchedule(RoomRuntime runtime, Func<ScheduleStatus, double> value) =>
+        runtime.Schedules.Registered.Select(status => new Measurement<double>(value(status), RoomMonitor.Tag("clusteractors.schedule", status.Name)));
+}
