@@ -1,4 +1,4 @@
-# Tests of the alerts about lost nodes and data: promtool test rules monitoring/alerts.test.yml
+# Tests of the alerts: promtool test rules monitoring/alerts.test.yml
 # The tests query the series ALERTS, so that they do not repeat the text of each alert.
 
 rule_files:
@@ -132,3 +132,33 @@ tests:
         exp_samples:
           - { labels: 'ALERTS{alertname="ClusterActorsVoterWithoutVote", alertstate="firing", job="f", instance="m2", severity="page"}', value: 1 }
           - { labels: 'ALERTS{alertname="ClusterActorsOutsideFleet", alertstate="firing", job="f", instance="w1", severity="ticket"}', value: 1 }
+
+  - name: Work that is set aside raises one alert for each kind, which outlasts a change of the reporting worker
+    interval: 15s
+    input_series:
+      - { series: 'clusteractors_rooms_set_aside{job="f", instance="a", clusteractors_room_type="invoice", clusteractors_work_kind="job"}', values: '0 2x3 stale' }
+      - { series: 'clusteractors_rooms_set_aside{job="f", instance="b", clusteractors_room_type="invoice", clusteractors_work_kind="job"}', values: '_x7 2x5 0x20' }
+      - { series: 'clusteractors_rooms_set_aside{job="f", instance="b", clusteractors_room_type="invoice", clusteractors_work_kind="call"}', values: '_x7 0x5 1x20' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 0m, exp_samples: [] }
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 90s
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsWorkSetAside", alertstate="firing", job="f", clusteractors_room_type="invoice", clusteractors_work_kind="job", severity="ticket"}', value: 1 }
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 5m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsWorkSetAside", alertstate="firing", job="f", clusteractors_room_type="invoice", clusteractors_work_kind="call", severity="ticket"}', value: 1 }
+
+  - name: A schedule that is late for a moment raises nothing, and one that stays late raises one alert for the fleet
+    interval: 1m
+    input_series:
+      - { series: 'clusteractors_rooms_schedule_lateness_seconds{job="f", instance="a", clusteractors_schedule="Cleanup"}', values: '0 60 0x10' }
+      - { series: 'clusteractors_rooms_schedule_lateness_seconds{job="f", instance="a", clusteractors_schedule="Billing"}', values: '0+60x12' }
+      - { series: 'clusteractors_rooms_schedule_lateness_seconds{job="f", instance="b", clusteractors_schedule="Billing"}', values: '0+60x12' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 5m, exp_samples: [] }
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 8m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsScheduleLate", alertstate="firing", job="f", clusteractors_schedule="Billing", severity="page"}', value: 1 }

@@ -195,6 +195,30 @@ groups:
           summary: "{{ $labels.service_instance_id }} cannot fire the alarms of {{ $value }} rooms on time"
           description: "The rooms' store is slow or unavailable, or the rooms cannot start. The worker's log names the cause."
 
+      # One worker reports the whole fleet. When another takes over, the series has a gap of up to 30 seconds.
+      - alert: ClusterActorsWorkSetAside
+        expr: max by (job, clusteractors_room_type, clusteractors_work_kind) (last_over_time(clusteractors_rooms_set_aside[2m])) > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: "Rooms of the type {{ $labels.clusteractors_room_type }} have set {{ $value }} {{ $labels.clusteractors_work_kind }}(s) aside"
+          description: "The work waits for an operator. Run 'clusteractors jobs list --state set-aside', remove the cause, and retry or drop it."
+
+      - alert: ClusterActorsScheduleLate
+        expr: max by (job, clusteractors_schedule) (clusteractors_rooms_schedule_lateness_seconds) > 300
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "The schedule {{ $labels.clusteractors_schedule }} is late by {{ $value | humanizeDuration }}"
+          description: "Its last run has not ended, or its next cannot begin. Run 'clusteractors jobs list' to see which."
+
+      - alert: ClusterActorsSchedulePaused
+        expr: max by (job, clusteractors_schedule) (last_over_time(clusteractors_rooms_schedule_paused[5m])) == 1
+        for: 1d
+        labels: { severity: ticket }
+        annotations:
+          summary: "The schedule {{ $labels.clusteractors_schedule }} has been paused for a day"
+          description: "Unless that is intended, run 'clusteractors jobs resume' with its name."
+
       - alert: ClusterActorsCertificateEnds
         expr: clusteractors_certificate_time_left_seconds < 14 * 86400
         labels: { severity: ticket }

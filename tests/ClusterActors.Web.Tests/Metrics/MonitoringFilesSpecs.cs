@@ -11,6 +11,9 @@ public sealed partial class MonitoringFilesSpecs
 {
     private static readonly string[] PartsOfHistograms = ["_bucket", "_sum", "_count"];
 
+    private static readonly string[] Labels =
+        ["clusteractors_reason", "clusteractors_state", "clusteractors_result", "clusteractors_room_type", "clusteractors_work_kind", "clusteractors_schedule"];
+
     private static string Root { get; } = FindRoot();
 
     [Fact]
@@ -40,7 +43,7 @@ public sealed partial class MonitoringFilesSpecs
         Assert.Subset(names, Series().Matches(scraped).Select(series => series.Value).ToHashSet(StringComparer.Ordinal));
         foreach (var file in new[] { "monitoring/alerts.yml", "monitoring/grafana-dashboard.json" })
         {
-            var used = Used().Matches(await ReadAsync(file)).Select(name => name.Value).Except(["clusteractors_reason", "clusteractors_state", "clusteractors_result"]).ToHashSet(StringComparer.Ordinal);
+            var used = Used().Matches(await ReadAsync(file)).Select(name => name.Value).Except(Labels).ToHashSet(StringComparer.Ordinal);
             Assert.NotEmpty(used);
             Assert.Subset(names, used);
         }
