@@ -60,6 +60,27 @@ public class JobRecoverySpecs
     }
 
     [Fact]
+    public async Task The_patrol_starts_the_jobs_of_restored_rooms_a_few_at_a_time()
+    {
+        await using var rig = new JobRig();
+        var recovery = new JobRecovery(rig.Rooms.Runtime, rig.Clock);
+        rig.Script.OnJob = (_, cancel) => Task.Delay(Timeout.Infinite, cancel);
+        await recovery.RunAsync(default);
+        await using (var other = rig.NewProcess())
+        {
+            await other.Runtime.Jobs.StopAsync();
+            await Task.WhenAll(Enumerable.Range(0, 60).Select(id => other[$"{id}"].CallAsync(rig.Script.Step(room => room.Jobs.Start("a", new Work())))));
+        }
+
+        rig.Clock.Advance(TimeSpan.FromMinutes(1));
+        await recovery.RunAsync(default);
+        Assert.Equal(50, rig.Rooms.Runtime.LiveRooms.Count());
+        await recovery.RunAsync(default);
+
+        await Eventually.EqualsAsync(60, () => rig.Script.CountOf("job a 1"), "the attempts");
+    }
+
+    [Fact]
     public async Task A_sweep_removes_a_marker_that_no_record_names()
     {
         await using var rig = new JobRig();

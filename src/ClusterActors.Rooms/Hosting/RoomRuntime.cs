@@ -83,7 +83,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         SetAside = new SetAsideCensus(this);
         Segments = new SegmentStore(this);
         Jobs = new JobRunner(this, services.GetServices<JobClass>());
-        Recovery = new JobRecovery(this);
+        Recovery = new JobRecovery(this, TimeProvider.System);
         Schedules = new Schedules(this, services.GetServices<Schedule>());
     }
 

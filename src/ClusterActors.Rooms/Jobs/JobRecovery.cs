@@ -8,14 +8,16 @@ namespace ClusterActors.Rooms.Jobs;
 /// <summary>Keeps the rooms with jobs running, and removes the markers that no record names. Thread-safe.</summary>
 /// <remarks>
 /// A sweep visits the room of each <see cref="WorkMarker"/>. Each worker sweeps when it joins, and the one that keeps the scanners also sweeps when
-/// another has gone. That one also repeats the sweep slowly, for example for restored rooms. A room that stops on a live worker is visited by that worker.
-/// A room that is running writes nothing for a visit.
+/// another has gone. That one also patrols the markers slowly, for example for restored rooms. A room that stops on a live worker is visited by
+/// that worker. A room that is running writes nothing for a visit.
 /// </remarks>
-internal sealed class JobRecovery(RoomRuntime runtime)
+/// <param name="runtime">The worker's rooms.</param>
+/// <param name="time">Measures the pauses.</param>
+internal sealed class JobRecovery(RoomRuntime runtime, TimeProvider time)
 {
     private enum Sweep
     {
-        Routine,
+        None,
         WorkerGone,
         Joined,
     }
@@ -27,10 +29,12 @@ internal sealed class JobRecovery(RoomRuntime runtime)
     // Further rooms wait for the next sweep.
     private const int MaxVisits = 100_000;
 
-    // In milliseconds. Routine sweeps visit no more than 100 rooms a second on average.
+    // In milliseconds.
     private const long VisitInterval = 4000;
-    private const long MinRoutineInterval = 15_000;
-    private const long RoutineIntervalPerRoom = 10;
+    private const long PatrolPause = 15_000;
+
+    // The rooms that the patrol visits in each pass, of which there is one a second.
+    private const int PatrolStep = 50;
 
     // The store is often not ready for the first attempts after a start or a failover.
     private const int QuietFailures = 5;
@@ -38,9 +42,12 @@ internal sealed class JobRecovery(RoomRuntime runtime)
     private readonly Lock _lock = new();
     private HashSet<Visit> _visits = [];
     private Sweep _owed = Sweep.Joined;
-    private long _nextRoutine;
+    private AlarmEntry? _patrolled;
+    private long _nextPatrol;
     private long _nextVisits;
-    private int _failedSweeps;
+    private int _failedListings;
+
+    private long Now => (long)time.GetElapsedTime(0).TotalMilliseconds;
 
     /// <summary>Notes that this worker has joined a cluster.</summary>
     public void NoteJoined() => Owe(Sweep.Joined);
@@ -64,8 +71,23 @@ internal sealed class JobRecovery(RoomRuntime runtime)
     public async Task RunAsync(CancellationToken stopping)
     {
         var limit = new ParallelOptions { MaxDegreeOfParallelism = 64, CancellationToken = stopping };
-        if (TakeSweep() is { } sweep)
-            await SweepAsync(sweep, limit).ConfigureAwait(false);
+        var isKeeper = runtime.KeepsScanners;
+        var sweep = TakeSweep(isKeeper);
+        try
+        {
+            if (sweep != Sweep.None)
+                await SweepAsync(limit).ConfigureAwait(false);
+            else if (isKeeper && Now >= _nextPatrol)
+                await PatrolAsync(limit).ConfigureAwait(false);
+            _failedListings = 0;
+        }
+        catch (Exception failure)
+        {
+            Owe(sweep);
+            if (++_failedListings > QuietFailures && !stopping.IsCancellationRequested)
+                runtime.Monitor!.RecoveryFailed("list the rooms that have jobs", failure);
+        }
+
         if (TakeVisits() is { } visits)
             await Parallel.ForEachAsync(visits, limit, VisitAsync).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -76,15 +98,14 @@ internal sealed class JobRecovery(RoomRuntime runtime)
             _owed = sweep > _owed ? sweep : _owed;
     }
 
-    private Sweep? TakeSweep()
+    private Sweep TakeSweep(bool isKeeper)
     {
-        var isKeeper = runtime.KeepsScanners;
         lock (_lock)
         {
             var sweep = _owed;
-            if (sweep != Sweep.Joined && !(isKeeper && (sweep == Sweep.WorkerGone || Environment.TickCount64 >= _nextRoutine)))
-                return null;
-            _owed = Sweep.Routine;
+            if (sweep == Sweep.WorkerGone && !isKeeper)
+                return Sweep.None;
+            _owed = Sweep.None;
             return sweep;
         }
     }
@@ -94,39 +115,32 @@ internal sealed class JobRecovery(RoomRuntime runtime)
         lock (_lock)
         {
             var visits = _visits;
-            if (visits.Count == 0 || Environment.TickCount64 < _nextVisits)
+            if (visits.Count == 0 || Now < _nextVisits)
                 return null;
             _visits = [];
-            _nextVisits = Environment.TickCount64 + VisitInterval;
+            _nextVisits = Now + VisitInterval;
             return visits;
         }
     }
 
-    private async Task SweepAsync(Sweep sweep, ParallelOptions limit)
+    private async Task SweepAsync(ParallelOptions limit)
     {
-        var rooms = 0;
-        try
-        {
-            await Parallel.ForEachAsync(List(WorkMarker.WithActiveJobs), limit, (marker, cancel) =>
-            {
-                Interlocked.Increment(ref rooms);
-                return VisitAsync(new Visit(marker.Room, marker), cancel);
-            }).ConfigureAwait(false);
-            if (sweep != Sweep.Routine)
-                await Parallel.ForEachAsync(List(WorkMarker.WithoutActiveJobs), limit, CheckAsync).ConfigureAwait(false);
-            _failedSweeps = 0;
-            _nextRoutine = Environment.TickCount64 + Math.Max(MinRoutineInterval, rooms * RoutineIntervalPerRoom);
-        }
-        catch (Exception failure)
-        {
-            Owe(sweep);
-            if (++_failedSweeps > QuietFailures && !limit.CancellationToken.IsCancellationRequested)
-                runtime.Monitor!.RecoveryFailed("list the rooms that have jobs", failure);
-        }
-
-        IAsyncEnumerable<AlarmEntry> List((long, long) range) =>
-            WorkMarker.ListAsync(runtime.Node.Store, range, after: null, runtime.Options.CurrentCallTimeout, limit.CancellationToken);
+        await Parallel.ForEachAsync(List(WorkMarker.WithActiveJobs, after: null, limit), limit, VisitAsync).ConfigureAwait(false);
+        await Parallel.ForEachAsync(List(WorkMarker.WithoutActiveJobs, after: null, limit), limit, CheckAsync).ConfigureAwait(false);
+        _nextPatrol = Now + PatrolPause;
     }
+
+    private async Task PatrolAsync(ParallelOptions limit)
+    {
+        var markers = await List(WorkMarker.WithActiveJobs, _patrolled, limit).Take(PatrolStep).ToListAsync(limit.CancellationToken).ConfigureAwait(false);
+        await Parallel.ForEachAsync(markers, limit, VisitAsync).ConfigureAwait(false);
+        _patrolled = markers.Count == PatrolStep ? markers[^1] : null;
+        if (_patrolled is null)
+            _nextPatrol = Now + PatrolPause;
+    }
+
+    private IAsyncEnumerable<AlarmEntry> List((long, long) range, AlarmEntry? after, ParallelOptions limit) =>
+        WorkMarker.ListAsync(runtime.Node.Store, range, after, runtime.Options.CurrentCallTimeout, limit.CancellationToken);
 
     /// <summary>Visits a room that has nothing to run only if its record does not name the marker.</summary>
     private async ValueTask CheckAsync(AlarmEntry marker, CancellationToken cancel)
@@ -134,8 +148,10 @@ internal sealed class JobRecovery(RoomRuntime runtime)
         using var timeout = TimeoutOf(cancel);
         var stored = await runtime.Node.Store.ReadAsync(marker.Room, timeout.Token).ConfigureAwait(false);
         if (stored is null || InspectedRoom.Of(marker.Room.Id, stored, type: null).Record.Marker?.Token != marker.Token)
-            await VisitAsync(new Visit(marker.Room, marker), cancel).ConfigureAwait(false);
+            await VisitAsync(marker, cancel).ConfigureAwait(false);
     }
+
+    private ValueTask VisitAsync(AlarmEntry marker, CancellationToken cancel) => VisitAsync(new Visit(marker.Room, marker), cancel);
 
     private async ValueTask VisitAsync(Visit visit, CancellationToken cancel)
     {

@@ -18,9 +18,6 @@ internal sealed class RunningJobs(RoomRuntime runtime, RoomInstance instance, IA
     /// <summary>Whether a job is running, or waits in this worker's queue.</summary>
     public bool IsRunning => _executions.Count > 0;
 
-    /// <summary>Whether an attempt has begun.</summary>
-    public bool HasAttempts => IsRunning && instance.Jobs.Values.Any(job => job.BeganAt != 0);
-
     /// <summary>Cancels what the record no longer calls for, and starts what is due.</summary>
     public void Continue()
     {

@@ -21,9 +21,6 @@ internal sealed class RoomDispatcher : IDisposable
     // A scanner wakes only a few rooms at a time, so it waits no longer than this for a room's code.
     private const long WakeTimeout = 250;
 
-    // How soon a room that nothing calls cancels its jobs, when its worker has lost the right to run it.
-    private const long JobCheckInterval = 500;
-
     private readonly RoomMailbox _mailbox;
     private readonly IRoomParent _parent;
     private readonly IActorRef _actor;
@@ -85,9 +82,7 @@ internal sealed class RoomDispatcher : IDisposable
     /// <summary>When <see cref="Check"/> is due, in real time.</summary>
     public long NextCheck => Math.Min(Math.Min(_turns.NextCheck, _cycles.NextDue), _mailbox.Closed is null ? NextCheckWhileOpen : CheckTimer.Never);
 
-    private long NextCheckWhileOpen => Math.Min(
-        Math.Min(Math.Min(_answerWakesAt, Instance.ConfirmMessagesAt), _watchers?.NextCheck ?? CheckTimer.Never),
-        _chores is { Jobs.HasAttempts: true } ? RoomRuntime.RealNow + JobCheckInterval : CheckTimer.Never);
+    private long NextCheckWhileOpen => Math.Min(Math.Min(_answerWakesAt, Instance.ConfirmMessagesAt), _watchers?.NextCheck ?? CheckTimer.Never);
 
     private CrashGuard Guard => _guard ??= new CrashGuard(this, _mailbox);
 
