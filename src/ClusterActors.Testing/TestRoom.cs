@@ -110,6 +110,20 @@ public sealed class TestRoom : IAsyncDisposable
     /// <remarks>It also waits for the one-way calls that follow. <see cref="AdvanceAsync"/> reports one that has failed, and repeats it.</remarks>
     public Task CallAsync(IRoomCall call, CancellationToken cancellation = default) => DeliverAfterAsync(_room.CallAsync(call, cancellation));
 
+    /// <inheritdoc cref="IRoomRef.CallOnceAsync{TReply}"/>
+    /// <remarks>It also waits for the one-way calls that follow. Keys expire on the fake clock.</remarks>
+    public async Task<TReply> CallOnceAsync<TReply>(IRoomCall<TReply> call, string key, CancellationToken cancellation = default)
+    {
+        var reply = _room.CallOnceAsync(call, key, cancellation);
+        await DeliverAfterAsync(reply).ConfigureAwait(false);
+        return await reply.ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="IRoomRef.CallOnceAsync(IRoomCall, string, CancellationToken)"/>
+    /// <remarks>It also waits for the one-way calls that follow. Keys expire on the fake clock.</remarks>
+    public Task CallOnceAsync(IRoomCall call, string key, CancellationToken cancellation = default) =>
+        DeliverAfterAsync(_room.CallOnceAsync(call, key, cancellation));
+
     /// <summary>Subscribes a new client to the room.</summary>
     /// <param name="user">The client's user; <see langword="null"/> for an anonymous client.</param>
     /// <exception cref="RoomException">The room has refused the subscriber, or has thrown.</exception>

@@ -34,6 +34,20 @@ public abstract class RoomStoreContract
     }
 
     [Fact]
+    public async Task The_keys_of_a_deleted_room_with_the_longest_id_are_stored_and_read_by_its_next_instance()
+    {
+        await using var rooms = new RoomHarness(await CreateAsync());
+        var room = rooms[new string('%', 256)];
+        var large = rooms.Script.Step((each, _) => Task.FromResult($"{each.Add()}{new string('x', 20_000)}"));
+        string[] replies = [await room.CallOnceAsync(large, "a"), await room.CallOnceAsync(large, "b")];
+        await room.DeleteAsync();
+        await rooms.StopRoomsAsync();
+
+        Assert.Equal(replies, new[] { await room.CallOnceAsync(large, "a"), await room.CallOnceAsync(large, "b") });
+        Assert.Equal(0, await room.CallAsync(new Count()));
+    }
+
+    [Fact]
     public async Task Replaced_erased_and_trimmed_entries_leave_the_store()
     {
         await using var rooms = new RoomHarness(await CreateAsync());

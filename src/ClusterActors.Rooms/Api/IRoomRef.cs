@@ -33,6 +33,24 @@ public interface IRoomRef
     /// <inheritdoc cref="CallAsync{TReply}"/>
     Task CallAsync(IRoomCall call, CancellationToken cancellation = default);
 
+    /// <summary>Calls the room once for a key. A repeat gets the first reply, also while the first call still runs, and after a crash.</summary>
+    /// <remarks>
+    /// A key belongs to one room and one caller, and lasts for <see cref="RoomOptions.KeyLifetime"/>. A call that is refused or fails does not use it.
+    /// </remarks>
+    /// <param name="call">The call. It is serialized before this method returns.</param>
+    /// <param name="key">Names the operation: 1 to 256 bytes of UTF-8 without control characters.</param>
+    /// <param name="cancellation">Stops waiting. The call may still take effect.</param>
+    /// <exception cref="ArgumentException">The key is invalid.</exception>
+    /// <exception cref="RoomException">
+    /// The call failed. Repeat it with the same key. As a refusal, the code <c>key-reused</c> means that another call has used the key, and
+    /// <c>too-many-keys</c> that the room has reached its limit.
+    /// </exception>
+    Task<TReply> CallOnceAsync<TReply>(IRoomCall<TReply> call, string key, CancellationToken cancellation = default) => throw NotImplemented();
+
+    /// <summary>Calls the room once for a key. A repeat completes without running, also while the first call still runs, and after a crash.</summary>
+    /// <inheritdoc cref="CallOnceAsync{TReply}"/>
+    Task CallOnceAsync(IRoomCall call, string key, CancellationToken cancellation = default) => throw NotImplemented();
+
     /// <summary>Deletes the room's state, history, jobs and alarms, even if they cannot be read. A later call finds the initial state.</summary>
     /// <param name="cancellation">Stops waiting. The room may still be deleted.</param>
     /// <exception cref="RoomException">The deletion failed. See <see cref="RoomException.MayHaveHappened"/>.</exception>

@@ -12,8 +12,8 @@ public sealed class RoomException(RoomError error, string message) : Exception(m
     public RoomError Error { get; } = error;
 
     /// <summary>
-    /// Whether the call may have run and saved, or still may. Ask the room to find out. If false, the call has saved nothing
-    /// and never will, so you can make it again.
+    /// Whether the call, or a call that it has made to another room, may have run and saved, or still may. Ask the room to find out,
+    /// or repeat the call with its key. If false, the call has saved nothing and never will, so you can make it again.
     /// </summary>
     public bool MayHaveHappened { get; init; }
 

@@ -6,6 +6,8 @@ namespace ClusterActors.Rooms;
 /// <summary>The options of all rooms. Set them with <c>services.Configure&lt;RoomOptions&gt;(...)</c>, the same on every worker.</summary>
 public sealed class RoomOptions
 {
+    internal static readonly TimeSpan MaxKeyLifetime = TimeSpan.FromDays(1);
+
     private static readonly TimeSpan DebuggerCallTimeout = TimeSpan.FromMinutes(30);
 
     /// <summary>How long a call may take, including the wait for a failover; 100 ms to 10 minutes. The default is 30 seconds.</summary>
@@ -14,6 +16,10 @@ public sealed class RoomOptions
 
     /// <summary>How long a room without subscribers stays in memory after its last call or alarm; 100 ms to 30 days. The default is 2 minutes.</summary>
     public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromMinutes(2);
+
+    /// <summary>How long a room remembers a key of <c>CallOnceAsync</c> after its call; 1 second to 1 day. The default is 10 minutes.</summary>
+    /// <remarks>A client must stop repeating a call well before that. <c>command</c> and <c>CommandAsync</c> stop after 2 minutes by default.</remarks>
+    public TimeSpan KeyLifetime { get; set; } = TimeSpan.FromMinutes(10);
 
     /// <summary>How many calls may wait for one room, 1 to 10,000. The default is 1,000.</summary>
     public int MailboxSize { get; set; } = 1000;
@@ -66,6 +72,7 @@ public sealed class RoomOptions
     {
         Check(nameof(CallTimeout), CallTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(10)),
         Check(nameof(IdleTimeout), IdleTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(30)),
+        Check(nameof(KeyLifetime), KeyLifetime, TimeSpan.FromSeconds(1), MaxKeyLifetime),
         Check(nameof(MailboxSize), MailboxSize, 1, 10_000),
         Check(nameof(MaxCallBytes), MaxCallBytes, 1, 100_000),
         Check(nameof(MaxStateBytes), MaxStateBytes, 1, 512 * 1024),

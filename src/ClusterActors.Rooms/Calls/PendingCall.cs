@@ -1,5 +1,6 @@
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
 
@@ -13,6 +14,9 @@ internal readonly record struct OutgoingCall(RoomKey Room, RequestBody Body, lon
     public string? TraceParent { get; init; }
 
     public bool IsResend { get; init; }
+
+    /// <summary>The calls of the turn that makes this one.</summary>
+    public NestedCalls? Outer { get; init; }
 }
 
 /// <summary>The reply type of a call without a result.</summary>
@@ -40,11 +44,13 @@ internal abstract class PendingCall : IRoomReplyTarget
     private const long OneWayLinger = RoomActor.GracePeriod + RoomActor.ClockTolerance;
 
     private readonly RequestBody _body;
+    private readonly NestedCalls? _outer;
     private readonly long _started = Environment.TickCount64;
     private readonly long _timeout;
     private volatile RoomRequest? _request;
     private volatile string? _lastProblem;
     private volatile bool _isHeld;
+    private volatile bool _mayHaveEffects;
     private CancellationTokenRegistration _cancellation;
     private long _nextAttempt = long.MaxValue;
     private long _forgottenAt;
@@ -57,6 +63,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         Room = call.Room;
         Hash = call.Room.GetHashCode();
         _body = call.Body;
+        _outer = call.Outer;
         _timeout = call.Deadline - call.SentAt;
     }
 
@@ -111,6 +118,9 @@ internal abstract class PendingCall : IRoomReplyTarget
     /// <inheritdoc/>
     public void OnReply(RoomReply reply)
     {
+        // The senders of other requests decide by what the room itself has saved.
+        if (reply.MayHaveEffects && _body is CallRequest or JobCallRequest)
+            _mayHaveEffects = true;
         if (reply.Status is RoomStatus.Retry or RoomStatus.InProgress or RoomStatus.Interrupted || MayBeOvertaking(reply))
         {
             KeepTrying(reply);
@@ -137,6 +147,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         if (unaccounted == Ended)
             return;
         Release();
+        NoteEffects(unaccounted > 0);
         Throw(error, problem, mayHaveHappened: unaccounted > 0, exceptionType: null);
     }
 
@@ -213,17 +224,25 @@ internal abstract class PendingCall : IRoomReplyTarget
     private void Finish(RoomReply reply, bool mayHaveHappened)
     {
         Release();
+        NoteEffects(mayHaveHappened || reply is { Status: RoomStatus.Done, IsRecorded: true });
         if (reply.ErrorType?.StartsWith(RoomReply.RefusalType, StringComparison.Ordinal) == true)
         {
             var code = reply.ErrorType[RoomReply.RefusalType.Length..];
-            SetException(new RoomException(RoomError.Refused, reply.Error ?? "") { Code = RoomClass.IsName(code) ? code : null });
+            SetException(new RoomException(RoomError.Refused, reply.Error ?? "")
+            {
+                Code = RoomClass.IsName(code) ? code : null,
+                MayHaveHappened = _mayHaveEffects,
+            });
             return;
         }
 
         if (reply.Status != RoomStatus.Done)
         {
             var (error, type) = reply.ErrorType == RoomReply.CycleType ? (RoomError.Cycle, null) : (ErrorOf(reply.Status), reply.ErrorType);
-            Throw(error, reply.Error ?? $"The room replied with status {reply.Status}.", mayHaveHappened, type);
+            var problem = reply.Error ?? $"The room replied with status {reply.Status}.";
+            if (reply.Status == RoomStatus.Unknown && _body.Envelope is { IsRequired: true })
+                problem += " A worker of version 0.9 or earlier runs no call with a key or a caller, so finish an upgrade before you use them.";
+            Throw(error, problem, mayHaveHappened, type);
             return;
         }
 
@@ -241,6 +260,12 @@ internal abstract class PendingCall : IRoomReplyTarget
         }
     }
 
+    private void NoteEffects(bool mayHaveSaved)
+    {
+        if (!mayHaveSaved && !_mayHaveEffects)
+            _outer?.NoteNoEffect();
+    }
+
     private void Release()
     {
         Runtime.Caller.Release(this);
@@ -252,10 +277,12 @@ internal abstract class PendingCall : IRoomReplyTarget
         // No caller waits for a start, and version 0.8 refuses it.
         if (_body is not StartRequest)
             Runtime.Monitor?.CallFailed(Room.Type, error);
-        var outcome = mayHaveHappened ? "It may have taken effect." : "It has saved nothing.";
+        var outcome = mayHaveHappened ? "It may have taken effect."
+            : _mayHaveEffects ? "It has saved nothing, but an earlier run of it or one of its calls to other rooms may have taken effect."
+            : "It has saved nothing.";
         SetException(new RoomException(error, $"The call {_body.Name} to {Room} failed. {problem}{(problem.EndsWith('.') ? "" : ".")} {outcome}")
         {
-            MayHaveHappened = mayHaveHappened,
+            MayHaveHappened = mayHaveHappened || _mayHaveEffects,
             ExceptionType = exceptionType,
         });
     }

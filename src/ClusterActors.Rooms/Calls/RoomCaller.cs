@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Calls;
@@ -37,6 +38,8 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
         _timer = TimeProvider.System.CreateTimer(_ => Sweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _heldTimer = TimeProvider.System.CreateTimer(_ => ScheduleSweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
+
+    public ReleasedKeys Released { get; } = new();
 
     /// <summary>Sends a call until it has a final reply or its deadline has passed.</summary>
     public Task<TReply> Start<TReply>(in OutgoingCall call, CancellationToken cancellation)

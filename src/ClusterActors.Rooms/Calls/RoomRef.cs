@@ -10,6 +10,7 @@ using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
@@ -79,9 +80,14 @@ internal sealed class RoomRef : IRoomRef
 
     public IRoomRef AsServer() => With(Caller.Server);
 
-    public Task<TReply> CallAsync<TReply>(IRoomCall<TReply> call, CancellationToken cancellation = default) => Call<TReply>(call, cancellation);
+    public Task<TReply> CallAsync<TReply>(IRoomCall<TReply> call, CancellationToken cancellation = default) => Call<TReply>(call, key: null, cancellation);
 
-    public Task CallAsync(IRoomCall call, CancellationToken cancellation = default) => Call<NoReply>(call, cancellation);
+    public Task CallAsync(IRoomCall call, CancellationToken cancellation = default) => Call<NoReply>(call, key: null, cancellation);
+
+    public Task<TReply> CallOnceAsync<TReply>(IRoomCall<TReply> call, string key, CancellationToken cancellation = default) =>
+        Call<TReply>(call, Checked(key), cancellation);
+
+    public Task CallOnceAsync(IRoomCall call, string key, CancellationToken cancellation = default) => Call<NoReply>(call, Checked(key), cancellation);
 
     public Task DeleteAsync(CancellationToken cancellation = default) => Send<NoReply>(new DeleteRequest(Attempt), cancellation);
 
@@ -164,6 +170,12 @@ internal sealed class RoomRef : IRoomRef
         return (method.Name, Serialize(method, call));
     }
 
+    private static string Checked(string key) => IsId(key ?? throw new ArgumentNullException(nameof(key), "The key is null. Pass one, or use CallAsync."))
+        ? key
+        : throw new ArgumentException(
+            $"The key {Wording.Quote(key)} must have 1-{MaxIdBytes} bytes of UTF-8 without control characters. Use a UUID, or a hash of a longer text.",
+            nameof(key));
+
     private RoomRef With(Caller caller) => new(_runtime, _type, Id) { Attempt = Attempt, Caller = caller };
 
     /// <summary>Returns the envelope that states the caller of a request that is made now.</summary>
@@ -201,7 +213,7 @@ internal sealed class RoomRef : IRoomRef
         }
     }
 
-    private Task<TReply> Call<TReply>(object call, CancellationToken cancellation)
+    private Task<TReply> Call<TReply>(object call, string? key, CancellationToken cancellation)
     {
         try
         {
@@ -209,7 +221,8 @@ internal sealed class RoomRef : IRoomRef
             var serialized = method.Call.TryShare(call, _runtime.Options.MaxCallBytes) is { } shared
                 ? new SerializedCall(method.Name, shared)
                 : new SerializedCall(method.Name, Serialize(method, call));
-            return Send<TReply>(Attempt is { } attempt ? new JobCallRequest(serialized, attempt) : new CallRequest(serialized), cancellation);
+            RequestBody body = Attempt is { } attempt ? new JobCallRequest(serialized, attempt) : new CallRequest(serialized);
+            return Send<TReply>(body, cancellation, key is null ? null : KeyHashes.Given(Caller, key, serialized));
         }
         catch (RoomException failure)
         {
@@ -217,10 +230,13 @@ internal sealed class RoomRef : IRoomRef
         }
     }
 
-    private Task<TReply> Send<TReply>(RequestBody body, CancellationToken cancellation)
+    private Task<TReply> Send<TReply>(RequestBody body, CancellationToken cancellation, CallKey? key = null)
     {
+        var envelope = CallerEnvelope();
+        if (key is not null)
+            envelope = new Envelope(envelope?.Caller ?? Caller.None, IsRequired: true) { Key = key };
         var now = RoomRuntime.RealNow;
-        var call = new OutgoingCall(Key, body.In(CallerEnvelope()), now, _runtime.DeadlineAfter(now)) { TraceParent = Activity.Current?.Id };
+        var call = new OutgoingCall(Key, body.In(envelope), now, _runtime.DeadlineAfter(now)) { TraceParent = Activity.Current?.Id };
         if (RoomTurn.Current is not { IsOver: false } turn)
             return _runtime.Caller.Start<TReply>(call, cancellation);
 
@@ -230,13 +246,20 @@ internal sealed class RoomRef : IRoomRef
         if (callers.Length > MaxCallers)
             return Refuse<TReply>(RoomError.Cycle, $"More than {MaxCallers} rooms would wait for each other: {string.Join(" -> ", callers)} -> {Key}.");
         call = call with { Callers = callers, Deadline = isInFlow ? Math.Min(call.Deadline, turn.Deadline) : call.Deadline };
-        var reply = turn.EarlierSaves.IsCompletedSuccessfully
-            ? _runtime.Caller.Start<TReply>(call, cancellation)
-            : SendAfterAsync<TReply>(turn, call, cancellation);
+        var reply = SendNested<TReply>(turn, call, cancellation);
 
         // The call may come back to this room, which then decides. See CycleCheck.
         turn.NoteCall(new NestedCall(Key, reply, now, isInFlow));
         return reply;
+    }
+
+    private Task<TReply> SendNested<TReply>(RoomTurn turn, OutgoingCall call, CancellationToken cancellation)
+    {
+        return turn.BeginNestedCall() is { } nested ? nested.Start(Key, call.Body, body => Start(call with { Body = body, Outer = nested })) : Start(call);
+
+        Task<TReply> Start(OutgoingCall ready) => turn.EarlierSaves.IsCompletedSuccessfully
+            ? _runtime.Caller.Start<TReply>(ready, cancellation)
+            : SendAfterAsync<TReply>(turn, ready, cancellation);
     }
 
     /// <summary>Waits for the saves of the calling room's earlier calls, so that no other room sees a state that is then lost.</summary>

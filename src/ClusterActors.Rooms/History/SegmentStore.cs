@@ -104,7 +104,12 @@ internal sealed class SegmentStore(RoomRuntime runtime)
         await ReplaceAsync(key, Tombstone, stored.Version, TombstoneLifetime, cancellation).ConfigureAwait(false);
     }
 
-    private static RoomKey KeyOf(RoomKey room, string id, long first) =>
+    /// <summary>Removes one record, unless it has changed.</summary>
+    public Task RemoveAsync(RoomKey key, string version, CancellationToken cancellation) =>
+        Store.TryWriteAsync(key, Tombstone, version, TombstoneLifetime, cancellation);
+
+    /// <summary>Returns the key of a segment's record. The room's <see cref="Keys.RoomKeys"/> have such records too.</summary>
+    public static RoomKey KeyOf(RoomKey room, string id, long first) =>
         new(Type, string.Create(CultureInfo.InvariantCulture, $"{{{FleetRoomStore.KeyOf(room)}}}/{id}/{first:x12}"));
 
     private static byte[] JsonOf(HistorySegment segment) => JsonSerializer.SerializeToUtf8Bytes(segment, RoomRelations.Format);

@@ -33,6 +33,9 @@ internal sealed record CallKey(KeyOrigin Origin, UInt128 Id, ulong Fingerprint, 
 {
     private const byte HasSession = 0x80;
 
+    /// <summary>Whether the application has asked for it, so that the call must not run without it. The others protect what they can.</summary>
+    public bool IsRequired => Origin is KeyOrigin.Given or KeyOrigin.Inherited;
+
     /// <exception cref="FormatException">The bytes are malformed.</exception>
     public static CallKey Read(BinaryReader reader)
     {
@@ -40,11 +43,12 @@ internal sealed record CallKey(KeyOrigin Origin, UInt128 Id, ulong Fingerprint, 
         var origin = (KeyOrigin)(head & ~HasSession);
         if (origin > KeyOrigin.Attempts)
             throw new FormatException($"The origin {origin} of a key is unknown.");
-        return new CallKey(
+        var key = new CallKey(
             origin,
             reader.ReadUInt128(),
             reader.ReadUInt64(),
             (head & HasSession) == 0 ? null : new KeySession(reader.ReadUInt128(), reader.Read7BitEncodedInt64(), reader.Read7BitEncodedInt64()));
+        return key.Session?.Oldest > key.Session?.Number ? throw new FormatException("A key is older than the oldest of its session.") : key;
     }
 
     public void Write(BinaryWriter writer)

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
@@ -139,6 +140,8 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         {
             using var timeout = new CancellationTokenSource(_runtime.Options.CurrentCallTimeout);
             var room = await RoomStorage.LoadAsync(_runtime.Node.Store, key, type.State, first, MayFence, timeout.Token).ConfigureAwait(false);
+            if (room.Record.Keys is { } keys)
+                room = room with { Keys = await RoomKeys.LoadAsync(_runtime, type, key, keys, timeout.Token).ConfigureAwait(false) };
             if (room is { Problem: null, Record.PublishedAt: not 0 })
                 await LostMessages.ReportAsync(_runtime, key, room.Record.PublishedAt).ConfigureAwait(false);
             if (room.State?.Unknown is { } member)

@@ -4,6 +4,7 @@ using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
@@ -36,6 +37,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     private StateLayout? _layout = loaded.State?.Layout;
     private ImmutableDictionary<string, RoomTimer> _timers = NoTimers;
     private RoomObject? _object;
+    private RoomKeys? _keys = loaded.Keys;
     private long _recheckAt;
 
     public RoomKey Key => key;
@@ -115,6 +117,11 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     public long ConfirmMessagesAt => _record.PublishedAt == 0 || Problem is not null ? long.MaxValue : _record.PublishedAt + LostMessages.Quiet;
 
     public CallReceipts Receipts { get; } = loaded.Receipts;
+
+    /// <summary>The keys that its calls have used, whether or not they are written yet. They are created on first use.</summary>
+    public RoomKeys Keys => _keys ??= new RoomKeys(runtime, type, key, new KeyTable());
+
+    public bool HasKeys => _keys is not null;
 
     /// <summary>Whether the user's object exists and has started.</summary>
     public bool IsStarted { get; private set; }
@@ -242,7 +249,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         Dispose();
     }
 
-    /// <summary>Removes the state, alarms, history and jobs, and the user's object. The receipts and the relations remain.</summary>
+    /// <summary>Removes the state, alarms, history and jobs, and the user's object. The receipts, the keys and the relations remain.</summary>
     /// <param name="isForced">Whether an operator asks for it. That also drops the undelivered one-way calls, which may be stuck.</param>
     public void Delete(bool isForced = false)
     {
@@ -293,6 +300,8 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             _record = _record.Reindexed(runtime.Node.Now, _recheckAt, IsMoving).Marked();
             if (batch.Publications.Exists(publication => publication.Joins is null))
                 _record = _record with { PublishedAt = RoomRuntime.RealNow };
+            if (_keys is not null)
+                _record = _record with { Keys = _keys.Save(Committed.Keys) };
             Receipts.Trim(RoomRuntime.RealNow - (long)runtime.Options.CurrentCallTimeout.TotalMilliseconds - ReceiptMargin);
             batch.Record = _record;
             var started = Stopwatch.GetTimestamp();
@@ -399,6 +408,9 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         string problem;
         try
         {
+            if (_keys is not null)
+                await _keys.Written.ConfigureAwait(false);
+
             // The store cannot write two keys at once. An entry without its alarm is harmless, so the entry comes first.
             if (record.Indexed != before.Indexed || record.Marker != before.Marker)
                 await Task.WhenAll(AddAsync(record.Indexed, before.Indexed), AddAsync(record.Marker, before.Marker)).ConfigureAwait(false);

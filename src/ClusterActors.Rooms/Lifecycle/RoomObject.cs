@@ -1,4 +1,5 @@
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Types;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -18,6 +19,9 @@ internal sealed class RoomObject(RoomRuntime runtime, RoomType type, string id)
 
     /// <summary>Whether <see cref="EndAsync"/> would run any of the user's code.</summary>
     public bool NeedsEnd => Room is IDisposable or IAsyncDisposable || Volatile.Read(ref _scope) is not null;
+
+    /// <summary>The calls to rooms of its last turn that has made any.</summary>
+    public NestedCalls? LastCalls { get; set; }
 
     public Room Create()
     {

@@ -43,10 +43,14 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
         None = 0,
         User = 1,
         Key = 2,
+        Released = 4,
     }
 
     /// <summary>The key of a call that must take effect once.</summary>
     public CallKey? Key { get; init; }
+
+    /// <summary>The ids of earlier keys in the same room that are no longer needed. See <see cref="ReleasedKeys"/>.</summary>
+    public UInt128[] Released { get; init; } = [];
 
     /// <summary>Reads an envelope. Later versions can add parts at its end.</summary>
     /// <exception cref="FormatException">The bytes are malformed.</exception>
@@ -57,7 +61,11 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
         if (!Enum.IsDefined(kind))
             throw new FormatException($"The kind of caller {kind} is unknown.");
         var caller = new Caller(kind, parts.HasFlag(Parts.User) ? reader.ReadString() : null);
-        return new Envelope(caller, isRequired) { Key = parts.HasFlag(Parts.Key) ? CallKey.Read(reader) : null };
+        return new Envelope(caller, isRequired)
+        {
+            Key = parts.HasFlag(Parts.Key) ? CallKey.Read(reader) : null,
+            Released = parts.HasFlag(Parts.Released) ? [.. Enumerable.Range(0, reader.ReadByte()).Select(_ => reader.ReadUInt128())] : [],
+        };
     });
 
     /// <summary>Takes the envelope and the request out of one of the kind <see cref="RequestKind.Enveloped"/>.</summary>
@@ -87,10 +95,15 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
     private byte[] ToBytes() => Binary.Write(writer =>
     {
         writer.Write((byte)Caller.Kind);
-        writer.Write((byte)((Caller.User is null ? Parts.None : Parts.User) | (Key is null ? Parts.None : Parts.Key)));
+        writer.Write((byte)(
+            (Caller.User is null ? Parts.None : Parts.User) | (Key is null ? Parts.None : Parts.Key) | (Released.Length == 0 ? Parts.None : Parts.Released)));
         if (Caller.User is { } user)
             writer.Write(user);
         Key?.Write(writer);
+        if (Released.Length > 0)
+            writer.Write(checked((byte)Released.Length));
+        foreach (var id in Released)
+            writer.WriteUInt128(id);
     });
 }
 

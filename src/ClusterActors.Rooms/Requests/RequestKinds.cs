@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Turns;
@@ -114,7 +115,7 @@ internal sealed class CallRequest(SerializedCall call) : HandlerRequest(call)
 {
     public override RequestKind Kind => RequestKind.Call;
 
-    public override bool TryAnswer(RoomDispatcher room, RoomRequest request) => false;
+    public override bool TryAnswer(RoomDispatcher room, RoomRequest request) => KeyAnswers.TryAnswer(room, request);
 
     protected override WireBody Encode() => new(Kind, Call.Name, Call.Json);
 }
@@ -182,6 +183,8 @@ internal sealed class KeepAliveRequest : RefusedRequest
 /// <summary>Runs the handler of a one-way call, unless it has run.</summary>
 internal sealed class OneWayRequest(SerializedCall call, CallPosition position) : HandlerRequest(call)
 {
+    public CallPosition Position => position;
+
     public override RequestKind Kind => RequestKind.OneWay;
 
     public override bool GrowsRecord => true;
@@ -359,7 +362,8 @@ internal sealed class JobCallRequest(SerializedCall call, JobAttempt attempt) : 
 {
     public override RequestKind Kind => RequestKind.JobCall;
 
-    public override bool TryAnswer(RoomDispatcher room, RoomRequest request) => JobAnswers.TryRefuse(room, request, attempt);
+    public override bool TryAnswer(RoomDispatcher room, RoomRequest request) =>
+        JobAnswers.TryRefuse(room, request, attempt) || KeyAnswers.TryAnswer(room, request);
 
     protected override WireBody Encode() => new(Kind, Call.Name, Call.Json, attempt.Numbers);
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Keys;
 
 namespace ClusterActors.Rooms.Requests;
 
@@ -32,6 +33,12 @@ internal sealed record RoomRequest(RoomKey Room, RequestBody Body, RoomCallId Id
 
     /// <summary>Receives the reply in this process. It is not serialized. Without it, the reply goes to the message's sender.</summary>
     public IRoomReplyTarget? ReplyTo { get; init; }
+
+    /// <summary>The calls that the room's code has made for this request, if any. It is not serialized.</summary>
+    public NestedCalls? Nested { get; set; }
+
+    /// <summary>Returns a reply that tells whether those calls may have taken effect.</summary>
+    public RoomReply WithEffects(RoomReply reply) => Nested is { MayHaveEffects: true } ? reply with { MayHaveEffects = true } : reply;
 }
 
 /// <summary>The outcome of one attempt. The numbers are part of the wire format and of the stored record.</summary>
@@ -101,6 +108,9 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
 
     /// <summary>Whether the outcome is stored with the room's state, so that no other attempt can have another.</summary>
     public bool IsRecorded { get; init; }
+
+    /// <summary>Whether the call may have had an effect, whatever its status, such as through a nested call. Version 0.9 ignores it.</summary>
+    public bool MayHaveEffects { get; init; }
 
     /// <summary>Why the call failed.</summary>
     public string? Error { get; init; }

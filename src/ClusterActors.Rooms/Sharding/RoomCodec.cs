@@ -156,6 +156,8 @@ internal static class RoomCodec
         item.Byte(reply.IsRecorded ? (byte)1 : (byte)0);
         item.Text(reply.Error);
         item.Text(reply.ErrorType);
+        if (reply.MayHaveEffects)
+            item.Byte(1);
         output.Advance(item.Finish(ReplyTag));
     }
 
@@ -218,6 +220,7 @@ internal static class RoomCodec
             IsRecorded = item.Byte() != 0,
             Error = item.OptionalText(),
             ErrorType = item.OptionalText(),
+            MayHaveEffects = item.Remaining > 0 && item.Byte() == 1,
         });
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Subscribers;
 
 namespace ClusterActors.Rooms.Storage;
@@ -60,13 +61,16 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>The turns that may have killed a process.</summary>
     public ImmutableDictionary<string, UnfinishedTurn> Unfinished { get; init; } = UnfinishedTurn.None;
 
+    /// <summary>The keys that its calls have used, as of the last write; <see langword="null"/> if there are none. They outlive a deletion.</summary>
+    public StoredKeys? Keys { get; init; }
+
     /// <summary>Whether it has a job that is not set aside.</summary>
     public bool HasActiveJobs => !Jobs.IsEmpty && Jobs.Any(job => !job.Value.IsSetAside);
 
     /// <summary>Whether the room has no state, alarms, history or jobs.</summary>
     public bool IsEmpty => State is null && Alarms.IsEmpty && History.Last == 0 && Jobs.IsEmpty;
 
-    /// <summary>Whether the record is needed only as a fence and for its receipts.</summary>
+    /// <summary>Whether the record is needed only as a fence and for its receipts and keys.</summary>
     public bool Expires => IsEmpty && !Relations.IsInUse && !History.IsInUse;
 
     /// <summary>Whether the next instance must start right after a move.</summary>

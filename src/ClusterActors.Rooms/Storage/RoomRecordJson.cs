@@ -4,6 +4,7 @@ using System.Text.Json;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Storage;
@@ -15,8 +16,8 @@ namespace ClusterActors.Rooms.Storage;
 ///   "alarms": { "name": [due, failures] }, "indexed": [due, token],
 ///   "relations": { "outgoing": [...], "incoming": [...], "forgottenUpTo": time, "subscriptions": [...], "removed": [...] },
 ///   "history": { "id": ..., "recent": [...], ... }, "jobs": { "name": { ... } }, "marker": [due, token], "unfinished": { ... },
-///   "forgotten": [sentAt, resentAt],
-///   "calls": [[caller, slot, sequence, sentAt, resentAt, 0, reply], [..., status, error, errorType]],
+///   "keys": { "required": true, "recent": base64, "segments": [...] }, "forgotten": [sentAt, resentAt],
+///   "calls": [[caller, slot, sequence, sentAt, resentAt, 0, reply], [..., status, error, errorType, mayHaveEffects]],
 ///   "dropped": { "forgotten": [sentAt, resentAt], "calls": [[caller, slot, sequence, sentAt, resentAt]] } }
 /// </code>
 /// All properties but the first are optional. Times are Unix milliseconds.
@@ -25,6 +26,7 @@ namespace ClusterActors.Rooms.Storage;
 /// format 2, which it refuses. The outer <c>forgotten</c> also covers the calls in <c>dropped</c>, so that it never runs one of them again.
 /// In the same way, a record with a history or jobs has format 3, which version 0.8 refuses.
 /// One whose history has a replaced or erased entry has format 4, which version 0.9 refuses.
+/// So does one with a key that the application has given, which has format 5. Version 0.9 may drop the other keys of nested calls.
 /// </para>
 /// </remarks>
 internal static class RoomRecordJson
@@ -33,12 +35,13 @@ internal static class RoomRecordJson
     private const int ExtendedFormat = 2;
     private const int LiveFormat = 3;
     private const int EditedFormat = 4;
+    private const int KeyedFormat = 5;
 
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
     public static ReadOnlyMemory<byte> Write(RoomRecord record, CallReceipts receipts)
     {
-        var buffer = new ArrayBufferWriter<byte>(512 + (record.State?.Length ?? 0) + record.History.RecentBytes);
+        var buffer = new ArrayBufferWriter<byte>(512 + (record.State?.Length ?? 0) + record.History.RecentBytes + (2 * record.Keys?.Recent.Length ?? 0));
         using (var json = new Utf8JsonWriter(buffer, new JsonWriterOptions { SkipValidation = true }))
         {
             json.WriteStartObject();
@@ -71,6 +74,7 @@ internal static class RoomRecordJson
             if (record.Marker is { } marker)
                 WritePair(json, "marker", marker.Due, marker.Token);
             WriteUnless(json, "unfinished", record.Unfinished.IsEmpty ? UnfinishedTurn.None : record.Unfinished, UnfinishedTurn.None);
+            WriteUnless(json, "keys", record.Keys, none: null);
             WriteReceipts(json, receipts);
             json.WriteEndObject();
         }
@@ -86,8 +90,8 @@ internal static class RoomRecordJson
         {
             using var document = JsonDocument.Parse(bytes, RoomJson.Deep);
             var root = document.RootElement;
-            if (root.GetProperty(part).GetInt32() is (< Format or > EditedFormat) and var format)
-                throw new JsonException($"The record has format {format}, and this version reads only formats {Format} to {EditedFormat}.");
+            if (root.GetProperty(part).GetInt32() is (< Format or > KeyedFormat) and var format)
+                throw new JsonException($"The record has format {format}, and this version reads only formats {Format} to {KeyedFormat}.");
             var record = RoomRecord.Empty;
             receipts = new CallReceipts();
             if (root.TryGetProperty(part = "state", out var state))
@@ -112,6 +116,8 @@ internal static class RoomRecordJson
                 record = record with { Marker = new IndexPosition(marker[0].GetInt64(), marker[1].GetInt64()) };
             if (root.TryGetProperty(part = "unfinished", out var unfinished))
                 record = record with { Unfinished = UnfinishedTurn.None.SetItems(ReadNamed<UnfinishedTurn>(unfinished)) };
+            if (root.TryGetProperty(part = "keys", out var keys))
+                record = record with { Keys = Read<StoredKeys>(keys) };
             ReadReceipts(root, receipts, ref part);
             if (root.TryGetProperty(part = "dropped", out var dropped))
                 ReadReceipts(dropped, receipts, ref part);
@@ -124,15 +130,16 @@ internal static class RoomRecordJson
     }
 
     private static int FormatOf(RoomRecord record) =>
-        record.History is { IsInUse: true, Edits: not null } ? EditedFormat
+        record.Keys is { Required: true } ? KeyedFormat
+        : record.History is { IsInUse: true, Edits: not null } ? EditedFormat
         : record.History.IsInUse || !record.Jobs.IsEmpty ? LiveFormat
         : record.StateVersion > StateFormat.FirstVersion || record.Relations.IsInUse ? ExtendedFormat
         : Format;
 
-    private static void WriteUnless<T>(Utf8JsonWriter json, string name, T value, T none)
+    private static void WriteUnless<T>(Utf8JsonWriter json, string name, T? value, T? none)
         where T : class
     {
-        if (value.Equals(none))
+        if (Equals(value, none))
             return;
         json.WritePropertyName(name);
         JsonSerializer.Serialize(json, value, RoomRelations.Format);
@@ -215,6 +222,8 @@ internal static class RoomRecordJson
         {
             json.WriteStringValue(reply.Error);
             json.WriteStringValue(reply.ErrorType);
+            if (reply.MayHaveEffects)
+                json.WriteBooleanValue(true);
         }
         else if (reply.Json.Length > 0)
         {
@@ -233,6 +242,8 @@ internal static class RoomRecordJson
         var reply = status == RoomStatus.Done
             ? new RoomReply(id, status, call.GetArrayLength() > 6 ? Raw(call[6]) : []) { IsRecorded = true }
             : new RoomReply(id, status, []) { IsRecorded = true, Error = call[6].GetString(), ErrorType = call[7].GetString() };
+        if (call.GetArrayLength() > 8)
+            reply = reply with { MayHaveEffects = call[8].GetBoolean() };
         return new Receipt(reply, Time(call[3]), Time(call[4]));
     }
 

@@ -1,5 +1,6 @@
 using ClusterActors.Actors.Data;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Storage;
@@ -13,6 +14,9 @@ internal sealed record LoadedRoom(RoomStorage Storage, RoomRecord Record, CallRe
 {
     /// <summary>Why the record or its state cannot be read. Nothing was written then, and only a deletion may be.</summary>
     public string? Problem { get; init; }
+
+    /// <summary>The keys of the record with those of its segments; <see langword="null"/> if it has none.</summary>
+    public RoomKeys? Keys { get; init; }
 }
 
 /// <summary>One instance's right to write a room's record. It lasts until another instance starts. Use it for one write at a time.</summary>
@@ -72,7 +76,8 @@ internal sealed class RoomStorage
         return true;
     }
 
-    private static TimeSpan? LifetimeOf(RoomRecord record) => record.Expires ? EmptyLifetime : null;
+    private static TimeSpan? LifetimeOf(RoomRecord record) =>
+        !record.Expires ? null : record.Keys is null ? EmptyLifetime : EmptyLifetime + RoomOptions.MaxKeyLifetime;
 
     private static (RoomRecord Record, CallReceipts Receipts, LoadedState? State, string? Problem) Parse(StoredRoom? stored, StateFormat? format)
     {
@@ -81,7 +86,12 @@ internal sealed class RoomStorage
         try
         {
             if (stored is not null)
-                record = RoomRecordJson.Read(stored.Json, out receipts);
+            {
+                var read = RoomRecordJson.Read(stored.Json, out receipts);
+                read.Keys?.Check();
+                record = read;
+            }
+
             return (record, receipts, format?.Read(record), null);
         }
         catch (Exception failure)

@@ -57,7 +57,7 @@ internal sealed class RecentCalls
     public void Refuse(RoomRequest request, RoomReply reply)
     {
         Remove(request);
-        request.ReplyTo!.OnReply(reply with { Id = request.Id });
+        request.ReplyTo!.OnReply(request.WithEffects(reply) with { Id = request.Id });
     }
 
     private static (long Caller, int Slot) SlotOf(RoomRequest request) => (request.Id.Caller, request.Id.Slot);

@@ -52,6 +52,7 @@ internal sealed class RoomOutbox(RoomRuntime runtime, RoomType type, RoomInstanc
     /// <summary>Replies with the outcome of a call. The outcome of a resend is always stored; see <see cref="PendingCall"/>.</summary>
     public void Answer(RoomRequest request, RoomReply reply, bool changesRecord, long started = 0)
     {
+        reply = request.WithEffects(reply);
         if (changesRecord || request.IsResend)
         {
             reply = instance.Receipts.Record(request, reply);
@@ -119,6 +120,8 @@ internal sealed class RoomOutbox(RoomRuntime runtime, RoomType type, RoomInstanc
     {
         if (held.Started != 0)
             runtime.Monitor!.CallEnded(type, held.Started);
+        if (held.Reply.Status == RoomStatus.Done)
+            held.Request.Nested?.Release();
         if (held.Reply.Status == RoomStatus.Forgotten)
             recent.Remove(held.Request);
         else

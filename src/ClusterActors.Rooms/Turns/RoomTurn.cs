@@ -10,6 +10,7 @@ using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
@@ -60,6 +61,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     private IServiceScope? _scope;
     private ImmutableStack<NestedCall> _calls = [];
     private TurnHistory? _history;
+    private NestedCalls? _nested;
     private List<string>? _removed;
     private IReadOnlyList<Subscriber>? _subscribers;
     private volatile bool _isOver;
@@ -192,6 +194,11 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     /// <summary>Remembers a call that the turn may be waiting for. Thread-safe.</summary>
     public void NoteCall(NestedCall call) => ImmutableInterlocked.Update(
         ref _calls, static (calls, added) => (!calls.IsEmpty && calls.Peek().Reply.IsCompleted ? calls.Pop() : calls).Push(added), call);
+
+    /// <summary>Returns the calls that the turn makes for its request; <see langword="null"/> if it has no request. Thread-safe.</summary>
+    public NestedCalls? BeginNestedCall() => Request is { } request
+        ? request.Nested = Object.LastCalls = LazyInitializer.EnsureInitialized(ref _nested, () => new(request, Object.LastCalls, runtime.Caller.Released))
+        : null;
 
     /// <summary>Lists the turn's calls to a room that have no reply yet. Thread-safe.</summary>
     public IEnumerable<NestedCall> PendingCallsTo(RoomKey room) => Volatile.Read(ref _calls).Where(call => call.Room == room && !call.Reply.IsCompleted);

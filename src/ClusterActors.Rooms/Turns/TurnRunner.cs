@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Types;
@@ -71,7 +72,7 @@ internal sealed class TurnRunner(RoomRuntime runtime, RoomInstance instance, Liv
         if (failure is not null)
             EndFailed(turn, failure, wasLate);
         else if (turn.Kind != TurnKind.View)
-            outbox.Add(turn, changesRecord: instance.Apply(turn));
+            outbox.Add(turn, changesRecord: KeyAnswers.Use(runtime, instance, turn, instance.Apply(turn)));
     }
 
     public void AbandonForDeletion()
@@ -127,10 +128,18 @@ internal sealed class TurnRunner(RoomRuntime runtime, RoomInstance instance, Liv
         if (turn.Request is not { } request)
             return;
         if (!isCancelled && status != RoomStatus.Retry)
-            outbox.Answer(request, RoomReply.Of(request, status, problem) with { ErrorType = type }, changesRecord: false, turn.Started);
+            AnswerFailed(turn, request, RoomReply.Of(request, status, problem) with { ErrorType = type });
         else if (request.Body is OneWayRequest)
             outbox.Answer(request, RoomReply.Of(request, RoomStatus.Failed, WasLate), changesRecord: false, turn.Started); // Its sender is still waiting.
         else
             mailbox.Recent.Refuse(request, RoomStatus.Retry, WasLate);
+    }
+
+    private void AnswerFailed(RoomTurn turn, RoomRequest request, RoomReply reply)
+    {
+        // An earlier attempt may have called other rooms before its worker failed.
+        if (request is { IsResend: true, Body: HandlerRequest call } && instance.Type.MethodsByName[call.Name].CanAwait)
+            reply = reply with { MayHaveEffects = true };
+        outbox.Answer(request, reply, changesRecord: KeyAnswers.KeepRefusal(runtime, instance, turn, reply), turn.Started);
     }
 }

@@ -39,11 +39,16 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
 
     public JsonCarrier Call => call;
 
+    /// <summary>Whether the handler returns a task.</summary>
+    public bool CanAwait { get; private set; }
+
     public static RoomMethod Create(string name, RoomHandler handler, RoomJson json)
     {
         var method = handler.Reply is null ? typeof(WithoutReply) : typeof(WithReply<>).MakeGenericType(handler.Reply);
-        return (RoomMethod)Activator.CreateInstance(
+        var created = (RoomMethod)Activator.CreateInstance(
             method, BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions, null, [name, handler, json], null)!;
+        created.CanAwait = handler.Method.ReturnType != (handler.Reply ?? typeof(void));
+        return created;
     }
 
     /// <summary>Runs the handler and returns its reply. One that may exceed <paramref name="maxBytes"/> is always JSON.</summary>

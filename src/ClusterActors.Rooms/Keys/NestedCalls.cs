@@ -1,0 +1,127 @@
+using ClusterActors.Rooms.Requests;
+
+namespace ClusterActors.Rooms.Keys;
+
+/// <summary>The calls that one run of a request makes to rooms. It gives each a key, and knows whether any may have taken effect. Thread-safe.</summary>
+internal sealed class NestedCalls
+{
+    private readonly Lock _lock = new();
+    private readonly RoomKey _room;
+    private readonly CallKey _outer;
+    private readonly ReleasedKeys _released;
+    private readonly Dictionary<(RoomKey Target, Caller Caller, ulong Fingerprint), (int Earlier, Task Reply)> _last = [];
+    private readonly List<(RoomKey Target, UInt128 Id)> _lasting = [];
+    private readonly List<Task> _replies;
+    private int _mayHaveEffects;
+    private volatile bool _isSettled;
+
+    /// <param name="request">The outer request.</param>
+    /// <param name="previous">The calls of the room's last turn that has made any.</param>
+    /// <param name="released">The worker's keys that are no longer needed.</param>
+    public NestedCalls(RoomRequest request, NestedCalls? previous, ReleasedKeys released)
+    {
+        _room = request.Room;
+        _released = released;
+        _replies = previous?.Unanswered() ?? [];
+        _outer = KeyHashes.Outer(request);
+
+        // An earlier turn has not awaited a call. If these overtake it, they must not make its target refuse it.
+        if (_replies.Count > 0 && _outer.Session is { } session)
+            _outer = _outer with { Session = session with { Oldest = 0 } };
+    }
+
+    public bool MayHaveEffects => Volatile.Read(ref _mayHaveEffects) > 0;
+
+    /// <summary>Makes a request.</summary>
+    /// <param name="target">Its room.</param>
+    /// <param name="body">The request, in its envelope.</param>
+    /// <param name="send">Sends the request. It must not block.</param>
+    public Task<TReply> Start<TReply>(RoomKey target, RequestBody body, Func<RequestBody, Task<TReply>> send)
+    {
+        Interlocked.Increment(ref _mayHaveEffects);
+        if (body is not HandlerRequest { Envelope: { Key: null } envelope } call)
+            return send(body);
+        var alike = (target, envelope.Caller, Fingerprint: KeyHashes.FingerprintOf(call.Call));
+        lock (_lock)
+        {
+            // The same call after a failure is another try, and gets the same key.
+            var earlier = _last.TryGetValue(alike, out var last) ? last.Earlier + (last.Reply.IsFaulted || last.Reply.IsCanceled ? 0 : 1) : 0;
+            var key = KeyHashes.Nested(_outer, _room, envelope.Caller, alike.Fingerprint, earlier);
+            var reply = send(body.In(envelope with { Key = key, IsRequired = envelope.IsRequired || key.IsRequired, Released = _released.Take(target) }));
+            _last[alike] = (earlier, reply);
+            _replies.Add(reply);
+            if (key.Origin != KeyOrigin.Attempts)
+                _lasting.Add((target, key.Id));
+            return reply;
+        }
+    }
+
+    /// <summary>Notes that one of the requests has ended, and has certainly changed nothing.</summary>
+    public void NoteNoEffect() => Interlocked.Decrement(ref _mayHaveEffects);
+
+    /// <summary>Notes that the outer request cannot run again once its turn is durable.</summary>
+    public void Settle() => _isSettled = true;
+
+    /// <summary>Lets the targets forget the keys early, if the outer request is settled. Call it when its turn is durable.</summary>
+    public void Release()
+    {
+        lock (_lock)
+        {
+            foreach (var (target, id) in _isSettled ? _lasting : [])
+                _released.Add(target, id);
+            _lasting.Clear();
+        }
+    }
+
+    private List<Task> Unanswered()
+    {
+        lock (_lock)
+            return _replies.FindAll(reply => !reply.IsCompleted);
+    }
+}
+
+/// <summary>The keys of nested calls whose outer calls will not run again. They travel with this worker's next nested call to their room. Thread-safe.</summary>
+/// <remarks>That costs no message, and reaches the rooms that get many calls. A key that is dropped here only stays until it expires.</remarks>
+internal sealed class ReleasedKeys
+{
+    public const int MaxPerCall = 64;
+
+    private const int MaxKeys = 20_000;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<RoomKey, List<UInt128>> _byRoom = [];
+    private int _count;
+
+    public void Add(RoomKey room, UInt128 id)
+    {
+        lock (_lock)
+        {
+            // Nearly all of them then belong to rooms that are rarely called.
+            if (_count == MaxKeys)
+            {
+                _byRoom.Clear();
+                _count = 0;
+            }
+
+            if (!_byRoom.TryGetValue(room, out var ids))
+                _byRoom[room] = ids = [];
+            ids.Add(id);
+            _count++;
+        }
+    }
+
+    public UInt128[] Take(RoomKey room)
+    {
+        lock (_lock)
+        {
+            if (!_byRoom.TryGetValue(room, out var ids))
+                return [];
+            UInt128[] taken = [.. ids.TakeLast(MaxPerCall)];
+            ids.RemoveRange(ids.Count - taken.Length, taken.Length);
+            _count -= taken.Length;
+            if (ids.Count == 0)
+                _byRoom.Remove(room);
+            return taken;
+        }
+    }
+}
