@@ -103,6 +103,23 @@ public sealed class JobApiSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_schedule_goes_on_after_its_hung_run_is_cancelled()
+    {
+        var billing = new { name = "Billing" };
+        _invoicing.BillingHangs = true;
+        await GetAsync("schedules", reply => reply["schedules"]![0]!["next"] is not null);
+        await PostAsync("schedules/run", billing);
+        await GetAsync("jobs?state=running", reply => reply["jobs"]!.AsArray().Count == 1);
+        await PostAsync("schedules/run", billing, HttpStatusCode.Conflict);
+
+        await PostAsync("jobs/cancel", new { type = "fleet.schedule", id = "Billing", key = "run" });
+
+        var schedule = (await GetAsync("schedules", reply => (bool)reply["schedules"]![0]!["hasFailed"]!))["schedules"]![0]!;
+        Assert.Equal(("waiting", true), ((string?)schedule["state"], schedule["next"] is not null));
+        Assert.Equal("running", (string?)(await PostAsync("schedules/run", billing))["state"]);
+    }
+
+    [Fact]
     public async Task A_position_that_no_page_has_returned_is_refused()
     {
         using var response = await _app.Client.GetAsync("/fleet/api/v1/jobs?after=somewhere");

@@ -33,6 +33,9 @@ public sealed class Invoicing : ILoggerProvider, ILogger
     /// <summary>The work that has succeeded.</summary>
     public ConcurrentQueue<string> Done { get; } = new();
 
+    /// <summary>Whether a run of the schedule lasts until it is cancelled.</summary>
+    public bool BillingHangs { get; set; }
+
     /// <summary>Starts a job that runs for ever, a failing one, and a job and a one-way call that are set aside.</summary>
     public static async Task StartWorkAsync(IRooms rooms)
     {
@@ -111,6 +114,7 @@ public sealed class Invoicing : ILoggerProvider, ILogger
 
     public sealed class Billing(Invoicing app) : IScheduledJob
     {
-        public Task RunAsync(DateTimeOffset due, CancellationToken cancel) => app.DoAsync("billing", isPermanent: true);
+        public Task RunAsync(DateTimeOffset due, CancellationToken cancel) =>
+            app.BillingHangs ? Task.Delay(Timeout.Infinite, cancel) : app.DoAsync("billing", isPermanent: true);
     }
 }
