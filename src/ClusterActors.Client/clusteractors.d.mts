@@ -91,6 +91,7 @@ export interface HubConnectionLike {
   readonly state: string;
   serverTimeoutInMilliseconds?: number;
   start(): Promise<void>;
+  invoke?(methodName: string, ...args: any[]): Promise<any>;
   onreconnecting?(callback: (error?: Error) => void): void;
   onreconnected?(callback: () => void): void;
   onclose?(callback: (error?: Error) => void): void;
@@ -152,6 +153,29 @@ export function watch<TView = any>(
 export function follow<TValue = any>(
   connection: HubConnectionLike, method: string, args: readonly unknown[], onValue: (value: TValue, number: number) => void,
   options?: FollowOptions<TValue>): () => void;
+
+export interface CommandOptions {
+  /** When to give up, in ms. The default is 2 minutes. Keep it below half of the server's `RoomOptions.KeyLifetime`. */
+  timeout?: number;
+  /** Stops waiting and repeating, and rejects with the signal's reason. The command may still take effect. */
+  signal?: AbortSignal;
+}
+
+/** Why a command has rejected. The `message` of a refusal is its reason. */
+export interface CommandError extends Error {
+  /** The code of the refusal, if it has one, or `outcome-unknown`. */
+  code?: string;
+  /** Whether the room may have saved the command: its outcome is unknown, or the hub itself has refused a repeat of it. */
+  mayHaveHappened: boolean;
+}
+
+/**
+ * Invokes a hub method with a key after `args`, and repeats it with that key until it has a result. The hub method passes the key to
+ * `CallOnceAsync`, so the command takes effect once. It waits for the connection. The commands of a connection are sent in order, and
+ * repeated in order. It rejects with a `CommandError` as soon as it is refused, and after `timeout` if its outcome is unknown.
+ */
+export function command<TResult = any>(
+  connection: HubConnectionLike, method: string, args?: readonly unknown[], options?: CommandOptions): Promise<TResult>;
 
 /**
  * Calls `onStatus` with the status of a connection and of all its watches and follows, and again after each change.

@@ -1,11 +1,12 @@
 // Keeps a page up to date with a room, through Microsoft's SignalR client (@microsoft/signalr).
 //
-//   const { watch, follow, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
+//   const { watch, follow, command, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
 //   const connection = new signalR.HubConnectionBuilder().withUrl("/chat", withConnectTimeout()).withAutomaticReconnect(retryForever).build();
 //   watch(connection, "Watch", [id], view => render(view));
 //   follow(connection, "Lines", [id], line => append(line));
 //   watchStatus(connection, status => show(status));
 //   await startWithRetry(connection);
+//   await command(connection, "Say", [id, text]);
 //
 // This file needs no build step. The npm package exports the same functions, and clusteractors.d.mts documents them. Times are in ms.
 globalThis.ClusterActors = (() => {
@@ -502,6 +503,147 @@ globalThis.ClusterActors = (() => {
     };
   }
 
+  // Commands
+
+  // A room remembers a key for 10 minutes by default, and for a day at most.
+  const defaultCommandTimeout = 120000, maxCommandTimeout = 12 * 3600000;
+  const maxCommandsInFlight = 32, maxCommands = 10000;
+
+  // An unexpected exception may come from an instance that is stopping. One that keeps coming is a bug, and must not hold up the others.
+  const maxFaults = 4;
+
+  const outcomeUnknown = "outcome-unknown";
+  const commandQueues = new WeakMap();
+
+  const commandError = (message, code, mayHaveHappened, cause) => Object.assign(new Error(message, { cause }), { code, mayHaveHappened });
+
+  // A room's refusal has no prefix. Any other comes from the hub or from SignalR.
+  const refusalParts = /^(?<hub>An (?:unexpected )?error occurred.*? HubException: )?(?<reason>.*?)(?: \((?<code>[\w.-]{1,64})\))?$/s;
+
+  // SignalR fails in these ways while its transport is closing. Any other failure of a transport has a class of its own.
+  const isClosing = error => !(error instanceof Error) || error.message.startsWith("Cannot send ");
+
+  // Sends the commands of one connection in order, and repeats them until each has an outcome. No further one is sent during a repeat.
+  // A key names this queue, the command's number, and the oldest command that still waits, so that a room can forget the earlier keys.
+  class CommandQueue {
+    #connection;
+    #monitor;
+    #page = Array.from({ length: 4 }, () => randomWord().toString(16).padStart(8, "0")).join("");
+    #commands = new Set();
+    #lastNumber = 0;
+    #listener = () => this.#sendDue();
+
+    constructor(connection) {
+      this.#connection = connection;
+      this.#monitor = monitorOf(connection);
+    }
+
+    async run(method, args, timeout, signal) {
+      if (this.#commands.size >= maxCommands) {
+        throw commandError(`${maxCommands} commands are waiting, which is the limit. Await some of them first.`, "too-many", false);
+      }
+
+      // The phases are "waiting", "sent" and "delaying". The deadline is on the clock of the day, which goes on while the device sleeps.
+      const entry = { method, args, number: ++this.#lastNumber, deadline: Date.now() + timeout, phase: "waiting", attempts: 0, faults: 0 };
+      const result = new Promise((resolve, reject) => Object.assign(entry, { resolve, reject }));
+      const timer = setTimeout(() => this.#giveUp(entry), timeout);
+      const abort = () => this.#fail(entry, signal.reason);
+      signal?.addEventListener("abort", abort);
+      this.#commands.add(entry);
+      this.#monitor.listeners.add(this.#listener);
+      this.#monitor.changed();
+      this.#sendDue();
+      try {
+        return await result;
+      } finally {
+        clearTimeout(timer);
+        clearTimeout(entry.delay);
+        signal?.removeEventListener("abort", abort);
+      }
+    }
+
+    #sendDue() {
+      let oldest, count = 0;
+      for (const entry of this.#commands) {
+        if (this.#connection.state !== "Connected" || ++count > maxCommandsInFlight) return;
+        oldest ??= entry.number;
+        if (entry.phase === "waiting") this.#send(entry, oldest);
+        if (entry.phase === "delaying" || entry.attempts > 1) return;
+      }
+    }
+
+    async #send(entry, oldest) {
+      if (Date.now() >= entry.deadline) return this.#giveUp(entry);
+      entry.phase = "sent";
+      entry.attempts++;
+      entry.key ??= `command(${this.#page},${entry.number},${oldest})`;
+      try {
+        entry.resolve(await this.#connection.invoke(entry.method, ...entry.args, entry.key));
+        this.#remove(entry);
+      } catch (error) {
+        entry.lastError = error;
+        if (this.#connection.state === "Connected" && !isClosing(error)) this.#endUnlessRepeatable(entry, error);
+        if (!this.#commands.has(entry)) return;
+        entry.phase = "delaying";
+        entry.delay = setTimeout(() => {
+          entry.phase = "waiting";
+          this.#monitor.changed();
+        }, delayAfter(entry.attempts - 1));
+      }
+    }
+
+    #endUnlessRepeatable(entry, error) {
+      if (error.constructor === Error && isRefusal(error)) {
+        const { hub, reason, code } = refusalParts.exec(error.message).groups;
+        const isFromRoom = hub === undefined && !reason.startsWith("Failed to invoke ");
+        if (code !== outcomeUnknown) this.#fail(entry, commandError(reason, code, entry.attempts > 1 && !isFromRoom, error));
+      } else if (++entry.faults >= maxFaults) {
+        this.#giveUp(entry);
+      }
+    }
+
+    #giveUp(entry) {
+      const { method, lastError } = entry;
+      const reason = lastError?.message ?? lastError ?? "There was no result in time.";
+      this.#fail(entry, commandError(`${method}: outcome unknown. ${reason}`, outcomeUnknown, true, lastError));
+    }
+
+    #fail(entry, error) {
+      entry.reject(error);
+      this.#remove(entry);
+    }
+
+    #remove(entry) {
+      this.#commands.delete(entry);
+      if (this.#commands.size === 0) this.#monitor.listeners.delete(this.#listener);
+      this.#monitor.changed();
+    }
+  }
+
+  // Node.js 18 and React Native have no global crypto.
+  const randomWord = () => globalThis.crypto?.getRandomValues(new Uint32Array(1))[0] ?? Math.floor(Math.random() * 2 ** 32);
+
+  async function command(connection, method, args = [], { timeout = defaultCommandTimeout, signal } = {}) {
+    checkConnection(connection);
+    if (typeof method !== "string") throw new TypeError("The second argument must be the name of a hub method.");
+    if (!Array.isArray(args)) throw new TypeError("The third argument must be an array with the arguments of the hub method, without the key.");
+    if (!(timeout > 0 && timeout <= maxCommandTimeout) || typeof timeout !== "number") {
+      throw new RangeError(`The timeout is ${timeout}; it must be a number of milliseconds from 1 to ${maxCommandTimeout}.`);
+    }
+    signal?.throwIfAborted();
+    if (!commandQueues.has(connection)) commandQueues.set(connection, new CommandQueue(connection));
+
+    // A repeat must have the same arguments, also if the page changes its objects meanwhile.
+    return commandQueues.get(connection).run(method, snapshotOf(args), timeout, signal);
+  }
+
+  // Copies arrays and plain objects. Instances of classes stay as they are, because they may have their own way to be serialized.
+  function snapshotOf(value) {
+    if (Array.isArray(value)) return value.map(snapshotOf);
+    if (value?.constructor !== Object) return value;
+    return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, snapshotOf(member)]));
+  }
+
   // Callbacks
 
   function checkConnection(connection) {
@@ -600,5 +742,5 @@ globalThis.ClusterActors = (() => {
     return node;
   }
 
-  return { watch, follow, watchStatus, retryForever, startWithRetry, withConnectTimeout };
+  return { watch, follow, command, watchStatus, retryForever, startWithRetry, withConnectTimeout };
 })();

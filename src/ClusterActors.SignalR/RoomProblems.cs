@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Watching;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -71,6 +72,11 @@ internal sealed class RoomProblems(IEnumerable<RoomClass> rooms, IHostApplicatio
         catch (RoomException reason) when (reason.Error == RoomError.Refused || (reason.Error == RoomError.Unavailable && response.HasStopped))
         {
             await EndAsync(http, reason).ConfigureAwait(false);
+        }
+        catch (ArgumentException failure) when (!http.Response.HasStarted && KeyText.ProblemOf(failure) is { } problem)
+        {
+            Dictionary<string, object?> extensions = new() { ["code"] = KeyText.InvalidCode };
+            await Results.Problem(problem, statusCode: StatusCodes.Status400BadRequest, extensions: extensions).ExecuteAsync(http).ConfigureAwait(false);
         }
     }
 }

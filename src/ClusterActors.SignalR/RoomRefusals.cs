@@ -1,5 +1,6 @@
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.SignalR.Connections;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.SignalR;
@@ -71,6 +72,14 @@ internal sealed class RoomRefusals : IHubFilter
             stream.Refusal = refusal;
             return wrap!(stream, null);
         }
+        catch (ArgumentException failure) when (wrap is null && KeyText.ProblemOf(failure) is { } problem)
+        {
+            return new Refusal($"{problem} ({KeyText.InvalidCode})");
+        }
+        catch (RoomException failure) when (invocationContext.HubMethodArguments is [.., string key] && KeyHashes.IsCommand(key) && IsWorthRepeating(failure))
+        {
+            throw new HubException("The room has given no result. (outcome-unknown)", failure);
+        }
         finally
         {
             if (result is null)
@@ -97,6 +106,11 @@ internal sealed class RoomRefusals : IHubFilter
 
     public Task OnDisconnectedAsync(HubLifetimeContext context, Exception? exception, Func<HubLifetimeContext, Exception?, Task> next) =>
         context.Context.Items.ContainsKey(RefusedKey) ? Task.CompletedTask : next(context, exception);
+
+    // The client of a command repeats it until its timeout for this code. It gives up sooner after any other exception.
+    private static bool IsWorthRepeating(RoomException failure) =>
+        failure is { Error: RoomError.Timeout or RoomError.Overloaded or RoomError.Unavailable }
+            or { Error: RoomError.Failed, ExceptionType: "ClusterActors.Rooms.RoomException", MayHaveHappened: true };
 
     private static string TextOf(RoomException refusal) => refusal.Code is null ? refusal.Message : $"{refusal.Message} ({refusal.Code})";
 }

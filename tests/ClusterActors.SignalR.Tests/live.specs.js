@@ -7,9 +7,9 @@ const { test } = require("node:test");
 globalThis.self = globalThis;
 const { HubConnection, JsonHubProtocol, NullLogger } = require(resolve(process.argv[2]));
 require(resolve(process.argv[3]));
-const { watch, follow, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
+const { watch, follow, command, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
 
-const [streamItem, completion, streamInvocation, cancelInvocation] = [2, 3, 4, 5];
+const [invocation, streamItem, completion, streamInvocation, cancelInvocation] = [1, 2, 3, 4, 5];
 const snapshot = value => [{ op: "replace", path: "", value }];
 
 // Retries do not wait.
@@ -47,6 +47,13 @@ function createServer(context, ...refusals) {
     refusals,
     close: (error, allowReconnect) => receive({ type: 7, error, allowReconnect }),
     lose: () => transport.onclose(new Error("The connection was reset.")),
+    transport,
+    calls: () => sent.filter(message => message.type === invocation),
+    async call(index) {
+      await until(() => this.calls().length > index);
+      const { invocationId, arguments: args } = this.calls()[index];
+      return { args, reply: result => receive({ type: completion, invocationId, result }), fail: error => receive({ type: completion, invocationId, error }) };
+    },
     async accept() {
       await until(() => streams().length > accepted);
       const { invocationId, arguments: args } = streams()[accepted++];
@@ -323,4 +330,91 @@ test("The first start is retried until it succeeds, is denied or is aborted", as
 test("Reconnect delays are random, and grow up to five seconds", context => {
   context.mock.method(Math, "random", () => 0.5);
   assert.deepEqual([0, 1, 4, 1e6].map(previousRetryCount => retryForever.nextRetryDelayInMilliseconds({ previousRetryCount })), [250, 500, 2500, 2500]);
+});
+
+const unexpected = "An unexpected error occurred invoking 'Pay' on the server.";
+
+test("Commands wait for the connection, and are repeated in order with their keys and arguments after a reconnect", async context => {
+  const server = createServer(context);
+  const order = { amount: 1 };
+  const results = [command(server.connection, "Pay", [order]), command(server.connection, "Pay", ["b"])];
+  order.amount = 2;
+  await server.connection.start();
+  const before = [(await server.call(0)).args, (await server.call(1)).args];
+  server.lose();
+
+  const first = await server.call(2);
+  results.push(command(server.connection, "Pay", ["c"]));
+  assert.equal(server.calls().length, 3);
+  first.reply(1);
+  const second = await server.call(3);
+  second.reply(2);
+  const third = await server.call(4);
+  third.reply(3);
+
+  assert.deepEqual(await Promise.all(results), [1, 2, 3]);
+  assert.deepEqual([first.args, second.args], before);
+  assert.deepEqual([first, second, third].map(({ args }) => [args[0], args[1].replace(/[0-9a-f]{32}/, "page")]),
+    [[{ amount: 1 }, "command(page,1,1)"], ["b", "command(page,2,1)"], ["c", "command(page,3,3)"]]);
+});
+
+test("A refusal rejects a command at once, and only that of a room shows that a repeated command has not happened", async context => {
+  const server = createServer(context);
+  await server.connection.start();
+  let index = 0;
+  for (const [isRepeat, text, message, code, mayHaveHappened] of [
+    [false, "No (more)\nfunds. (poor)", "No (more)\nfunds.", "poor", false],
+    [true, "No funds.", "No funds.", undefined, false],
+    [false, `${unexpected} HubException: Log in. (login)`, "Log in.", "login", false],
+    [true, `${unexpected} HubException: Log in. (login)`, "Log in.", "login", true],
+    [true, "Failed to invoke 'Pay' because user is unauthorized", "Failed to invoke 'Pay' because user is unauthorized", undefined, true],
+  ]) {
+    const result = command(server.connection, "Pay");
+    if (isRepeat) (await server.call(index++)).fail(`${unexpected} HubException: The room has given no result. (outcome-unknown)`);
+    (await server.call(index++)).fail(text);
+    await assert.rejects(result, { message, code, mayHaveHappened });
+  }
+});
+
+test("A command that cannot be sent is repeated, and does not count as refused", async context => {
+  const server = createServer(context);
+  await server.connection.start();
+  const { send } = server.transport;
+  const failures = ["WebSocket is not in the OPEN state", new TypeError("Failed to fetch"), new Error("Cannot send until the transport is connected")];
+  server.transport.send = text => failures.length > 0 ? Promise.reject(failures.shift()) : send(text);
+
+  const result = command(server.connection, "Pay");
+  (await server.call(0)).reply(1);
+
+  assert.equal(await result, 1);
+});
+
+test("The outcome of a command is unknown after its timeout, after a sleep, and when its hub keeps throwing", async context => {
+  const server = createServer(context);
+  const unknown = { code: "outcome-unknown", mayHaveHappened: true, message: /^Pay: outcome unknown/ };
+  await assert.rejects(command(server.connection, "Pay", [], { timeout: 1 }), unknown);
+  await server.connection.start();
+
+  const broken = command(server.connection, "Pay");
+  for (let index = 0; index < 4; index++) (await server.call(index)).fail(unexpected);
+  await assert.rejects(broken, unknown);
+
+  const slept = command(server.connection, "Pay");
+  await server.call(4);
+  const later = Date.now() + 3600000;
+  context.mock.method(Date, "now", () => later);
+  server.lose();
+  await assert.rejects(slept, unknown);
+  assert.equal(server.calls().length, 5);
+});
+
+test("A command ends with its signal, and refuses bad arguments", async context => {
+  const { connection } = createServer(context);
+  const controller = new AbortController();
+  const result = command(connection, "Pay", [], { signal: controller.signal });
+  controller.abort(new Error("Left."));
+
+  await assert.rejects(result, { message: "Left." });
+  await assert.rejects(command(connection, "Pay", "a"), TypeError);
+  await assert.rejects(command(connection, "Pay", [], { timeout: Infinity }), RangeError);
 });

@@ -85,9 +85,10 @@ internal sealed class RoomRef : IRoomRef
     public Task CallAsync(IRoomCall call, CancellationToken cancellation = default) => Call<NoReply>(call, key: null, cancellation);
 
     public Task<TReply> CallOnceAsync<TReply>(IRoomCall<TReply> call, string key, CancellationToken cancellation = default) =>
-        Call<TReply>(call, Checked(key), cancellation);
+        Call<TReply>(call, KeyText.Checked(key), cancellation);
 
-    public Task CallOnceAsync(IRoomCall call, string key, CancellationToken cancellation = default) => Call<NoReply>(call, Checked(key), cancellation);
+    public Task CallOnceAsync(IRoomCall call, string key, CancellationToken cancellation = default) =>
+        Call<NoReply>(call, KeyText.Checked(key), cancellation);
 
     public Task DeleteAsync(CancellationToken cancellation = default) => Send<NoReply>(new DeleteRequest(Attempt), cancellation);
 
@@ -169,12 +170,6 @@ internal sealed class RoomRef : IRoomRef
         var method = MethodOf(call);
         return (method.Name, Serialize(method, call));
     }
-
-    private static string Checked(string key) => IsId(key ?? throw new ArgumentNullException(nameof(key), "The key is null. Pass one, or use CallAsync."))
-        ? key
-        : throw new ArgumentException(
-            $"The key {Wording.Quote(key)} must have 1-{MaxIdBytes} bytes of UTF-8 without control characters. Use a UUID, or a hash of a longer text.",
-            nameof(key));
 
     private RoomRef With(Caller caller) => new(_runtime, _type, Id) { Attempt = Attempt, Caller = caller };
 

@@ -42,6 +42,8 @@ internal static partial class KeyHashes
         return InSession(KeyOrigin.Given, new KeySession(id, number, Math.Min(oldest, number))) with { Fingerprint = FingerprintOf(call) };
     }
 
+    public static bool IsCommand(string key) => Command().IsMatch(key);
+
     /// <summary>Returns what identifies a request each time that it runs, which its nested calls derive their keys from.</summary>
     public static CallKey Outer(RoomRequest request) => request.Body switch
     {
