@@ -41,7 +41,7 @@ internal sealed class DiskWatchdogActor : PartActor
     protected override void PreStart()
     {
         _probe = Context.ActorOf(_options.Probe, "probe");
-        Timers.StartPeriodicTimer(nameof(Check), new Check(), _options.Timeout / ChecksPerTimeout);
+        ScheduleCheck();
     }
 
     protected override void OnReceive(object message)
@@ -65,8 +65,12 @@ internal sealed class DiskWatchdogActor : PartActor
         }
     }
 
+    // Periodic checks would pile up while the thread pool is starved, and then blame the disk.
+    private void ScheduleCheck() => Timers.StartSingleTimer(nameof(Check), new Check(), _options.Timeout / ChecksPerTimeout);
+
     private void RunCheck()
     {
+        ScheduleCheck();
         var wasStalled = _detector.IsStalled;
         _detector = _detector.Check([(ProbeActivity, _completedProbes), .. _options.Origins.PublishCounts(_options.Node)]);
         if (_detector.IsStalled != wasStalled)
