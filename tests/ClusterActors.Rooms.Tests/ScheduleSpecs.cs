@@ -201,7 +201,8 @@ public class ScheduleSpecs
         await AdvanceAsync(rooms, TimeSpan.FromHours(1), runs: 2);
 
         var status = await StatusAsync(rooms);
-        Assert.Equal((false, "FormatException: No table.", TimeSpan.FromHours(1)), (status.HasFailed, status.LastError, status.LastSuccess - status.LastFailure));
+        Assert.Equal((false, "FormatException: No table."), (status.HasFailed, status.LastError));
+        Assert.Equal(TimeSpan.FromHours(1), status.LastSuccess - status.LastFailure);
     }
 
     [Fact]
