@@ -19,6 +19,9 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
 
     private sealed record EditNotice(ConcurrentDictionary<long, Change> Edits, long Number);
 
+    private static readonly Lazy<bool> NeedsSystemJson = new(() =>
+        new ValueWriter(JsonSerializerOptions.Web, ValueReader.ContractsOf(typeof(T)), whole: typeof(T)).NeedsSystemJson(typeof(T)));
+
     // Edits do not count against the backlog, because the next stream would send them all again. Only the newest of each entry waits.
     private ConcurrentDictionary<long, Change> _edits = new();
     private int _waitingEntries;
@@ -55,7 +58,7 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
     protected override async IAsyncEnumerable<object?> Open([EnumeratorCancellation] CancellationToken close)
     {
         var untyped = _isJson ? Connection.StreamAsyncCore<object?>(method, [.. args, _after], close) : AsyncEnumerable.Empty<object?>();
-        await foreach (var item in untyped.Select(StreamItems.JsonOf).TakeWhile(json => _isJson = json is not null).ConfigureAwait(false))
+        await foreach (var item in untyped.Select(JsonOf).TakeWhile(json => _isJson = json is not null).ConfigureAwait(false))
             yield return item;
         if (_isJson)
             yield break;
@@ -97,6 +100,9 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
         _edits = new();
         return Options.OnTrimmed is { } onTrimmed ? () => onTrimmed(first) : () => Options.OnError(failure);
     }
+
+    // A server with System.Text.Json cannot know that its client uses Newtonsoft.Json, which would skip an entry of a derived type.
+    private static JsonElement? JsonOf(object? item) => StreamItems.JsonOf(item) ?? (NeedsSystemJson.Value ? StreamItems.JsonOfToken(item) : null);
 
     // A kind is missing, a name or a number. A later version may send one that is unknown here.
     private static FollowedChangeKind? KindOf(JsonElement kind) =>

@@ -21,17 +21,29 @@ public static class HubConnectionBuilderLiveExtensions
             var timeout = first * (1 << Math.Min(_timeouts, MaxDoublings));
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             limit.CancelAfter(timeout);
+
+            // An AccessTokenProvider takes no token, so the attempt may not end when it is cancelled.
+            var attempt = inner.ConnectAsync(endpoint, limit.Token).AsTask();
             try
             {
-                var connection = await inner.ConnectAsync(endpoint, limit.Token).ConfigureAwait(false);
+                var connection = await attempt.WaitAsync(limit.Token).ConfigureAwait(false);
                 _timeouts = 0;
                 return connection;
             }
-            catch (Exception failure) when (limit.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            catch (Exception failure) when (limit.IsCancellationRequested)
             {
+                _ = DiscardAsync(attempt);
+                cancellationToken.ThrowIfCancellationRequested();
                 _timeouts++;
                 throw new TimeoutException($"The server has not accepted the connection within {timeout.TotalSeconds} s.", failure);
             }
+        }
+
+        private static async Task DiscardAsync(Task<ConnectionContext> attempt)
+        {
+            await ((Task)attempt).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (attempt.IsCompletedSuccessfully)
+                await (await attempt.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
         }
     }
 

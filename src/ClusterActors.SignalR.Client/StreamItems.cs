@@ -12,12 +12,12 @@ internal static class StreamItems
     {
         JsonElement json => TextIn(json) ?? json,
         IDictionary map => map["Json"] is string text ? JsonElement.Parse(text) : null,
-
-        // The tokens of Newtonsoft.Json print their JSON.
-        IEnumerable when item.ToString() is ['[' or '{', ..] text && JsonElement.Parse(text) is var json =>
-            json.ValueKind == JsonValueKind.Array ? json : TextIn(json),
+        _ when JsonOfToken(item) is { } json => json.ValueKind == JsonValueKind.Array ? json : TextIn(json),
         _ => null,
     };
+
+    /// <summary>Returns the JSON of an array or object that Newtonsoft.Json has parsed; null for any other item.</summary>
+    public static JsonElement? JsonOfToken(object? item) => item is IEnumerable && item.ToString() is ['[' or '{', ..] text ? JsonElement.Parse(text) : null;
 
     // A server of version 0.9 with Newtonsoft.Json writes the name in lower case.
     private static JsonElement? TextIn(JsonElement item) =>

@@ -38,7 +38,7 @@ internal sealed class HistoryJson
 
     private readonly bool _hasRooms;
     private readonly RoomContracts _contracts;
-    private readonly ConcurrentDictionary<Type, bool> _hasDerivedTypes = new();
+    private readonly ConcurrentDictionary<Type, bool> _needsSystemJson = new();
 
     public HistoryJson(IEnumerable<RoomClass> rooms)
     {
@@ -58,8 +58,9 @@ internal sealed class HistoryJson
         services.AddOptions<MvcJsonOptions>().PostConfigure<HistoryJson>((mvc, json) => json.Extend(mvc.JsonSerializerOptions, json.IsEntryOfDerivedTypes));
     }
 
-    public bool IsEntryOfDerivedTypes(Type type) => IsEntry(type)
-        && _hasDerivedTypes.GetOrAdd(type, static (type, contracts) => WriterOf(type, JsonSerializerOptions.Web, contracts).HasDerivedTypes(type), _contracts);
+    /// <summary>Whether a type is that of an entry which the Newtonsoft.Json and MessagePack protocols would not write completely.</summary>
+    public bool NeedsSystemJson(Type type) => IsEntry(type)
+        && _needsSystemJson.GetOrAdd(type, static (type, contracts) => WriterOf(type, JsonSerializerOptions.Web, contracts).NeedsSystemJson(type), _contracts);
 
     // A history with several kinds of entries is read as their base class.
     private static ValueWriter WriterOf(Type entry, JsonSerializerOptions options, RoomContracts contracts) =>
@@ -67,6 +68,8 @@ internal sealed class HistoryJson
 
     private static bool IsEntry(Type type) =>
         type.IsGenericType && type.GetGenericTypeDefinition() is var open && (open == typeof(HistoryEntry<>) || open == typeof(HistoryChange<>));
+
+    private bool IsEntryOfDerivedTypes(Type type) => IsEntry(type) && WriterOf(type, JsonSerializerOptions.Web, _contracts).HasDerivedTypes(type);
 
     private void Extend(JsonSerializerOptions options, Func<Type, bool> converts)
     {

@@ -72,16 +72,16 @@ internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Resolver sha
             _ when RoomRefusals.ErrorFor(message) is { } error => (inner, error),
             _ when inner is JsonHubProtocol => (inner, message),
             StreamItemMessage { Item: RoomChange } => (forJson, message),
-            StreamItemMessage { Item: { } item, InvocationId: { } id } when shared.History.IsEntryOfDerivedTypes(item.GetType()) =>
+            StreamItemMessage { Item: { } item, InvocationId: { } id } when shared.History.NeedsSystemJson(item.GetType()) =>
                 (forJson, new StreamItemMessage(id, ToMap(item))),
-            CompletionMessage { Result: { } result, InvocationId: { } id } when HasDerivedEntries(result.GetType()) =>
+            CompletionMessage { Result: { } result, InvocationId: { } id } when EntriesNeedSystemJson(result.GetType()) =>
                 (forJson, CompletionMessage.WithResult(id, JsonArguments.Convert(forJson, JsonSerializer.SerializeToElement(result, shared.Json)))),
             _ => (inner, message),
         };
     }
 
-    private bool HasDerivedEntries(Type result) => shared.History.IsEntryOfDerivedTypes(result)
-        || ((result.GetElementType() ?? result.GenericTypeArguments.FirstOrDefault()) is { } item && shared.History.IsEntryOfDerivedTypes(item));
+    private bool EntriesNeedSystemJson(Type result) => shared.History.NeedsSystemJson(result)
+        || ((result.GetElementType() ?? result.GenericTypeArguments.FirstOrDefault()) is { } item && shared.History.NeedsSystemJson(item));
 
     /// <summary>Returns the members of an entry for a page, and its JSON for the .NET client, which needs that to find the derived types.</summary>
     private Dictionary<string, object?> ToMap(object entry)

@@ -18,6 +18,10 @@ public sealed class LiveClientSpecs : IAsyncLifetime, IDisposable
 {
     public sealed record PackedPatch(string Json);
 
+    public abstract record Note;
+
+    public sealed record Said(string Text) : Note;
+
     public sealed record OpenedStream(long After, ChannelWriter<object> Items, HubCallerContext Context, CancellationToken Cancelled)
     {
         public void Send(params object[] items) => Array.ForEach(items, item => Items.TryWrite(item));
@@ -180,6 +184,18 @@ public sealed class LiveClientSpecs : IAsyncLifetime, IDisposable
         Assert.StartsWith("Entry 1 of Read does not fit Int32", Assert.Single(_errors), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_client_with_Newtonsoft_reads_derived_entries_from_a_server_without_it()
+    {
+        await using var connection = new HubConnectionBuilder().WithUrl($"{_app.Urls.Single()}/scripted").AddNewtonsoftJsonProtocol().Build();
+        await connection.StartAsync();
+        var first = connection.FollowAsync<Note>("Read", [], Options).FirstAsync(_limit.Token).AsTask();
+
+        (await AcceptAsync()).Send(JsonElement.Parse("""{"number":1,"value":{"$type":"Said","text":"a"}}"""));
+
+        Assert.Equal(new(1, new Said("a")), await first);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -290,6 +306,26 @@ public sealed class LiveClientSpecs : IAsyncLifetime, IDisposable
 
         Assert.StartsWith("The server has not accepted the connection", _errors.First(), StringComparison.Ordinal);
         Assert.Equal(TimeSpan.FromSeconds(20), connection.ServerTimeout);
+    }
+
+    [Fact]
+    public async Task An_attempt_whose_token_never_comes_is_given_up()
+    {
+        var calls = 0;
+        await using var connection = new HubConnectionBuilder()
+            .WithUrl($"{_app.Urls.Single()}/scripted", http => http.AccessTokenProvider = GetTokenAsync)
+            .WithConnectTimeout(TimeSpan.FromMilliseconds(500)).Build();
+
+        await connection.StartWithRetryAsync(Options, _limit.Token).WaitAsync(_limit.Token);
+
+        Assert.StartsWith("The server has not accepted the connection", _errors.First(), StringComparison.Ordinal);
+
+        async Task<string?> GetTokenAsync()
+        {
+            if (Interlocked.Increment(ref calls) == 1)
+                await Task.Delay(Timeout.Infinite, _limit.Token);
+            return "token";
+        }
     }
 
     [Fact]

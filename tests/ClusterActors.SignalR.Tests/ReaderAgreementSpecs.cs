@@ -34,6 +34,9 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
 
     public sealed record Comment(Move Move, string User) : Note(Move);
 
+    /// <summary>Reads a note, and leaves its move as JSON.</summary>
+    public sealed record OpenNote(JsonObject Move);
+
     public sealed record Medal((int Row, int Seat) Place) : IPrize;
 
     [JsonDerivedType(typeof(Bonus), "bonus")]
@@ -90,6 +93,12 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
         public IAsyncEnumerable<HistoryChange<Note>> Changes(long after, CancellationToken cancel) =>
             rooms.Get<StageRoom>("a").WatchHistoryChangesAsync<Note>(after, cancel);
 
+        public IAsyncEnumerable<HistoryEntry<JsonElement>> RawNotes(long after, CancellationToken cancel) =>
+            rooms.Get<StageRoom>("a").WatchHistoryAsync<JsonElement>(after, cancel);
+
+        public IAsyncEnumerable<HistoryEntry<OpenNote>> OpenNotes(long after, CancellationToken cancel) =>
+            rooms.Get<StageRoom>("a").WatchHistoryAsync<OpenNote>(after, cancel);
+
         public Task<IReadOnlyList<HistoryEntry<Note>>> Newest() => rooms.Get<StageRoom>("a").ReadHistoryAsync<Note>(limit: 1);
     }
 
@@ -117,6 +126,8 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
         await using var server = room.WatchAsync<Stage>().GetAsyncEnumerator(limit.Token);
         await using var client = connection.WatchAsync<Stage>("Watch", [], options).GetAsyncEnumerator(limit.Token);
         await using var notes = connection.FollowAsync<Note>("Notes", [], options).GetAsyncEnumerator(limit.Token);
+        await using var rawNotes = connection.FollowAsync<JsonElement>("RawNotes", [], options).GetAsyncEnumerator(limit.Token);
+        await using var openNotes = connection.FollowAsync<OpenNote>("OpenNotes", [], options).GetAsyncEnumerator(limit.Token);
         using var http = new HttpClient();
         using var page = await StartPageAsync(url, protocol);
         var random = new Random(protocol.Length);
@@ -135,6 +146,9 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
                 Assert.Equal(expected, Describe(await ViewOfAsync(client, round)).ToJsonString());
                 Assert.True(await notes.MoveNextAsync());
                 Assert.Equal(note, notes.Current.Value);
+                Assert.True(await rawNotes.MoveNextAsync() && await openNotes.MoveNextAsync());
+                Assert.Equal(note.Move.Id, rawNotes.Current.Value.GetProperty("move").GetProperty("id").GetInt32());
+                Assert.Equal(note.Move.Id, (int)openNotes.Current.Value.Move["id"]!);
                 var newest = await http.GetFromJsonAsync<JsonNode>($"{url}/newest", limit.Token);
                 Assert.Equal(Describe(note).ToJsonString(), newest![0]!["value"]!.ToJsonString());
 

@@ -22,10 +22,11 @@ internal sealed class ValueReader
         _withoutFields = new(_options) { IncludeFields = false };
     }
 
-    /// <summary>Returns the reader of a program without rooms. It looks for derived types in the assemblies of a type and of its type arguments.</summary>
-    public static ValueReader Of<T>(JsonSerializerOptions chosen) => Cache<T>.Readers.GetValue(
-        chosen,
-        static options => new(options, new([.. PartsOf(typeof(T)).Where(type => !RoomContracts.IsFramework(type)).Select(type => type.Assembly)])));
+    /// <summary>Returns the reader of a program without rooms.</summary>
+    public static ValueReader Of<T>(JsonSerializerOptions chosen) => Cache<T>.Readers.GetValue(chosen, static options => new(options, ContractsOf(typeof(T))));
+
+    /// <summary>Returns contracts that look for derived types in the assemblies of a type and of its type arguments.</summary>
+    public static RoomContracts ContractsOf(Type type) => new([.. PartsOf(type).Where(part => !RoomContracts.IsFramework(part)).Select(part => part.Assembly)]);
 
     /// <exception cref="JsonException">The JSON does not fit the type.</exception>
     /// <exception cref="NotSupportedException">The type cannot be created, for example because it is abstract and the JSON names no other.</exception>

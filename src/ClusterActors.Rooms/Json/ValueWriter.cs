@@ -1,10 +1,12 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace ClusterActors.Rooms.Json;
 
 /// <summary>Writes values for readers outside their room, with the shapes that a state can have. <see cref="ValueReader"/> reads them. Thread-safe.</summary>
+/// <remarks>The .NET client shares this file, to know which entries its protocol cannot read.</remarks>
 internal sealed class ValueWriter
 {
     private readonly JsonSerializerOptions _declared;
@@ -46,9 +48,19 @@ internal sealed class ValueWriter
     }
 
     /// <summary>Whether a value of a type can be or contain one whose class is named in its JSON.</summary>
-    public bool HasDerivedTypes(Type type) => HasDerivedTypes(type, []);
+    public bool HasDerivedTypes(Type type) => Contains(type, NamesItsClass, []);
 
-    private bool HasDerivedTypes(Type type, HashSet<Type> seen)
+    /// <summary>Whether a value of a type can be or contain one that only System.Text.Json can carry: a derived type, or JSON itself.</summary>
+    public bool NeedsSystemJson(Type type) => Contains(type, contract => NamesItsClass(contract) || IsJson(contract.Type), []);
+
+    // A member that is declared as object is read as a JsonElement.
+    private static bool IsJson(Type type) =>
+        type == typeof(JsonElement) || type == typeof(JsonDocument) || type == typeof(object) || type.IsAssignableTo(typeof(JsonNode));
+
+    private bool NamesItsClass(JsonTypeInfo contract) =>
+        contract.PolymorphismOptions is not null || _options.Converters.OfType<DerivedTypeWriter>().Any(derived => derived.CanConvert(contract.Type));
+
+    private bool Contains(Type type, Func<JsonTypeInfo, bool> matches, HashSet<Type> seen)
     {
         try
         {
@@ -56,10 +68,9 @@ internal sealed class ValueWriter
             return seen.Add(type)
                 && !type.CustomAttributes.Any(attribute => attribute.AttributeType.FullName == "MessagePack.UnionAttribute")
                 && _declared.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type) is var contract
-                && (contract.PolymorphismOptions is not null
-                    || _options.Converters.OfType<DerivedTypeWriter>().Any(derived => derived.CanConvert(type))
-                    || (contract.ElementType is { } item && HasDerivedTypes(item, seen))
-                    || contract.Properties.Any(property => property.Get is not null && HasDerivedTypes(property.PropertyType, seen)));
+                && (matches(contract)
+                    || (contract.ElementType is { } item && Contains(item, matches, seen))
+                    || contract.Properties.Any(property => property.Get is not null && Contains(property.PropertyType, matches, seen)));
         }
         catch (Exception failure) when (failure is InvalidOperationException or NotSupportedException or ArgumentException)
         {
