@@ -186,7 +186,8 @@ export function watchStatus(
 
 /**
  * Adds time limits to the options of `withUrl`, so that an attempt to connect does not wait at a frozen server. A request gets 10 seconds.
- * A transport gets 5 seconds to open, and twice as long after each timeout. In Node.js, pass `{ WebSocket: require("ws") }`.
+ * So does `accessTokenFactory`, and the option `timeout` changes both. A transport gets 5 seconds to open, and twice as long after each timeout.
+ * In Node.js, pass `{ WebSocket: require("ws") }`.
  */
 export function withConnectTimeout<TOptions extends object = {}>(options?: TOptions): TOptions & { timeout: number };
 
@@ -197,6 +198,7 @@ export const retryForever: { nextRetryDelayInMilliseconds(retry: { readonly prev
  * Calls `start()` until it succeeds, with the delays of `retryForever`. Each failure goes to `onError`, or else to the console.
  * Rejects before the next attempt if `signal` is aborted. If the negotiation gets the status 401 or 403, it rejects with an error
  * that has this `statusCode`. After the start, `onError` also receives the errors with which the server refuses or closes the connection.
+ * A hub that refuses the client ends the attempts, and the status is then `refused`.
  */
 export function startWithRetry(connection: HubConnectionLike, options?: { onError?: (error: Error) => void; signal?: AbortSignal }): Promise<void>;
 

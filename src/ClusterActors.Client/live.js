@@ -46,6 +46,11 @@ globalThis.ClusterActors = (() => {
           break;
         }
       } catch (error) {
+        if (isFinalClose(error)) {
+          monitor.onError = onError;
+          monitor.closed(isClosedByServer(error) ? error : undefined);
+          return;
+        }
         monitor.attemptFailed(error);
         if (isDenial(error)) throw error;
         if (!signal?.aborted) report(onError, "start", error);
@@ -54,6 +59,13 @@ globalThis.ClusterActors = (() => {
     }
     monitor.onError = onError;
   }
+
+  const isClosedByServer = error => /^Server returned an error on close/.test(error?.message);
+
+  // If a close arrives together with the handshake, start() fails and onclose is not called. These are SignalR's words for an exception of
+  // OnConnectedAsync, and for Context.Abort() or stop().
+  const isFinalClose = error => /^(Server returned an error on close: Connection closed with an error|The connection was stopped before the hub handshake)/
+    .test(error?.message);
 
   // Gives an error the statusCode 401 or 403 if it has one. SignalR keeps the status of a failed negotiation only in the message.
   function isDenial(error) {
@@ -70,12 +82,28 @@ globalThis.ClusterActors = (() => {
     return {
       timeout: requestTimeout,
       ...options,
+      accessTokenFactory: limitToken(options.accessTokenFactory, options.timeout || requestTimeout),
       WebSocket: limitOpening(options.WebSocket ?? builtIn.WebSocket, socket => socket.close()),
       EventSource: limitOpening(options.EventSource ?? builtIn.EventSource, source => {
         source.close();
         source.onerror?.(new Event("error"));
       }),
     };
+  }
+
+  // SignalR waits for a token without a limit, and a request for one can hang in the same outage as the connection.
+  function limitToken(getToken, timeout) {
+    return getToken && (async () => {
+      let timer;
+      const expiry = new Promise((_, reject) => {
+        timer = setTimeout(() => reject(new Error(`accessTokenFactory has not returned a token within ${timeout / 1000} s.`)), timeout);
+      });
+      try {
+        return await Promise.race([getToken(), expiry]);
+      } finally {
+        clearTimeout(timer);
+      }
+    });
   }
 
   function limitOpening(Transport, abort) {
@@ -144,17 +172,19 @@ globalThis.ClusterActors = (() => {
         if (lastLossAt !== undefined) lossTimes.set(this, lastLossAt);
         lastLossAt = undefined;
         this.#setOutage(reconnecting(error));
-        if (/^Server returned an error on close/.test(error?.message)) this.#report(error);
+        if (isClosedByServer(error)) this.#report(error);
       });
       connection.onreconnected?.(() => {
         lossTimes.delete(this);
         this.changed();
       });
-      connection.onclose?.(error => {
-        lossTimes.delete(this);
-        this.#setOutage(refused(error ?? new Error("The connection is closed.")));
-        if (error) this.#report(error);
-      });
+      connection.onclose?.(error => this.closed(error));
+    }
+
+    closed(error) {
+      lossTimes.delete(this);
+      this.#setOutage(refused(error ?? new Error("The connection is closed.")));
+      if (error) this.#report(error);
     }
 
     // A denial is reported once, and stays the status until an attempt succeeds.

@@ -32,11 +32,12 @@ function createServer(context, ...refusals) {
     stop: async error => transport.onclose(error),
     async send(text) {
       const message = JSON.parse(text.slice(0, -1));
-      if (message.protocol) receive({});
+      if (message.protocol) receive({}, ...withHandshake.splice(0, 1));
       else sent.push(message);
     },
   };
-  const receive = message => transport.onreceive(`${JSON.stringify(message)}\x1e`);
+  const withHandshake = [];
+  const receive = (...messages) => transport.onreceive(messages.map(message => `${JSON.stringify(message)}\x1e`).join(""));
   const connection = HubConnection.create(transport, NullLogger.instance, new JsonHubProtocol(), retryForever);
   context.after(() => connection.stop());
   const streams = () => sent.filter(message => message.type === streamInvocation);
@@ -46,6 +47,7 @@ function createServer(context, ...refusals) {
     streams,
     refusals,
     close: (error, allowReconnect) => receive({ type: 7, error, allowReconnect }),
+    closeWithHandshake: (error, allowReconnect) => withHandshake.push({ type: 7, error, allowReconnect }),
     lose: () => transport.onclose(new Error("The connection was reset.")),
     transport,
     calls: () => sent.filter(message => message.type === invocation),
@@ -325,6 +327,28 @@ test("The first start is retried until it succeeds, is denied or is aborted", as
   await assert.rejects(startWithRetry(connection, { onError: () => abort.abort(), signal: abort.signal }), { name: "AbortError" });
   await startWithRetry(connection, { onError() {} });
   assert.equal(connection.state, "Connected");
+});
+
+test("A refusal that arrives with the handshake is final, unlike a request to reconnect", async context => {
+  for (const reason of ["Connection closed with an error. HubException: Go away.", undefined]) {
+    const { connection, closeWithHandshake } = createServer(context);
+    const errors = [];
+    let status;
+    context.after(watchStatus(connection, next => { status = next; }));
+    closeWithHandshake("Connect again.", true);
+    closeWithHandshake(reason, false);
+    await startWithRetry(connection, { onError: error => errors.push(error.message.replace("Server returned an error on close: ", "")) });
+    assert.deepEqual([connection.state, errors], ["Disconnected", reason ? ["Connect again.", reason] : ["Connect again."]]);
+    await until(() => status === "refused");
+  }
+});
+
+test("An attempt does not wait for a token that never comes", async () => {
+  const tokens = [new Promise(() => {}), "token"];
+  const { accessTokenFactory } = withConnectTimeout({ accessTokenFactory: () => tokens.shift(), timeout: 1 });
+  await assert.rejects(Promise.race([accessTokenFactory(), new Promise(resolve => setTimeout(resolve, 2))]), /has not returned a token/);
+  assert.equal(await accessTokenFactory(), "token");
+  assert.equal(withConnectTimeout().accessTokenFactory, undefined);
 });
 
 test("Reconnect delays are random, and grow up to five seconds", context => {
