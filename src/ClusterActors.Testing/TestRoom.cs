@@ -203,6 +203,10 @@ public sealed class TestRoom : IAsyncDisposable
         await DeliverAfterAsync(Task.CompletedTask).ConfigureAwait(false);
     }
 
+    /// <summary>Waits until the projections have received all saves and deletions so far. They run in the background, as in a fleet.</summary>
+    /// <exception cref="InvalidOperationException">A projection fails for a room while you wait. It goes on trying.</exception>
+    public Task WaitForProjectionsAsync() => _runtime.Projections.WaitUntilDeliveredAsync();
+
     /// <summary>Stops all rooms, and stores a state as another release of your code would have. Use it to test a migration.</summary>
     /// <param name="json">The state as JSON.</param>
     /// <param name="stateVersion">The <see cref="IMigrateState.StateVersion"/> of that release.</param>

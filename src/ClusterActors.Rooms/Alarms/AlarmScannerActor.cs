@@ -121,7 +121,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
             return;
         }
 
-        foreach (var entry in listed.Entries)
+        foreach (var entry in listed.Entries.Where(entry => !runtime.Projections.IsWitness(entry)))
         {
             var hasFailed = _failed.ContainsKey(entry);
             if (hasFailed)

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Calls;
@@ -13,6 +14,9 @@ internal interface IRoomRouter
 
     /// <summary>Whether no other worker can have taken over this one's rooms. It needs no thread of the pool to become false.</summary>
     bool HoldsLease => true;
+
+    /// <summary>Returns which workers have a projection.</summary>
+    ProjectionPeers PeersOf(ProjectionClass projection) => ProjectionPeers.Alone;
 
     /// <summary>
     /// Delivers a request at most once, and its reply at most once. Either may be lost, because the caller sends the request

@@ -68,6 +68,8 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
             case KeepScannersAlive:
                 if (_recovering.IsCompleted && runtime.Node.Gate.IsOpen)
                     _recovering = runtime.Recovery.RunAsync(_stopped.Token);
+                if (runtime.Node.Gate.IsOpen)
+                    _ = runtime.Projections.TickAsync();
                 if (++_keepAlives % KeepAlivesOutOfTurn != 0 && !runtime.KeepsScanners)
                     break;
                 for (var shard = 0; shard < AlarmIndex.Shards; shard++)

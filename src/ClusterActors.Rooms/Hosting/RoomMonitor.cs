@@ -155,6 +155,10 @@ internal sealed class RoomMonitor : IDisposable
         "Room {RoomType}/{RoomId} has refused the one-way call {Call} from {Sender}: {Reason}",
         call.Type, call.Id, call.Call, sender.ToString(), Wording.WithoutControls(reason));
 
+    /// <summary>Logs the end of a <see cref="Projections.ProjectionPass"/>.</summary>
+    public void Projected(string projection, long delivered, long failed) => _log.Info(
+        "The projection {Projection} has received {Delivered} existing rooms. {Failed} have failed, and are tried again", projection, delivered, failed);
+
     public void ThreadsBlocked(int threads) => _throttle.Log(
         _log, LogLevel.WarningLevel, "rooms block threads", "All {Threads} threads of the pool are blocked. In rooms, await instead of blocking", threads);
 

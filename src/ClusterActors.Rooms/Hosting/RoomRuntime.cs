@@ -13,6 +13,7 @@ using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
@@ -81,6 +82,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         Subscriptions = new LocalSubscriptions(this);
         Feeds = new RoomFeeds(this);
         SetAside = new SetAsideCensus(this);
+        Projections = new RoomProjections(this);
         Segments = new SegmentStore(this);
         Jobs = new JobRunner(this, services.GetServices<JobClass>());
         Recovery = new JobRecovery(this, TimeProvider.System);
@@ -105,6 +107,8 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public RoomFeeds Feeds { get; }
 
     public SetAsideCensus SetAside { get; }
+
+    public RoomProjections Projections { get; }
 
     public SegmentStore Segments { get; }
 
@@ -155,6 +159,9 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public RoomType TypeOf(Type room) => _byClass.GetValueOrDefault(room) ?? throw new RoomException(
         RoomError.Unknown, $"The room {room.FullName} is not registered. Call services.AddRoom<{room.Name}>() on every worker.");
 
+    /// <inheritdoc cref="IRoomRouter.PeersOf"/>
+    public ProjectionPeers PeersOf(ProjectionClass projection) => _router?.PeersOf(projection) ?? ProjectionPeers.Unknown;
+
     public RoomType? FindType(string name) => _byName.GetValueOrDefault(name);
 
     /// <summary>Connects the rooms to their node. Call it once, before any actor of a room starts.</summary>
@@ -163,6 +170,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         Monitor = new RoomMonitor(this, meter, Logging.GetLogger(system, typeof(Room)), LogThrottle.Of(system));
         _node = node;
         Feeds.Attach(system);
+        Projections.AddInstrumentsTo(meter);
     }
 
     /// <summary>Lets calls go out.</summary>
@@ -256,6 +264,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         _isStopped = true;
         Caller.Dispose();
         Feeds.Dispose();
+        Projections.Dispose();
         _ = Schedules.StopAsync();
         Monitor?.Dispose();
     }

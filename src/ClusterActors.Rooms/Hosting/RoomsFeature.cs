@@ -97,6 +97,7 @@ internal sealed class RoomsFeature : INodeFeature
         host.Stopping.Register(() => node.System.Stop(keeper));
         node.System.OnStop(StopStage.HandOver, "hand-over-schedules", () =>
             Task.WhenAny(runtime.Schedules.StopAsync(), Task.Delay(node.Settings.FleetStore.HandOverTimeout / 2, TimeProvider.System)));
+        node.System.OnStop(membership is null ? StopStage.AfterClients : StopStage.HandOver, "flush-projections", runtime.Projections.FlushAsync);
         node.Get<WorkerAdditions>().BeforeFlush.Insert(
             0, () => Task.WhenAny(runtime.Subscriptions.RemoveDisconnectedAsync(), Task.Delay(FarewellTimeout, TimeProvider.System)));
         WatchStore(node, runtime, isAlone: membership is null);

@@ -5,6 +5,7 @@ using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
@@ -43,6 +44,9 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     public RoomKey Key => key;
 
     public RoomType Type => type;
+
+    /// <summary>Its link to the projections of its type; <see langword="null"/> if there are none.</summary>
+    public ProjectedRoom? Projected { get; } = runtime.Projections.Connect(key);
 
     /// <summary>Why the stored room cannot be read. Until it is deleted, nothing else may run or be written.</summary>
     public string? Problem { get; private set; } = loaded.Problem;
@@ -259,10 +263,13 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         {
             Indexed = _record.Indexed,
             Marker = _record.Marker,
+            Version = _record.Version,
             PublishedAt = _record.PublishedAt,
             Relations = Relations,
             History = History.Deleted(),
         };
+        if (Problem is not null)
+            Projected?.DeliverAgain();
         _loadedState = null;
         _layout = null;
         Problem = null;
@@ -303,9 +310,12 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             if (_keys is not null)
                 _record = _record with { Keys = _keys.Save(Committed.Keys) };
             Receipts.Trim(RoomRuntime.RealNow - (long)runtime.Options.CurrentCallTimeout.TotalMilliseconds - ReceiptMargin);
-            batch.Record = _record;
+            var projected = Projected?.Begin(_record, Committed);
+            batch.Record = _record = projected?.Record ?? _record;
             var started = Stopwatch.GetTimestamp();
-            var isWritten = await TryWriteAsync(batch, _record, RoomRecordJson.Write(_record, Receipts), before).ConfigureAwait(false);
+            var isWritten = await TryWriteAsync(batch, _record, RoomRecordJson.Write(_record, Receipts), before, projected).ConfigureAwait(false);
+            if (projected is not null)
+                Projected!.End(projected, isWritten);
             if (batch.Traces is { } calls)
                 RoomMonitor.TraceSave(key.Type, calls, started, batch.Problem);
             if (!isWritten)
@@ -400,7 +410,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
 
     private void FindNextDue() => NextDue = Math.Min(FirstAlarm, _timers.IsEmpty ? long.MaxValue : _timers.Min(timer => timer.Value.Due));
 
-    private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, ReadOnlyMemory<byte> json, RoomRecord before)
+    private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, ReadOnlyMemory<byte> json, RoomRecord before, ProjectedRoom.Save? projected)
     {
         using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
         var outcome = BatchOutcome.Rejected;
@@ -414,6 +424,8 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             // The store cannot write two keys at once. An entry without its alarm is harmless, so the entry comes first.
             if (record.Indexed != before.Indexed || record.Marker != before.Marker)
                 await Task.WhenAll(AddAsync(record.Indexed, before.Indexed), AddAsync(record.Marker, before.Marker)).ConfigureAwait(false);
+            if (projected is { Added: not null })
+                await projected.AddMarkersAsync(runtime.Node.Store.Using(reserve), timeout.Token).ConfigureAwait(false);
             outcome = BatchOutcome.Unknown;
             if (await _storage.TryWriteAsync(key, record, json, reserve, timeout.Token).ConfigureAwait(false))
             {

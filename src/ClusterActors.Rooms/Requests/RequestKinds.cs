@@ -41,6 +41,7 @@ internal enum RequestKind : byte
     JobGivenUp = 16,
     Decide = 17,
     Enveloped = 30,
+    Project = 35,
 }
 
 /// <summary>Reads the wire format of all requests to rooms.</summary>
@@ -98,6 +99,7 @@ internal static class RequestKinds
             RequestKind.Resume => new ResumeRequest(wire.ReadJson<long>()),
             RequestKind.Attempt => new AttemptRequest(wire.ReadJson<AttemptReport>()),
             RequestKind.JobGivenUp => new JobGivenUpRequest(wire.ReadJson<long>()),
+            RequestKind.Project => new ProjectRequest(wire.ReadJson<long>()),
             RequestKind.Decide => new DecideRequest(wire.ReadJson<WorkDecision>()),
             RequestKind.Enveloped => Unwrap(wire),
         };
@@ -434,6 +436,38 @@ internal sealed class DecideRequest(WorkDecision decision) : RecordRequest
     }
 
     protected override WireBody Encode() => WireBody.OfJson(Kind, decision);
+}
+
+/// <summary>Has the room delivered to its projections again, unless it holds a marker. The reply is 1 if it does, and otherwise 0.</summary>
+/// <param name="token">The marker.</param>
+internal sealed class ProjectRequest(long token) : RecordRequest
+{
+    public override RequestKind Kind => RequestKind.Project;
+
+    public override bool IsRepeatable => true;
+
+    public override bool GoesAhead(RoomInstance room) => room.Problem is null;
+
+    protected override void Answer(RoomDispatcher room, RoomRequest request)
+    {
+        if (room.Instance.Projected is not { } projected)
+        {
+            room.Refuse(request, RoomStatus.Unknown, "The room's worker has no projection for it. Call AddRoomProjection on every worker.");
+            return;
+        }
+
+        // The write proves that this is the current instance, and has a marker of its own. The other one may be removed afterwards.
+        var holds = projected.Holds(token);
+        if (!holds)
+        {
+            projected.DeliverAgain(token);
+            room.Outbox.RequestWrite();
+        }
+
+        room.Outbox.Hold(new HeldReply(request, RoomReply.WithNumber(request, holds ? 1 : 0) with { IsRecorded = true }));
+    }
+
+    protected override WireBody Encode() => WireBody.OfJson(Kind, token);
 }
 
 /// <summary>A request that a room refuses as soon as it arrives.</summary>

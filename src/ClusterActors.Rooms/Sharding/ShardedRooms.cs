@@ -7,6 +7,7 @@ using ClusterActors.Membership.Leases;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Subscribers;
 
@@ -18,7 +19,7 @@ namespace ClusterActors.Rooms.Sharding;
 /// </summary>
 internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRouter
 {
-    private sealed record Running(IActorRef Link, MemberLease Lease, IActorRef Region, IActorRef Departure, Func<RoomHosts> Hosts);
+    private sealed record Running(IActorRef Link, MemberLease Lease, IActorRef Region, IActorRef Departure, Func<RoomHosts> Hosts, Akka.Cluster.Cluster Cluster);
 
     private sealed class Parent(MemberLease lease, RoomHosting hosting) : IRoomParent
     {
@@ -52,13 +53,19 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
     private Running? _running;
 
     /// <summary>What to run in each membership system.</summary>
-    public MemberWorkload Workload => new([Role, StoreAgreementActor.Role, JobsSurvey.Role], Serializers(), StartAsync);
+    public MemberWorkload Workload => new([Role, StoreAgreementActor.Role, JobsSurvey.Role, .. runtime.Projections.Roles], Serializers(), StartAsync);
 
     /// <inheritdoc/>
     public bool KeepsScanners => Volatile.Read(ref _running)?.Hosts().KeepsScanners == true;
 
     /// <inheritdoc/>
     public bool HoldsLease => Volatile.Read(ref _running) is { Lease.IsHeld: true };
+
+    /// <inheritdoc/>
+    public ProjectionPeers PeersOf(ProjectionClass projection) =>
+        Volatile.Read(ref _running) is { Lease.IsHeld: true, Cluster: var cluster } && runtime.Hosting.State.IsAccepted
+            ? ProjectionPeers.Of([.. cluster.State.Members.Where(member => member.HasRole(Role))], cluster.SelfUniqueAddress, projection)
+            : ProjectionPeers.Unknown;
 
     /// <inheritdoc/>
     public void Send(RoomRequest request)
@@ -127,6 +134,6 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
             link.Tell(new RoomLinkActor.Leaving());
             return Task.FromResult(Done.Instance);
         });
-        Volatile.Write(ref _running, new Running(link, lease, region, departure, hosts));
+        Volatile.Write(ref _running, new Running(link, lease, region, departure, hosts, cluster));
     }
 }

@@ -44,6 +44,9 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>The <see cref="JsonDialects.SampleOf"/> the naming policy of <see cref="State"/>. Version 0.8 drops it.</summary>
     public string? Naming { get; init; }
 
+    /// <summary>The <see cref="SavedRoom{TState}.Version"/> of its state; 0 if its type has no projection. Version 0.9 drops it.</summary>
+    public long Version { get; init; }
+
     /// <summary>When messages were last committed that may not have been sent, in Unix milliseconds; 0 if all were. See <see cref="LostMessages"/>.</summary>
     public long PublishedAt { get; init; }
 

@@ -12,7 +12,7 @@ namespace ClusterActors.Rooms.Storage;
 /// <summary>Reads and writes the stored form of a room.</summary>
 /// <remarks>
 /// <code>
-/// { "format": 1, "state": ..., "stateVersion": 1, "naming": sample, "published": time,
+/// { "format": 1, "state": ..., "stateVersion": 1, "naming": sample, "version": number, "published": time,
 ///   "alarms": { "name": [due, failures] }, "indexed": [due, token],
 ///   "relations": { "outgoing": [...], "incoming": [...], "forgottenUpTo": time, "subscriptions": [...], "removed": [...] },
 ///   "history": { "id": ..., "recent": [...], ... }, "jobs": { "name": { ... } }, "marker": [due, token], "unfinished": { ... },
@@ -56,6 +56,8 @@ internal static class RoomRecordJson
                 json.WriteNumber("stateVersion"u8, version);
             if (record.Naming is { } naming)
                 json.WriteString("naming"u8, naming);
+            if (record.Version != 0)
+                json.WriteNumber("version"u8, record.Version);
             if (record.PublishedAt != 0)
                 json.WriteNumber("published"u8, record.PublishedAt);
             if (!record.Alarms.IsEmpty)
@@ -100,6 +102,8 @@ internal static class RoomRecordJson
                 record = record with { StateVersion = version.GetInt32() };
             if (root.TryGetProperty(part = "naming", out var naming))
                 record = record with { Naming = naming.GetString() };
+            if (root.TryGetProperty(part = "version", out var saved))
+                record = record with { Version = saved.GetInt64() };
             if (root.TryGetProperty(part = "published", out var published))
                 record = record with { PublishedAt = Time(published) };
             if (root.TryGetProperty(part = "alarms", out var alarms))

@@ -1,0 +1,151 @@
+using ClusterActors.Rooms.Hosting;
+
+namespace ClusterActors.Rooms.Projections;
+
+/// <summary>Begins and continues the <see cref="ProjectionPass"/> of one projection on the leading worker. It holds one page of rooms at a time.</summary>
+/// <remarks>It reads the rooms from the store. It starts none, and writes only its progress, and a marker for each room that fails.</remarks>
+internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
+{
+    /// <param name="Rooms">What is to be delivered.</param>
+    /// <param name="After">The id of the last record that was read.</param>
+    /// <param name="IsLast">Whether no record follows.</param>
+    private sealed record Page(List<RoomCopy> Rooms, string? After, bool IsLast);
+
+    private const int PageSize = 4 * DeliveryQueue.MaxBatch;
+    private const int MaxPageBytes = 4 * 1024 * 1024;
+
+    private bool _hasWitness;
+
+    /// <summary>How often a wait for deliveries looks at the queue.</summary>
+    public static TimeSpan PollInterval { get; } = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>Why its last run has failed.</summary>
+    public string? Problem { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    private IRoomStore Store => runtime.Node.Store;
+
+    /// <summary>Begins a pass if one is needed, and runs the stored one until it has ended or is replaced. Calls must not overlap.</summary>
+    public async Task RunAsync(ProjectionPeers peers, bool checksWitness)
+    {
+        try
+        {
+            if (await DecideAsync(peers, checksWitness).ConfigureAwait(false) is { EndedAt: null } pass)
+                await ContinueAsync(pass).ConfigureAwait(false);
+            Problem = null;
+        }
+        catch (Exception failure)
+        {
+            Problem = Projection.Describe(failure);
+            throw;
+        }
+    }
+
+    private async Task<ProjectionPass?> DecideAsync(ProjectionPeers peers, bool checksWitness)
+    {
+        using var timeout = projection.NewTimeout();
+        if (peers.HasOutsiders)
+            _hasWitness = false;
+        else if (checksWitness || !_hasWitness)
+            _hasWitness = await projection.Index.HasWitnessAsync(Store, timeout.Token).ConfigureAwait(false);
+        var pass = await ProjectionPass
+            .ChangeAsync(Store, projection.Name, last => ProjectionPass.Needed(last, peers.HasOutsiders, _hasWitness, RoomRuntime.RealNow), timeout.Token)
+            .ConfigureAwait(false);
+
+        // The pass comes first, so that a crash in between only repeats it.
+        if (!peers.HasOutsiders && !_hasWitness)
+            await Store.AddAlarmAsync(projection.Index.Witness, timeout.Token).ConfigureAwait(false);
+        return pass;
+    }
+
+    private async Task ContinueAsync(ProjectionPass pass)
+    {
+        using var reading = CancellationTokenSource.CreateLinkedTokenSource(projection.Stopped);
+        var rooms = Store.ListRoomsAsync(projection.Class.RoomType, "", pass.After, reading.Token).GetAsyncEnumerator(reading.Token);
+        await using (rooms.ConfigureAwait(false))
+        {
+            for (var isLast = false; !isLast;)
+            {
+                reading.CancelAfter(runtime.Options.CurrentCallTimeout);
+                var page = await ReadPageAsync(rooms, pass).ConfigureAwait(false);
+                reading.CancelAfter(Timeout.InfiniteTimeSpan);
+                isLast = page.IsLast;
+                if (await DeliverAsync(pass, page).ConfigureAwait(false) is not { } failed)
+                    return;
+                var next = pass with { After = page.After, Delivered = pass.Delivered + page.Rooms.Count - failed, Failed = pass.Failed + failed };
+                if (!await TrySaveAsync(pass, next).ConfigureAwait(false))
+                    return;
+                pass = next;
+            }
+        }
+
+        if (pass is { Failed: 0, HasOutsiders: false })
+            await projection.RunAsync((scope, cancel) => projection.Class.RemoveMissingAsync(scope, pass.Version, cancel)).ConfigureAwait(false);
+        if (await TrySaveAsync(pass, pass with { EndedAt = RoomRuntime.RealNow }).ConfigureAwait(false) && pass.Delivered + pass.Failed > 0)
+            runtime.Monitor!.Projected(projection.Name, pass.Delivered, pass.Failed);
+    }
+
+    private static async Task<Page> ReadPageAsync(IAsyncEnumerator<KeyValuePair<string, StoredRoom>> rooms, ProjectionPass pass)
+    {
+        List<RoomCopy> copies = [];
+        var after = pass.After;
+        for (int count = 0, bytes = 0; count < PageSize && bytes < MaxPageBytes; count++)
+        {
+            if (!await rooms.MoveNextAsync().ConfigureAwait(false))
+                return new Page(copies, after, IsLast: true);
+            after = rooms.Current.Key;
+            if (RoomCopy.Read(after, rooms.Current.Value, pass.Version) is not { } copy)
+                continue;
+            copies.Add(copy);
+            bytes += copy.Bytes;
+        }
+
+        return new Page(copies, after, IsLast: false);
+    }
+
+    /// <summary>Waits until each room of a page is delivered, or has failed alone while the target took others.</summary>
+    /// <returns>How many have failed; <see langword="null"/> if the fleet has changed, or another pass has begun.</returns>
+    private async Task<int?> DeliverAsync(ProjectionPass pass, Page page)
+    {
+        var deliveredBefore = projection.Delivered;
+        var unqueued = page.Rooms.ToList();
+        var pending = page.Rooms.ToList();
+        while (runtime.PeersOf(projection.Class) is { IsLeading: true } peers && peers.HasOutsiders == pass.HasOutsiders && projection.Floor <= pass.Version)
+        {
+            var haveAllFailed = projection.With((queue, _) =>
+            {
+                unqueued.RemoveAll(copy => queue.TryAdd(copy, Environment.TickCount64));
+                if (unqueued.Count == 0)
+                    pending.RemoveAll(copy => queue.LaneOf(copy.Id, copy.Version) is null);
+                return unqueued.Count == 0 && pending.TrueForAll(copy => queue.LaneOf(copy.Id) == Lane.Failing);
+            });
+
+            // In an outage all rooms fail, and must not each cost a marker. The pass then waits for the target.
+            if (haveAllFailed && (pending.Count <= 1 || projection.Delivered > deliveredBefore))
+            {
+                await Task.WhenAll(pending.Select(MarkAsync)).ConfigureAwait(false);
+                return pending.Count;
+            }
+
+            await Task.Delay(PollInterval, projection.Stopped).ConfigureAwait(false);
+        }
+
+        return null;
+    }
+
+    private async Task MarkAsync(RoomCopy copy)
+    {
+        using var timeout = projection.NewTimeout();
+        var marker = projection.Index.NewMarker(copy.Id, RoomRuntime.RealNow);
+        await Store.AddAlarmAsync(marker, timeout.Token).ConfigureAwait(false);
+        projection.With((queue, ledger) => ledger.Adopt(marker, queue.LaneOf(copy.Id, copy.Version) is null ? 0 : copy.Version));
+    }
+
+    /// <returns>False if the stored pass has changed meanwhile.</returns>
+    private async Task<bool> TrySaveAsync(ProjectionPass before, ProjectionPass after)
+    {
+        if (after == before)
+            return true;
+        using var timeout = projection.NewTimeout();
+        return await ProjectionPass.ChangeAsync(Store, projection.Name, last => last == before ? after : last, timeout.Token).ConfigureAwait(false) == after;
+    }
+}

@@ -1,0 +1,26 @@
+using System.Globalization;
+using Akka.Cluster;
+
+namespace ClusterActors.Rooms.Projections;
+
+/// <summary>The workers that have rooms, as they matter to one projection.</summary>
+/// <param name="IsLeading">Whether this one is the oldest of those with the projection. It sweeps the markers and runs the passes.</param>
+/// <param name="HasOutsiders">Whether one lacks the projection, as in a rollout. It saves rooms without a version or a marker.</param>
+/// <param name="Workers">All of them.</param>
+internal sealed record ProjectionPeers(bool IsLeading, bool HasOutsiders, IReadOnlyList<UniqueAddress> Workers)
+{
+    public static ProjectionPeers Alone { get; } = new(IsLeading: true, HasOutsiders: false, []);
+
+    /// <summary>Stands for a worker that is not, or may no longer be, a member.</summary>
+    public static ProjectionPeers Unknown { get; } = new(IsLeading: false, HasOutsiders: false, []);
+
+    /// <summary>Returns the Akka.Cluster role of the workers that have a projection.</summary>
+    public static string RoleOf(ProjectionClass projection) => string.Create(CultureInfo.InvariantCulture, $"fleet:projection-{projection.Hash:x}");
+
+    public static ProjectionPeers Of(IReadOnlyList<Member> workers, UniqueAddress self, ProjectionClass projection)
+    {
+        var role = RoleOf(projection);
+        var oldest = workers.Where(worker => worker.Status == MemberStatus.Up && worker.HasRole(role)).Min(Member.AgeOrdering);
+        return new(self.Equals(oldest?.UniqueAddress), workers.Any(worker => !worker.HasRole(role)), [.. workers.Select(worker => worker.UniqueAddress)]);
+    }
+}

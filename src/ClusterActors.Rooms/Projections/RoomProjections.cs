@@ -1,0 +1,98 @@
+using System.Diagnostics.Metrics;
+using ClusterActors.Rooms.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.Rooms.Projections;
+
+/// <summary>The projections of one worker. Thread-safe.</summary>
+internal sealed class RoomProjections : IDisposable
+{
+    // How long a stopping worker waits for its last deliveries. Another worker makes them otherwise.
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly RoomRuntime _runtime;
+    private readonly Dictionary<string, Projection[]> _byType;
+
+    public RoomProjections(RoomRuntime runtime)
+    {
+        var timing = runtime.Services.GetService<ProjectionTiming>() ?? new();
+        _runtime = runtime;
+        All = [.. runtime.Services.GetServices<ProjectionClass>().Select(projection => new Projection(runtime, projection, timing))];
+        _byType = All.GroupBy(projection => projection.Class.RoomType).ToDictionary(type => type.Key, type => type.ToArray(), StringComparer.Ordinal);
+    }
+
+    public IReadOnlyList<Projection> All { get; }
+
+    /// <summary>The Akka.Cluster roles that tell other workers of them.</summary>
+    public IEnumerable<string> Roles => All.Select(projection => ProjectionPeers.RoleOf(projection.Class));
+
+    /// <summary>Returns the link for a new instance of a room; <see langword="null"/> if its type has no projection.</summary>
+    public ProjectedRoom? Connect(RoomKey room) => _byType.TryGetValue(room.Type, out var projections) ? new ProjectedRoom(room.Id, projections) : null;
+
+    /// <summary>Whether an entry of the alarm index is the <see cref="ProjectionIndex.Witness"/> of one of them.</summary>
+    public bool IsWitness(AlarmEntry entry) => All.Count > 0 && All.Any(projection => projection.Index.Witness == entry);
+
+    /// <inheritdoc cref="ProjectionKeeper.TickAsync"/>
+    public Task TickAsync() => Task.WhenAll(All.Select(projection => projection.Keeper.TickAsync()));
+
+    /// <inheritdoc cref="ProjectionKeeper.FlushAsync"/>
+    public async Task FlushAsync()
+    {
+        if (_runtime.Node.Gate.IsOpen)
+        {
+            await Task.WhenAll(All.Select(projection => projection.Keeper.FlushAsync()))
+                .WaitAsync(FlushTimeout)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Waits until this worker has nothing to deliver, for a test.</summary>
+    /// <exception cref="InvalidOperationException">The delivery of a room has failed meanwhile.</exception>
+    public async Task WaitUntilDeliveredAsync()
+    {
+        var started = Environment.TickCount64;
+        foreach (var projection in All)
+        {
+            while (projection.Backlog is { Pending: > 0 } backlog)
+            {
+                if (projection.LastFailedStart > started && backlog.Examples is [var (id, _, error), ..])
+                    throw new InvalidOperationException($"The projection {projection.Name} has failed for the room {id}. {error}");
+                await Task.Delay(1, projection.Stopped).ConfigureAwait(false);
+            }
+        }
+    }
+
+    public void AddInstrumentsTo(Meter meter)
+    {
+        meter.CreateObservableGauge(
+            "clusteractors.rooms.projection.lag",
+            () => Each(projection => projection.Backlog.Lag.TotalSeconds),
+            "s",
+            "The age of the oldest change that this worker has yet to deliver to a projection.");
+        meter.CreateObservableGauge(
+            "clusteractors.rooms.projection.pending",
+            () => Each(projection => projection.Backlog.Pending),
+            "{room}",
+            "Rooms that this worker has yet to deliver to a projection.");
+        meter.CreateObservableGauge(
+            "clusteractors.rooms.projection.failing",
+            () => Each(projection => projection.Backlog.Failing),
+            "{room}",
+            "Rooms whose delivery from this worker has failed in a batch of their own.");
+        meter.CreateObservableCounter(
+            "clusteractors.rooms.projection.delivered",
+            () => Each(projection => projection.Delivered),
+            "{room}",
+            "States and deletions that this worker has delivered to a projection.");
+    }
+
+    public void Dispose()
+    {
+        foreach (var projection in All)
+            projection.Dispose();
+    }
+
+    private IEnumerable<Measurement<T>> Each<T>(Func<Projection, T> value)
+        where T : struct =>
+        All.Select(projection => new Measurement<T>(value(projection), new KeyValuePair<string, object?>("clusteractors.projection", projection.Name)));
+}
