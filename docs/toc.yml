@@ -41,6 +41,8 @@
       href: develop/jobs.md
     - name: Schedules
       href: develop/schedules.md
+    - name: Projections
+      href: develop/projections.md
     - name: Subscribers
       href: develop/subscribers.md
     - name: Alarms, timers and one-way calls

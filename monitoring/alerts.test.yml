@@ -162,3 +162,16 @@ tests:
         eval_time: 8m
         exp_samples:
           - { labels: 'ALERTS{alertname="ClusterActorsScheduleLate", alertstate="firing", job="f", clusteractors_schedule="Billing", severity="page"}', value: 1 }
+
+  - name: A projection that lags for a moment raises nothing, and one that stays behind on any worker raises one alert
+    interval: 1m
+    input_series:
+      - { series: 'clusteractors_rooms_projection_lag_seconds{job="f", instance="a", clusteractors_projection="cart/Index"}', values: '0 90 0x5' }
+      - { series: 'clusteractors_rooms_projection_lag_seconds{job="f", instance="a", clusteractors_projection="account/Rows"}', values: '0x6' }
+      - { series: 'clusteractors_rooms_projection_lag_seconds{job="f", instance="b", clusteractors_projection="account/Rows"}', values: '0+70x6' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 1m, exp_samples: [] }
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 2m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsProjectionLags", alertstate="firing", job="f", clusteractors_projection="account/Rows", severity="page"}', value: 1 }

@@ -211,6 +211,14 @@ groups:
           summary: "The schedule {{ $labels.clusteractors_schedule }} is late by {{ $value | humanizeDuration }}"
           description: "Its last run has not ended, or its next cannot begin. Run 'clusteractors jobs list' to see which."
 
+      - alert: ClusterActorsProjectionLags
+        expr: max by (job, clusteractors_projection) (clusteractors_rooms_projection_lag_seconds) > 60
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "The projection {{ $labels.clusteractors_projection }} is {{ $value | humanizeDuration }} behind its rooms"
+          description: "Its target is down or too slow, or it fails for some rooms. Run 'clusteractors projections list' to see which."
+
       - alert: ClusterActorsSchedulePaused
         expr: max by (job, clusteractors_schedule) (last_over_time(clusteractors_rooms_schedule_paused[5m])) == 1
         for: 1d

@@ -12,7 +12,10 @@ public sealed partial class MonitoringFilesSpecs
     private static readonly string[] PartsOfHistograms = ["_bucket", "_sum", "_count"];
 
     private static readonly string[] Labels =
-        ["clusteractors_reason", "clusteractors_state", "clusteractors_result", "clusteractors_room_type", "clusteractors_work_kind", "clusteractors_schedule"];
+    [
+        "clusteractors_reason", "clusteractors_state", "clusteractors_result", "clusteractors_room_type", "clusteractors_work_kind", "clusteractors_schedule",
+        "clusteractors_projection",
+    ];
 
     private static string Root { get; } = FindRoot();
 
