@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Watching;
 using Microsoft.AspNetCore.Http;
@@ -42,7 +43,9 @@ internal sealed class RoomProblems(IEnumerable<RoomClass> rooms, IHostApplicatio
         if (!http.Response.HasStarted)
         {
             Dictionary<string, object?>? extensions = reason.Code is null ? null : new() { ["code"] = reason.Code };
-            var status = isRefusal ? StatusCodes.Status409Conflict : StatusCodes.Status503ServiceUnavailable;
+            var status = !isRefusal ? StatusCodes.Status503ServiceUnavailable
+                : reason.Code == AccessRules.Code ? StatusCodes.Status403Forbidden
+                : StatusCodes.Status409Conflict;
             await Results.Problem(reason.Message, statusCode: status, extensions: extensions).ExecuteAsync(http).ConfigureAwait(false);
         }
         else if (http.Response.ContentType?.StartsWith("text/event-stream", StringComparison.OrdinalIgnoreCase) != true)

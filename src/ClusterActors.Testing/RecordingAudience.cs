@@ -36,7 +36,7 @@ internal sealed class RecordingAudience(RoomKey tested) : IRoomAudience
         var text = message.Kind == MessageKind.Text ? Encoding.UTF8.GetString(message.Payload) : Convert.ToBase64String(message.Payload);
         if (message.Recipient is null)
             Texts.Enqueue(text);
-        foreach (var member in _members.Keys.Where(member => (message.Recipient ?? member) == member))
+        foreach (var member in _members.Keys.Where(member => (message.Recipient ?? member) == member && message.Readers?.Contains(member) != false))
             Received.Enqueue((member, text));
         return new(true);
     }

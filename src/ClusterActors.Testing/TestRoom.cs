@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using Akka.Actor;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Alarms;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Hosting;
@@ -15,6 +17,7 @@ using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Types;
 using ClusterActors.Rooms.Watching;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
@@ -39,14 +42,14 @@ public sealed class TestRoom : IAsyncDisposable
     private readonly ServiceProvider _services;
     private readonly RoomRuntime _runtime;
     private readonly RoomKey _key;
-    private readonly RoomRef _room;
     private readonly RecordingAudience _recorder;
     private readonly RoomFeeds _views;
     private readonly ActorSystem _system;
     private readonly IActorRef _parent;
     private readonly MemoryRoomStore _store = new();
     private readonly ConcurrentQueue<Exception> _failures = new();
-    private int _subscribers;
+    private readonly StrongBox<int> _subscribers = new();
+    private RoomRef _room;
 
     private TestRoom(ServiceProvider services, FakeTimeProvider clock, Type room, string id)
     {
@@ -80,6 +83,8 @@ public sealed class TestRoom : IAsyncDisposable
     /// <summary>The room itself, for example to watch it.</summary>
     public IRoomRef Room => _room;
 
+    private RoomType Type => _runtime.FindType(_key.Type)!;
+
     /// <summary>Sets up a room. It starts with its first call.</summary>
     /// <typeparam name="TRoom">The room to test.</typeparam>
     /// <param name="id">The room's id.</param>
@@ -96,6 +101,15 @@ public sealed class TestRoom : IAsyncDisposable
         services?.Invoke(collection);
         return new TestRoom(collection.BuildServiceProvider(validateScopes: true), clock, typeof(TRoom), id);
     }
+
+    /// <summary>Returns the same test room, whose calls, views, history and subscribers are those of a user. See <see cref="IRoomRef.As"/>.</summary>
+    /// <remarks>Dispose only of the original.</remarks>
+    /// <param name="user">The user; <see langword="null"/> for an anonymous one.</param>
+    public TestRoom As(string? user) => With(_room.As(user));
+
+    /// <summary>Returns the same test room, whose calls, views and history are those of the application. See <see cref="IRoomRef.AsServer"/>.</summary>
+    /// <remarks>Dispose only of the original.</remarks>
+    public TestRoom AsServer() => With(_room.AsServer());
 
     /// <inheritdoc cref="IRoomRef.CallAsync{TReply}"/>
     /// <remarks>It also waits for the one-way calls that follow. <see cref="AdvanceAsync"/> reports one that has failed, and repeats it.</remarks>
@@ -124,14 +138,15 @@ public sealed class TestRoom : IAsyncDisposable
     public Task CallOnceAsync(IRoomCall call, string key, CancellationToken cancellation = default) =>
         DeliverAfterAsync(_room.CallOnceAsync(call, key, cancellation));
 
-    /// <summary>Subscribes a new client to the room.</summary>
-    /// <param name="user">The client's user; <see langword="null"/> for an anonymous client.</param>
+    /// <summary>Subscribes a new client to the room. Access rules decide about its user.</summary>
+    /// <param name="user">The client's user. The default is the user of <see cref="As"/>, or an anonymous client.</param>
     /// <exception cref="RoomException">The room has refused the subscriber, or has thrown.</exception>
     public async Task<Subscriber> SubscribeAsync(string? user = null)
     {
-        var subscriber = new Subscriber(FormattableString.Invariant($"test~{Interlocked.Increment(ref _subscribers)}"), user);
+        var subscriber = new Subscriber(FormattableString.Invariant($"test~{Interlocked.Increment(ref _subscribers.Value)}"), user ?? _room.Caller.User);
+        var envelope = Type.HasRules ? AccessRules.EnvelopeOf(Caller.Of(subscriber.User)) : null;
         await (_room.KnowsSubscribers
-            ? NotifyAsync(new SubscribeRequest(SubscriptionOf(subscriber)))
+            ? NotifyAsync(new SubscribeRequest(SubscriptionOf(subscriber)).In(envelope))
             : _recorder.AddAsync(_key, subscriber.ConnectionId)).ConfigureAwait(false);
         await StartForSubscribersAsync().ConfigureAwait(false);
         return subscriber;
@@ -157,24 +172,27 @@ public sealed class TestRoom : IAsyncDisposable
             ? (TState?)_runtime.Json.Dialects.Read(Encoding.UTF8.GetBytes(json), typeof(TState)).Value
             : default;
 
-    /// <summary>Returns what a viewer sees now.</summary>
+    /// <summary>Returns what a viewer sees now. Without <see cref="As"/> or <see cref="AsServer"/>, access rules take the viewer for the user.</summary>
     /// <exception cref="InvalidOperationException">The room has no view of that type.</exception>
     /// <exception cref="RoomException">The view has thrown or refused, or is too large.</exception>
     public async Task<TView> GetViewAsync<TView>(string? viewer = null)
     {
         _room.CheckView(viewer, typeof(TView));
-        return await _views.WatchViewsAsync<TView>(_key, viewer, CancellationToken.None).FirstAsync().ConfigureAwait(false);
+        var caller = _room.Caller.Kind == CallerKind.None ? Caller.Of(viewer) : _room.Caller;
+        return await _views.WatchViewsAsync<TView>(_key, viewer, caller, CancellationToken.None).FirstAsync().ConfigureAwait(false);
     }
 
     /// <summary>Reads all entries that the history keeps, oldest first. It leaves out those that are erased.</summary>
+    /// <remarks>Access rules apply only after <see cref="As"/>.</remarks>
     /// <exception cref="RoomException">An entry cannot be read as <typeparamref name="T"/>.</exception>
     public async Task<IReadOnlyList<T>> GetHistoryAsync<T>()
     {
         var first = (await ReadRecordAsync().ConfigureAwait(false)).History.First;
+        var reader = _room.Caller.Kind == CallerKind.None ? _room.AsServer() : _room;
         List<HistoryEntry<T>> entries = [];
         for (var before = long.MaxValue; before > first; before = entries[^1].Number)
         {
-            if (await _room.ReadHistoryAsync<T>(before, HistoryReader.MaxLimit).ConfigureAwait(false) is not [_, ..] page)
+            if (await reader.ReadHistoryAsync<T>(before, HistoryReader.MaxLimit).ConfigureAwait(false) is not [_, ..] page)
                 break;
             entries.AddRange(page);
         }
@@ -267,6 +285,13 @@ public sealed class TestRoom : IAsyncDisposable
         await _services.DisposeAsync().ConfigureAwait(false);
     }
 
+    private TestRoom With(IRoomRef room)
+    {
+        var copy = (TestRoom)MemberwiseClone();
+        copy._room = (RoomRef)room;
+        return copy;
+    }
+
     private async Task<RoomRecord> ReadRecordAsync() =>
         (await _runtime.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false))?.Record ?? RoomRecord.Empty;
 
@@ -282,7 +307,7 @@ public sealed class TestRoom : IAsyncDisposable
     }
 
     private Task StartForSubscribersAsync() =>
-        _recorder.HasSubscribers && _runtime.FindType(_key.Type)!.IsStartedBySubscribers ? SubscribedRooms.StartAsync(_runtime, _key) : Task.CompletedTask;
+        _recorder.HasSubscribers && Type.IsStartedBySubscribers ? SubscribedRooms.StartAsync(_runtime, _key) : Task.CompletedTask;
 
     private static Subscription SubscriptionOf(Subscriber subscriber) => new(subscriber.ConnectionId, subscriber.User, Ticket: 0);
 

@@ -35,6 +35,8 @@ public class RequestKindSpecs
         (new AttemptRequest(new AttemptReport(7, 2, AttemptEvent.FailedPermanently, "No")), """15||{"run":7,"attempt":2,"event":2,"error":"No"}|(0, 0)"""),
         (new JobGivenUpRequest(run: 7), "16||7|(0, 0)"),
         (new DecideRequest(new WorkDecision(WorkAction.Drop, "ab")), """17||{"action":2,"key":"ab"}|(0, 0)"""),
+        (new UserDeleteRequest(Attempt), "31|||(7, 2)"),
+        (new CheckReaderRequest(), "32|||(0, 0)"),
         (new ProjectRequest(token: 42), "35||42|(0, 0)"),
     ];
 

@@ -13,13 +13,14 @@ public interface IRoomRef
     string Group { get; }
 
     /// <summary>Returns a reference to the same room that acts for a user. The room reads the name as <c>Caller</c>.</summary>
+    /// <remarks>The user is also the viewer of its watches. A room with <see cref="IRoomAccess"/> decides what the user may do.</remarks>
     /// <param name="user">
     /// At most 256 bytes of UTF-8 without control characters; <see langword="null"/> for an anonymous user. Take it from the server's knowledge of the user.
     /// </param>
     /// <exception cref="ArgumentException">The name is empty, too long or has a control character.</exception>
     IRoomRef As(string? user) => throw NotImplemented();
 
-    /// <summary>Returns a reference to the same room that acts for the application itself.</summary>
+    /// <summary>Returns a reference to the same room that acts for the application itself. <see cref="IRoomAccess"/> is not asked.</summary>
     IRoomRef AsServer() => throw NotImplemented();
 
     /// <summary>Calls the room and returns its reply, once everything that the call saved is durable.</summary>
@@ -57,6 +58,7 @@ public interface IRoomRef
     Task DeleteAsync(CancellationToken cancellation = default);
 
     /// <summary>Returns whether the room has a saved state, a history, an alarm or a job. It reads the store, and does not start the room.</summary>
+    /// <remarks><see cref="IRoomAccess"/> is not asked.</remarks>
     /// <param name="cancellation">Stops waiting.</param>
     /// <exception cref="RoomException">The store cannot be read within <see cref="RoomOptions.CallTimeout"/>.</exception>
     Task<bool> ExistsAsync(CancellationToken cancellation = default) => throw NotImplemented();
@@ -75,11 +77,13 @@ public interface IRoomRef
     /// <summary>Gives the room's current view, and then each one that differs. A slow reader skips to the newest.</summary>
     /// <remarks>
     /// It pauses while the room moves or its worker has failed, and then continues. It costs no write, and keeps the room running.
-    /// It ends with a <see cref="RoomException"/> if the view throws, refuses or is too large, or if the room cannot start.
+    /// It ends with a <see cref="RoomException"/> if the view throws, refuses or is too large, if the user may not read, or if the room cannot start.
     /// In an HTTP response, it also ends when the application stops. See also <see cref="RoomAttribute.WatchOnlyIfExists"/>.
     /// </remarks>
     /// <typeparam name="TView">The type in the room's <see cref="IRoomView{TView}"/>, or <see cref="System.Text.Json.JsonElement"/>.</typeparam>
-    /// <param name="viewer">Passed to <see cref="IRoomView{TView}.View"/>; at most 256 bytes. Take it from the server's knowledge of the user.</param>
+    /// <param name="viewer">
+    /// Passed to <see cref="IRoomView{TView}.View"/>; at most 256 bytes. The default is the user of <see cref="As"/>. Never take it from a client.
+    /// </param>
     /// <param name="cancellation">Ends the watch.</param>
     /// <exception cref="InvalidOperationException">The room has no view of that type.</exception>
     IAsyncEnumerable<TView> WatchAsync<TView>(string? viewer = null, CancellationToken cancellation = default) => throw NotImplemented();
@@ -89,6 +93,7 @@ public interface IRoomRef
     IAsyncEnumerable<RoomChange> WatchChangesAsync(string? viewer = null, CancellationToken cancellation = default) => throw NotImplemented();
 
     /// <summary>Reads a page of the room's history, newest first, without starting the room. It leaves out erased entries.</summary>
+    /// <remarks>A room with <see cref="IRoomAccess"/> starts, to decide about a user.</remarks>
     /// <param name="before">Reads only entries with a lower number; <see langword="null"/> to begin with the newest.</param>
     /// <param name="limit">The maximum number of entries, 1 to 1,000.</param>
     /// <param name="cancellation">Stops waiting.</param>

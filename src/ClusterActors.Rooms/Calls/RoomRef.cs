@@ -5,6 +5,7 @@ using System.Text.Json;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Hosting;
@@ -56,6 +57,17 @@ internal sealed class RoomRef : IRoomRef
 
     private RoomKey Key => new(_type.Name, Id);
 
+    /// <summary>The caller of a request that is made now.</summary>
+    private Caller CurrentCaller =>
+        Caller.Kind == CallerKind.None && (Attempt is not null || RoomTurn.Current is { IsOver: false } || (_type.HasRules && JobScope.IsActive))
+            ? Caller.Server
+            : Caller;
+
+    /// <summary>The reader of the history; <see langword="null"/> if the room need not be asked.</summary>
+    private CheckedReader? Reader => _type.HasRules && CurrentCaller is { Kind: not CallerKind.Server } caller
+        ? new CheckedReader(caller, (request, cancellation) => Send<RoomReply>(request, cancellation))
+        : null;
+
     /// <summary>Whether a text is a valid id. Half a surrogate pair is not, because two such ids would be stored as one.</summary>
     public static bool IsId(ReadOnlySpan<char> id)
     {
@@ -90,18 +102,22 @@ internal sealed class RoomRef : IRoomRef
     public Task CallOnceAsync(IRoomCall call, string key, CancellationToken cancellation = default) =>
         Call<NoReply>(call, KeyText.Checked(key), cancellation);
 
-    public Task DeleteAsync(CancellationToken cancellation = default) => Send<NoReply>(new DeleteRequest(Attempt), cancellation);
+    public Task DeleteAsync(CancellationToken cancellation = default) =>
+        Send<NoReply>(_type.HasRules && Caller.Kind == CallerKind.User ? new UserDeleteRequest(Attempt) : new DeleteRequest(Attempt), cancellation);
 
     public Task<bool> ExistsAsync(CancellationToken cancellation = default) => StoreReads.ExistsAsync(_runtime, Key, cancellation);
 
     public Task SubscribeAsync(IClient client) => SubscribeAsync(client, client?.Admission.User);
 
-    /// <summary>Subscribes a client under the name of a user. That of a hub's connection can differ from the admitted one.</summary>
+    /// <summary>Subscribes a client under the name of a user, unless the reference names one. A hub's user can differ from the admitted one.</summary>
     public Task SubscribeAsync(IClient? client, string? user)
     {
         ArgumentNullException.ThrowIfNull(client);
+        var envelope = CallerEnvelope();
+        if (_type.HasRules && envelope is null)
+            return Task.FromException(AccessRules.NoCaller(_type));
         return KnowsSubscribers
-            ? _runtime.Subscriptions.SubscribeAsync(Key, client, user)
+            ? _runtime.Subscriptions.SubscribeAsync(Key, client, Caller.Kind == CallerKind.User ? Caller.User : user, envelope)
             : StartAfterAsync(_runtime.Node.Audience.SubscribeAsync(Key, client));
     }
 
@@ -122,13 +138,13 @@ internal sealed class RoomRef : IRoomRef
     public IAsyncEnumerable<TView> WatchAsync<TView>(string? viewer = null, CancellationToken cancellation = default)
     {
         CheckView(viewer, typeof(TView));
-        return _runtime.Feeds.WatchViewsAsync<TView>(Key, viewer, cancellation);
+        return _runtime.Feeds.WatchViewsAsync<TView>(Key, viewer, CurrentCaller, cancellation);
     }
 
     public IAsyncEnumerable<RoomChange> WatchChangesAsync(string? viewer = null, CancellationToken cancellation = default)
     {
         CheckView(viewer, typeof(JsonElement));
-        return _runtime.Feeds.WatchChangesAsync(Key, viewer, cancellation);
+        return _runtime.Feeds.WatchChangesAsync(Key, viewer, CurrentCaller, cancellation);
     }
 
     public Task<IReadOnlyList<HistoryEntry<T>>> ReadHistoryAsync<T>(long? before = null, int limit = 50, CancellationToken cancellation = default)
@@ -136,19 +152,19 @@ internal sealed class RoomRef : IRoomRef
         ArgumentOutOfRangeException.ThrowIfNegative(before ?? 0, nameof(before));
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, HistoryReader.MaxLimit);
-        return new HistoryReader(_runtime, Key).ReadAsync<T>(before, limit, cancellation);
+        return new HistoryReader(_runtime, Key, Reader).ReadAsync<T>(before, limit, cancellation);
     }
 
     public IAsyncEnumerable<HistoryEntry<T>> WatchHistoryAsync<T>(long after = 0, CancellationToken cancellation = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(after, -HistoryReader.MaxLimit);
-        return HistoryFollower<T>.EntriesAsync(_runtime, _type, Key, after, cancellation);
+        return HistoryFollower<T>.EntriesAsync(_runtime, _type, Key, Reader, after, cancellation);
     }
 
     public IAsyncEnumerable<HistoryChange<T>> WatchHistoryChangesAsync<T>(long after = 0, CancellationToken cancellation = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(after, -HistoryReader.MaxLimit);
-        return HistoryFollower<T>.ChangesAsync(_runtime, _type, Key, after, cancellation);
+        return HistoryFollower<T>.ChangesAsync(_runtime, _type, Key, Reader, after, cancellation);
     }
 
     /// <summary>Checks that the room has a view that can be read as a type, and that the viewer is valid.</summary>
@@ -174,12 +190,12 @@ internal sealed class RoomRef : IRoomRef
     private RoomRef With(Caller caller) => new(_runtime, _type, Id) { Attempt = Attempt, Caller = caller };
 
     /// <summary>Returns the envelope that states the caller of a request that is made now.</summary>
-    private Envelope? CallerEnvelope()
+    private Envelope? CallerEnvelope() => CurrentCaller switch
     {
-        var isInside = Attempt is not null || RoomTurn.Current is { IsOver: false };
-        var caller = Caller.Kind == CallerKind.None && isInside ? Caller.Server : Caller;
-        return caller.Kind == CallerKind.None ? null : new Envelope(caller, IsRequired: caller.Kind == CallerKind.User);
-    }
+        { Kind: CallerKind.None } => null,
+        var caller when _type.HasRules => AccessRules.EnvelopeOf(caller),
+        var caller => new Envelope(caller, IsRequired: caller.Kind == CallerKind.User),
+    };
 
     private RoomMethod MethodOf(object call)
     {
@@ -228,8 +244,10 @@ internal sealed class RoomRef : IRoomRef
     private Task<TReply> Send<TReply>(RequestBody body, CancellationToken cancellation, CallKey? key = null)
     {
         var envelope = CallerEnvelope();
+        if (_type.HasRules && envelope is null)
+            return Task.FromException<TReply>(AccessRules.NoCaller(_type));
         if (key is not null)
-            envelope = new Envelope(envelope?.Caller ?? Caller.None, IsRequired: true) { Key = key };
+            envelope = (envelope ?? new Envelope(Caller.None, IsRequired: true)) with { IsRequired = true, Key = key };
         var now = RoomRuntime.RealNow;
         var call = new OutgoingCall(Key, body.In(envelope), now, _runtime.DeadlineAfter(now)) { TraceParent = Activity.Current?.Id };
         if (RoomTurn.Current is not { IsOver: false } turn)

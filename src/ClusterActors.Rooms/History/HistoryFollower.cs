@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Types;
 using ClusterActors.Rooms.Watching;
@@ -8,6 +9,8 @@ namespace ClusterActors.Rooms.History;
 /// <summary>Follows a room's history for one reader. It waits through an outage of any length, and goes past entries that it cannot read.</summary>
 internal sealed class HistoryFollower<T> : HistoryReader
 {
+    private static readonly TimeSpan AskPause = TimeSpan.FromSeconds(1);
+
     private readonly RoomType _type;
 
     // The history that is followed; empty until it has an entry.
@@ -20,18 +23,19 @@ internal sealed class HistoryFollower<T> : HistoryReader
     // The edits up to this revision have been told.
     private long _revision;
 
-    private HistoryFollower(RoomRuntime runtime, RoomType type, RoomKey room)
-        : base(runtime, room) => _type = type;
+    private HistoryFollower(RoomRuntime runtime, RoomType type, RoomKey room, CheckedReader? reader)
+        : base(runtime, room, reader) => _type = type;
 
     /// <inheritdoc cref="IRoomRef.WatchHistoryChangesAsync"/>
     public static IAsyncEnumerable<HistoryChange<T>> ChangesAsync(
-        RoomRuntime runtime, RoomType type, RoomKey room, long after, CancellationToken cancellation) =>
-        FollowAsync(runtime, type, room, after, withEdits: true, cancellation);
+        RoomRuntime runtime, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
+        FollowAsync(runtime, type, room, reader, after, withEdits: true, cancellation);
 
     /// <inheritdoc cref="IRoomRef.WatchHistoryAsync"/>
     public static IAsyncEnumerable<HistoryEntry<T>> EntriesAsync(
-        RoomRuntime runtime, RoomType type, RoomKey room, long after, CancellationToken cancellation) =>
-        FollowAsync(runtime, type, room, after, withEdits: false, cancellation).Select(change => new HistoryEntry<T>(change.Number, change.Value!));
+        RoomRuntime runtime, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
+        FollowAsync(runtime, type, room, reader, after, withEdits: false, cancellation)
+            .Select(change => new HistoryEntry<T>(change.Number, change.Value!));
 
     protected override void OnLost(string problem) => Report($"{problem} Followers continue without it.");
 
@@ -50,15 +54,39 @@ internal sealed class HistoryFollower<T> : HistoryReader
         }
     }
 
-    private static async IAsyncEnumerable<HistoryChange<T>> FollowAsync(
-        RoomRuntime runtime, RoomType type, RoomKey room, long after, bool withEdits, [EnumeratorCancellation] CancellationToken cancellation)
+    protected override async Task<HistoryMark> AskAsync(CheckedReader user, CancellationToken cancellation)
     {
-        var follower = new HistoryFollower<T>(runtime, type, room);
-        await foreach (var version in runtime.Feeds.WatchAsync(room, Topics.History, cancellation).ConfigureAwait(false))
+        while (true)
+        {
+            try
+            {
+                return await user.AskAsync(cancellation).ConfigureAwait(false);
+            }
+            catch (RoomException failure) when (RoomFeed.EndsByItself(failure))
+            {
+                Runtime.Monitor?.Failed(_type, Room.Id, "watch", $"{failure.Message} The watch waits.");
+                await Task.Delay(AskPause, TimeProvider.System, cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static async IAsyncEnumerable<HistoryChange<T>> FollowAsync(
+        RoomRuntime runtime,
+        RoomType type,
+        RoomKey room,
+        CheckedReader? reader,
+        long after,
+        bool withEdits,
+        [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var follower = new HistoryFollower<T>(runtime, type, room, reader);
+        var right = reader is not null && AccessRules.MustCheck(type, reader.Caller) ? new ReadRight(reader.Caller.User) : null;
+        await foreach (var version in runtime.Feeds.WatchAsync(room, Topics.History, right, cancellation).ConfigureAwait(false))
         {
             await follower.UseAsync(version.History, after, cancellation).ConfigureAwait(false);
             while (true)
             {
+                right?.Check();
                 follower.CheckPosition();
                 if (withEdits && follower._revision < follower.Log.Revision)
                 {
@@ -81,6 +109,8 @@ internal sealed class HistoryFollower<T> : HistoryReader
     /// <summary>Takes the log from a head. With the first one that has entries, it finds where the reader begins.</summary>
     private async ValueTask UseAsync(HistoryHead head, long after, CancellationToken cancellation)
     {
+        Allowed = HistoryMark.Of(head.Log);
+
         // A returning reader may come from an instance that is ahead of this one, and must not get an older edit than it has.
         var isReturning = _id.Length == 0 && after > 0;
         var mayBeBehind = isReturning && (after > head.Log.Last || head.Log.Edits?.RevisionKnownWith(after) < head.Log.Revision);

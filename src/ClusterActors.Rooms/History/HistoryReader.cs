@@ -1,12 +1,21 @@
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.History;
 
 /// <summary>Reads one page of a room's history from the store, without the room.</summary>
-internal class HistoryReader(RoomRuntime runtime, RoomKey room)
+/// <remarks>
+/// The store can be ahead of the room's last answer about a user's right. Entries and edits beyond that answer leave only after another one.
+/// </remarks>
+/// <param name="runtime">The worker's rooms.</param>
+/// <param name="room">The room.</param>
+/// <param name="reader">The user, if the room's rules must allow the read.</param>
+internal class HistoryReader(RoomRuntime runtime, RoomKey room, CheckedReader? reader = null)
 {
     public const int MaxLimit = 1000;
+
+    private static readonly TimeSpan AskAgainDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly HistoryCursor _cursor = new(runtime.Segments, room);
 
@@ -17,9 +26,14 @@ internal class HistoryReader(RoomRuntime runtime, RoomKey room)
     /// <summary>The log by which entries are read.</summary>
     protected HistoryLog Log { get; set; } = HistoryLog.Empty;
 
+    /// <summary>How much of the history the room has allowed a checked reader.</summary>
+    protected HistoryMark Allowed { get; set; }
+
     /// <inheritdoc cref="IRoomRef.ReadHistoryAsync"/>
     public async Task<IReadOnlyList<HistoryEntry<T>>> ReadAsync<T>(long? before, int limit, CancellationToken cancellation)
     {
+        if (reader is not null)
+            Allowed = await AskAsync(reader, cancellation).ConfigureAwait(false);
         Log = await ReadLogAsync(cancellation).ConfigureAwait(false);
         var page = await ReadPageAsync(before ?? long.MaxValue, limit, cancellation).ConfigureAwait(false);
         return before > 1 && before <= Log.First
@@ -61,16 +75,19 @@ internal class HistoryReader(RoomRuntime runtime, RoomKey room)
     /// <returns>Nothing if a trim or a deletion has removed the segment. <see cref="Log"/> is then a newer one.</returns>
     protected async ValueTask<IReadOnlyList<HistoryItem>> ReadFromAsync(long number, CancellationToken cancellation)
     {
-        var log = Log;
-        if (number > log.Archived)
-            return _cursor.RecentFrom(log, number);
-        if (await RetryAsync(_ => _cursor.ReadFromAsync(log, number), cancellation).ConfigureAwait(false) is [_, ..] items)
+        var items = number > Log.Archived ? _cursor.RecentFrom(Log, number) : await ReadSegmentAsync(number, cancellation).ConfigureAwait(false);
+        if (reader is null || items.Count == 0)
             return items;
+        var needed = new HistoryMark(Log.Id, number + items.Count - 1, items.Max(item => item.Revision));
+        if (!Allowed.Covers(needed))
+            Allowed = await AskAsync(reader, cancellation).ConfigureAwait(false);
+        if (Allowed.Covers(needed))
+            return items;
+
+        // The history has been deleted meanwhile, or the answer is from an instance that does not know yet that it has been replaced.
+        await Task.Delay(AskAgainDelay, TimeProvider.System, cancellation).ConfigureAwait(false);
         Log = await ReadLogAsync(cancellation).ConfigureAwait(false);
-        if ((Log.Id, Log.Origin) != (log.Id, log.Origin))
-            return [];
-        OnLost($"The store has lost entry {number}. Import a backup that has the records of the type {SegmentStore.Type}.");
-        return [new HistoryItem(Time: 0)];
+        return [];
     }
 
     protected Task<HistoryLog> ReadLogAsync(CancellationToken cancellation) => RetryAsync(
@@ -102,4 +119,18 @@ internal class HistoryReader(RoomRuntime runtime, RoomKey room)
 
     protected virtual Task<TResult> RetryAsync<TResult>(Func<CancellationToken, Task<TResult>> read, CancellationToken cancellation) =>
         StoreReads.RetryAsync(runtime, room.Type, $"read the history of {room}", read, cancellation);
+
+    protected virtual Task<HistoryMark> AskAsync(CheckedReader user, CancellationToken cancellation) => user.AskAsync(cancellation);
+
+    private async Task<IReadOnlyList<HistoryItem>> ReadSegmentAsync(long number, CancellationToken cancellation)
+    {
+        var log = Log;
+        if (await RetryAsync(_ => _cursor.ReadFromAsync(log, number), cancellation).ConfigureAwait(false) is [_, ..] items)
+            return items;
+        Log = await ReadLogAsync(cancellation).ConfigureAwait(false);
+        if ((Log.Id, Log.Origin) != (log.Id, log.Origin))
+            return [];
+        OnLost($"The store has lost entry {number}. Import a backup that has the records of the type {SegmentStore.Type}.");
+        return [new HistoryItem(Time: 0)];
+    }
 }

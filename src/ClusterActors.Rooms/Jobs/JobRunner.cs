@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Diagnostics;
 using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Json;
@@ -205,6 +206,7 @@ internal sealed class JobRunner
         var job = execution.Job;
         var room = new RoomRef(_runtime, execution.Type, execution.Room.Id) { Attempt = new JobAttempt(job.Run, execution.Number) };
         var context = new RoomJobContext(room, execution.Name, execution.Number);
+        using var asServer = JobScope.Enter();
         using var activity = RoomMonitor.StartActivity(execution.Type.Name, context, job.TraceParent);
         try
         {

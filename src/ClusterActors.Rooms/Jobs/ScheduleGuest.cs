@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -41,6 +42,7 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
 
     private async Task<ScheduleRoom.Release> RunAsync(string claim, DateTimeOffset due, long askedAt, CancellationToken stop)
     {
+        using var asServer = JobScope.Enter();
         var limit = runtime.Schedules.Options.Find(schedule.Name).Timeout;
         using var timeout = new CancellationTokenSource(limit ?? Timeout.InfiniteTimeSpan, runtime.Node.Clock);
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);

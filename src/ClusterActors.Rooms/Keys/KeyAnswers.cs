@@ -1,4 +1,5 @@
 using System.Globalization;
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
@@ -59,7 +60,7 @@ internal static class KeyAnswers
     /// </remarks>
     /// <returns>Whether the record has changed.</returns>
     public static bool KeepRefusal(RoomRuntime runtime, RoomInstance room, RoomTurn turn, RoomReply reply) =>
-        turn is { Refusal.Code: not "forbidden", Request: { Body.Envelope.Key: { Origin: KeyOrigin.Given, Session: not null } key } request }
+        turn is { Refusal.Code: not AccessRules.Code, Request: { Body.Envelope.Key: { Origin: KeyOrigin.Given, Session: not null } key } request }
         && TryAdd(runtime, room, request, key, request.WithEffects(reply));
 
     private static bool TryAdd(RoomRuntime runtime, RoomInstance room, RoomRequest request, CallKey key, RoomReply reply)

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Keys;
@@ -45,6 +46,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     private LiveRoom? _live;
     private RoomDispatcher? _room;
     private long _stopAt = CheckTimer.Never;
+    private long _loadedAt;
 
     public RoomActor(RoomRuntime runtime, IRoomParent parent)
     {
@@ -56,6 +58,12 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     private bool IsStopping => _stopAt != CheckTimer.Never;
 
     private bool IsIdle => _mailbox.Next is null && _live?.IdleFor >= _runtime.Options.IdleTimeout && _room?.HasWork != true;
+
+    /// <summary>When a room with access rules stops, because it has admitted no visitor and has nothing else to do.</summary>
+    private long UnvisitedAt =>
+        _type is { HasRules: true } && _live is { WasUsed: false } && _mailbox is { Closed: null, Next: null } && _room is { HasWork: false }
+            ? _loadedAt + RoomVisits.Linger
+            : CheckTimer.Never;
 
     public static Props Props(RoomRuntime runtime, IRoomParent parent) => Akka.Actor.Props.CreateBy(new RoomActorProducer(runtime, parent));
 
@@ -97,7 +105,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         if (IsStopping && _room?.IsQuiet != false && TryEndObject())
             Context.Stop(Self);
         else
-            _checks.NoLaterThan(Math.Min(_stopAt, _room?.NextCheck ?? CheckTimer.Never));
+            _checks.NoLaterThan(Math.Min(Math.Min(_stopAt, UnvisitedAt), _room?.NextCheck ?? CheckTimer.Never));
     }
 
     protected override void PostStop()
@@ -113,7 +121,8 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     {
         if (_type is null && _mailbox.Closed is null)
             Load(request);
-        _live?.NoteUse();
+        if (_type is { HasRules: false })
+            _live?.NoteUse();
         if (_mailbox.TryAdmit(request, _type, _room?.Outbox) && _room?.TryAnswerAhead(request) != true)
             _mailbox.Enqueue(request, _type!);
         _room?.Note(request);
@@ -160,6 +169,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     {
         if (load.Room is { } room)
         {
+            _loadedAt = RoomRuntime.RealNow;
             _room = new RoomDispatcher(_runtime, new RoomInstance(_runtime, _type!, new RoomKey(_type!.Name, _id), room), _live!, _mailbox, _parent);
             return;
         }
@@ -173,6 +183,8 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         _checks.Reset();
         if (now >= _stopAt)
             Context.Stop(Self);
+        if (now >= UnvisitedAt)
+            _mailbox.Close(RoomStatus.Retry, "The room is stopping because it was idle.");
         _room?.Check(now);
     }
 

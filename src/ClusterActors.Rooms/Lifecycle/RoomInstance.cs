@@ -313,7 +313,8 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             var projected = Projected?.Begin(_record, Committed);
             batch.Record = _record = projected?.Record ?? _record;
             var started = Stopwatch.GetTimestamp();
-            var isWritten = await TryWriteAsync(batch, _record, RoomRecordJson.Write(_record, Receipts), before, projected).ConfigureAwait(false);
+            var json = RoomRecordJson.Write(_record, Receipts, type.HasRules);
+            var isWritten = await TryWriteAsync(batch, _record, json, before, projected).ConfigureAwait(false);
             if (projected is not null)
                 Projected!.End(projected, isWritten);
             if (batch.Traces is { } calls)

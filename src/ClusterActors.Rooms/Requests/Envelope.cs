@@ -44,6 +44,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
         User = 1,
         Key = 2,
         Released = 4,
+        NeedsRules = 8,
     }
 
     /// <summary>The key of a call that must take effect once.</summary>
@@ -51,6 +52,9 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
 
     /// <summary>The ids of earlier keys in the same room that are no longer needed. See <see cref="ReleasedKeys"/>.</summary>
     public UInt128[] Released { get; init; } = [];
+
+    /// <summary>Whether the sender's version of the room type has access rules, so that a version without them must refuse the request.</summary>
+    public bool NeedsRules { get; init; }
 
     /// <summary>Reads an envelope. Later versions can add parts at its end.</summary>
     /// <exception cref="FormatException">The bytes are malformed.</exception>
@@ -63,6 +67,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
         var caller = new Caller(kind, parts.HasFlag(Parts.User) ? reader.ReadString() : null);
         return new Envelope(caller, isRequired)
         {
+            NeedsRules = parts.HasFlag(Parts.NeedsRules),
             Key = parts.HasFlag(Parts.Key) ? CallKey.Read(reader) : null,
             Released = parts.HasFlag(Parts.Released) ? [.. Enumerable.Range(0, reader.ReadByte()).Select(_ => reader.ReadUInt128())] : [],
         };
@@ -96,7 +101,8 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
     {
         writer.Write((byte)Caller.Kind);
         writer.Write((byte)(
-            (Caller.User is null ? Parts.None : Parts.User) | (Key is null ? Parts.None : Parts.Key) | (Released.Length == 0 ? Parts.None : Parts.Released)));
+            (Caller.User is null ? Parts.None : Parts.User) | (Key is null ? Parts.None : Parts.Key) | (Released.Length == 0 ? Parts.None : Parts.Released)
+            | (NeedsRules ? Parts.NeedsRules : Parts.None)));
         if (Caller.User is { } user)
             writer.Write(user);
         Key?.Write(writer);

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Lifecycle;
@@ -41,6 +42,8 @@ internal enum RequestKind : byte
     JobGivenUp = 16,
     Decide = 17,
     Enveloped = 30,
+    UserDelete = 31,
+    CheckReader = 32,
     Project = 35,
 }
 
@@ -102,6 +105,8 @@ internal static class RequestKinds
             RequestKind.Project => new ProjectRequest(wire.ReadJson<long>()),
             RequestKind.Decide => new DecideRequest(wire.ReadJson<WorkDecision>()),
             RequestKind.Enveloped => Unwrap(wire),
+            RequestKind.UserDelete => new UserDeleteRequest(hasNumbers ? attempt : null),
+            RequestKind.CheckReader => new CheckReaderRequest(),
         };
     }
 
@@ -126,6 +131,8 @@ internal sealed class CallRequest(SerializedCall call) : HandlerRequest(call)
 /// <param name="sender">The attempt of the room's job that asks for it, unless that has ended; <see langword="null"/> for any other caller.</param>
 internal sealed class DeleteRequest(JobAttempt? sender) : RecordRequest
 {
+    public bool IsFromJob => sender is not null;
+
     public override RequestKind Kind => RequestKind.Delete;
 
     protected override void Answer(RoomDispatcher room, RoomRequest request)
@@ -436,6 +443,40 @@ internal sealed class DecideRequest(WorkDecision decision) : RecordRequest
     }
 
     protected override WireBody Encode() => WireBody.OfJson(Kind, decision);
+}
+
+/// <summary>Deletes a room for a user. It takes a turn, because the rules must allow it.</summary>
+/// <param name="sender">The attempt of the room's job that asks for it; <see langword="null"/> for any other caller.</param>
+internal sealed class UserDeleteRequest(JobAttempt? sender) : TurnRequest
+{
+    public override RequestKind Kind => RequestKind.UserDelete;
+
+    public override string Name => nameof(RequestKind.Delete);
+
+    public override bool TryAnswer(RoomDispatcher room, RoomRequest request) => sender is { } attempt && JobAnswers.TryRefuse(room, request, attempt);
+
+    public override ValueTask<RoomReply> RunAsync(RoomTurn turn, CancellationToken cancel)
+    {
+        turn.Deletes = true;
+        return new(RoomReply.Of(turn.Request!, RoomStatus.Done));
+    }
+
+    protected override WireBody Encode() => new(Kind, "", [], sender?.Numbers ?? default);
+}
+
+/// <summary>Asks the rules whether a user may read. The reply is the <see cref="HistoryMark"/> at that time.</summary>
+internal sealed class CheckReaderRequest : TurnRequest
+{
+    public override RequestKind Kind => RequestKind.CheckReader;
+
+    public static HistoryMark Read(RoomReply reply) => JsonSerializer.Deserialize<HistoryMark>(reply.Json, RoomRelations.Format);
+
+    public override bool TryAnswer(RoomDispatcher room, RoomRequest request) => false;
+
+    public override ValueTask<RoomReply> RunAsync(RoomTurn turn, CancellationToken cancel) => new(
+        new RoomReply(turn.Request!.Id, RoomStatus.Done, JsonSerializer.SerializeToUtf8Bytes(HistoryMark.Of(turn.Record.History), RoomRelations.Format)));
+
+    protected override WireBody Encode() => new(Kind, "", []);
 }
 
 /// <summary>Has the room delivered to its projections again, unless it holds a marker. The reply is 1 if it does, and otherwise 0.</summary>

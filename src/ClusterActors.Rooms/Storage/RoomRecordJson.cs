@@ -27,6 +27,7 @@ namespace ClusterActors.Rooms.Storage;
 /// In the same way, a record with a history or jobs has format 3, which version 0.8 refuses.
 /// One whose history has a replaced or erased entry has format 4, which version 0.9 refuses.
 /// So does one with a key that the application has given, which has format 5. Version 0.9 may drop the other keys of nested calls.
+/// The record of a room with access rules has at least format 4, so that version 0.9 neither runs the room nor reads its history.
 /// </para>
 /// </remarks>
 internal static class RoomRecordJson
@@ -39,13 +40,13 @@ internal static class RoomRecordJson
 
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
-    public static ReadOnlyMemory<byte> Write(RoomRecord record, CallReceipts receipts)
+    public static ReadOnlyMemory<byte> Write(RoomRecord record, CallReceipts receipts, bool hasRules = false)
     {
         var buffer = new ArrayBufferWriter<byte>(512 + (record.State?.Length ?? 0) + record.History.RecentBytes + (2 * record.Keys?.Recent.Length ?? 0));
         using (var json = new Utf8JsonWriter(buffer, new JsonWriterOptions { SkipValidation = true }))
         {
             json.WriteStartObject();
-            json.WriteNumber("format"u8, FormatOf(record));
+            json.WriteNumber("format"u8, hasRules ? Math.Max(FormatOf(record), EditedFormat) : FormatOf(record));
             if (record.State is { } state)
             {
                 json.WritePropertyName("state"u8);

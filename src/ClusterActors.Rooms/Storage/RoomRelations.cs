@@ -17,6 +17,10 @@ internal sealed record StreamPosition(long Stream, long Sequence, long EndedAt =
 /// <param name="Ticket">Greater than that of every earlier subscription of the connection.</param>
 internal sealed record Subscription(string ConnectionId, string? User, long Ticket)
 {
+    /// <summary>Whether the server has made it on its own authority, so that the room's access rules do not apply.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsServer { get; init; }
+
     [JsonIgnore]
     public Subscriber Subscriber => new(ConnectionId, User);
 }

@@ -19,17 +19,24 @@ internal sealed class LocalSubscriptions(RoomRuntime runtime)
     private ISubscriberGroups Groups => runtime.Node.Audience.Groups;
 
     /// <summary>Subscribes a client, unless it is subscribed. The task completes when it is in the room's group.</summary>
-    public async Task SubscribeAsync(RoomKey room, IClient client, string? user)
+    /// <param name="room">The room.</param>
+    /// <param name="client">The client.</param>
+    /// <param name="user">The client's user.</param>
+    /// <param name="envelope">Names the caller, if there is one.</param>
+    public async Task SubscribeAsync(RoomKey room, IClient client, string? user, Envelope? envelope)
     {
         Groups.CheckLimits(client, RoomAudience.GroupOf(room));
         if (_entries.GetValueOrDefault((room, client)) is { Joined.Task.IsCompleted: true } && !IsInGroup(room, client))
             await UnsubscribeAsync(room, client).ConfigureAwait(false);
-        var subscription = new Subscription(client.ConnectionId, user, Interlocked.Increment(ref _lastTicket));
+        var subscription = new Subscription(client.ConnectionId, user, Interlocked.Increment(ref _lastTicket))
+        {
+            IsServer = envelope is { NeedsRules: true, Caller.Kind: CallerKind.Server },
+        };
         var created = new Entry(subscription, RoomAudience.GroupOf(room), new(TaskCreationOptions.RunContinuationsAsynchronously));
         var entry = _entries.GetOrAdd((room, client), created);
         if (ReferenceEquals(entry, created))
         {
-            var join = JoinAsync(room, client, entry);
+            var join = JoinAsync(room, client, entry, envelope);
             await join.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             entry.Joined.SetFromTask(join);
         }
@@ -61,11 +68,11 @@ internal sealed class LocalSubscriptions(RoomRuntime runtime)
 
     private bool IsInGroup(RoomKey room, IClient client) => Groups.Contains(client, RoomAudience.GroupOf(room));
 
-    private async Task JoinAsync(RoomKey room, IClient client, Entry entry)
+    private async Task JoinAsync(RoomKey room, IClient client, Entry entry, Envelope? envelope)
     {
         try
         {
-            await runtime.SendAsync(room, new SubscribeRequest(entry.Subscription)).ConfigureAwait(false);
+            await runtime.SendAsync(room, new SubscribeRequest(entry.Subscription).In(envelope)).ConfigureAwait(false);
             if (!IsInGroup(room, client) && !Groups.IsGone(client) && ReferenceEquals(_entries.GetValueOrDefault((room, client)), entry))
                 throw new RoomException(
                     RoomError.Unavailable, $"The room {room} could not add the client to its group. Subscribe again.")

@@ -70,9 +70,12 @@ internal sealed class RoomAudience(IBusinessHost host, ISubscriberGroups? groups
         return CommandRequest.IsName(name) ? name : $"{Prefix}#{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))}";
     }
 
-    public ValueTask<bool> PublishAsync(RoomKey room, Publication message) => message.Recipient is { } recipient
-        ? Groups.SendToMemberAsync(GroupOf(room), recipient, message.Kind, message.Payload)
-        : host.SendToGroupAsync(GroupOf(room), message.Kind, message.Payload);
+    public ValueTask<bool> PublishAsync(RoomKey room, Publication message) => message switch
+    {
+        { Recipient: { } recipient } => Groups.SendToMemberAsync(GroupOf(room), recipient, message.Kind, message.Payload),
+        { Readers: { } readers } => SendToEachAsync(GroupOf(room), readers, message),
+        _ => host.SendToGroupAsync(GroupOf(room), message.Kind, message.Payload),
+    };
 
     public async Task AddAsync(RoomKey room, string connectionId) => await host.Groups.AddAsync(connectionId, GroupOf(room)).ConfigureAwait(false);
 
@@ -108,4 +111,15 @@ internal sealed class RoomAudience(IBusinessHost host, ISubscriberGroups? groups
     ];
 
     public Task ReportGapAsync(RoomKey room, TimeSpan age) => groups!.ReportGapAsync(GroupOf(room), age);
+
+    private async ValueTask<bool> SendToEachAsync(string group, IReadOnlyList<string> connections, Publication message)
+    {
+        foreach (var connection in connections)
+        {
+            if (!await Groups.SendToMemberAsync(group, connection, message.Kind, message.Payload).ConfigureAwait(false))
+                return false;
+        }
+
+        return true;
+    }
 }

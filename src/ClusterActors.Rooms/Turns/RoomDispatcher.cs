@@ -345,10 +345,10 @@ internal sealed class RoomDispatcher : IDisposable
         _turns.End(turn, isAbandoned);
         if (!_turns.IsDiscarded)
             _guard?.EndTurn();
-        if (turn.Kind != TurnKind.View)
+        if (turn.Kind == TurnKind.View && _mailbox.Closed is null)
+            _watchers!.Hold(isAbandoned ? ViewMethod.Abandoned(turn) : turn.Views!, turn.Record.History, Outbox.Durable);
+        else if (turn.Kind != TurnKind.View && turn.Access is not { HasOnlyAsked: true })
             MarkViewsStale();
-        else if (_mailbox.Closed is null)
-            _watchers!.Hold(isAbandoned ? ViewMethod.Abandoned(turn) : turn.Views!, Outbox.Durable);
         WatchNextDue(force: turn.Kind is TurnKind.Alarm or TurnKind.Timer);
     }
 

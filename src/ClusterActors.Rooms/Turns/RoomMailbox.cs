@@ -1,3 +1,4 @@
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Lifecycle;
@@ -46,6 +47,8 @@ internal sealed class RoomMailbox(RoomRuntime runtime, IRoomParent parent, Actio
             RefuseAsClosed(request);
         else if (!request.Body.IsKnownTo(type!))
             Recent.Refuse(request, RoomStatus.Unknown, type!.State is null ? NotRegistered : DoesNotHandle(type));
+        else if (AccessRules.RefusalOf(request, type!) is { } refusal)
+            Recent.Refuse(request, refusal);
         else
             return true;
         return false;

@@ -5,6 +5,7 @@ using Akka.Event;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Hosting;
@@ -38,7 +39,11 @@ internal readonly record struct RoomTimer(long Due, long Period);
 /// <param name="Payload">The message.</param>
 /// <param name="Recipient">The connection of the one subscriber that it is for; <see langword="null"/> for all.</param>
 /// <param name="Joins">Whether the recipient joins the group or leaves it; <see langword="null"/> for a message.</param>
-internal readonly record struct Publication(MessageKind Kind, byte[] Payload, string? Recipient = null, bool? Joins = null);
+internal readonly record struct Publication(MessageKind Kind, byte[] Payload, string? Recipient = null, bool? Joins = null)
+{
+    /// <summary>The only connections that may receive a message for all; <see langword="null"/> if the room has no access rules.</summary>
+    public IReadOnlyList<string>? Readers { get; init; }
+}
 
 /// <summary>
 /// One run of a room's code. It collects what that code changes. The room's actor applies the changes when the run has
@@ -120,6 +125,9 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     public IRoomJobs JobsApi => field ??= new TurnJobs(runtime, this);
 
     public TurnHistory History => _history ??= new TurnHistory(runtime, this);
+
+    /// <summary>Asks the room's access rules; <see langword="null"/> if it has none.</summary>
+    public TurnAccess? Access => field ??= type.HasRules ? new TurnAccess(runtime, type, this) : null;
 
     /// <summary>The number of entries that the turn has appended.</summary>
     public int Appended => _history?.Count ?? 0;
@@ -219,6 +227,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     {
         if (_isOver)
             throw new InvalidOperationException("The call in which Alarms, Timers, History or Jobs was read has completed. Do not keep them in a field.");
+        if (Access is { IsAsking: true })
+            throw new InvalidOperationException("Allows cannot change its room or publish. Do that in a call.");
         if (kind == TurnKind.View)
             throw new InvalidOperationException("A view cannot change its room or publish. Do that in a call.");
     }
@@ -338,16 +348,18 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         {
             try
             {
+                Access?.CheckCaller();
                 if (Body is { } body)
                     Reply = await body.RunAsync(this, _cancel).ConfigureAwait(false);
                 else if (kind == TurnKind.Start)
                     await StartObjectAsync().ConfigureAwait(false);
                 else if (kind == TurnKind.View)
-                    Views = Topics.ToDictionary(topic => topic, topic => type.View!.Compute(runtime, type, this, topic), StringComparer.Ordinal);
+                    Views = Topics.ToDictionary(topic => topic, ComputeTopic, StringComparer.Ordinal);
                 else if (kind == TurnKind.Alarm)
                     await Room!.RunAlarmAsync(name, _cancel).ConfigureAwait(false);
                 else
                     await Room!.RunTimerAsync(name, _cancel).ConfigureAwait(false);
+                Access?.CheckSubscribers();
                 if (Saves && !Deletes)
                     State = type.State!.Write(Room!.BoxedState, Layout);
                 CheckSizes();
@@ -371,6 +383,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         else
             _actor!.Tell(this, ActorRefs.NoSender);
     }
+
+    private TopicValue ComputeTopic(string topic) => Access?.Compute(topic) ?? type.View!.Compute(runtime, type, this, topic);
 
     private async ValueTask EndScopeAsync(IServiceScope scope)
     {

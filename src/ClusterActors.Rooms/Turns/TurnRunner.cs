@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Json;
@@ -16,6 +17,7 @@ internal sealed class TurnRunner(RoomRuntime runtime, RoomInstance instance, Liv
 {
     private const string WasLate = "The room was still running the call at its deadline.";
 
+    private readonly RoomVisits? _visits = instance.Type.HasRules ? new RoomVisits(instance, live, outbox) : null;
     private CancellationTokenSource _cancel = new();
     private long _abandonAt = CheckTimer.Never;
 
@@ -64,7 +66,9 @@ internal sealed class TurnRunner(RoomRuntime runtime, RoomInstance instance, Liv
             return;
         }
 
-        if (turn.Kind is not (TurnKind.Timer or TurnKind.View))
+        if (_visits is not null)
+            _visits.Note(turn);
+        else if (turn.Kind is not (TurnKind.Timer or TurnKind.View))
             live.NoteUse();
         var failure = isAbandoned
             ? new RefusedException(RoomStatus.Retry, $"{turn} ignores its cancellation, so it is abandoned together with the room's object.")
@@ -72,7 +76,7 @@ internal sealed class TurnRunner(RoomRuntime runtime, RoomInstance instance, Liv
         if (failure is not null)
             EndFailed(turn, failure, wasLate);
         else if (turn.Kind != TurnKind.View)
-            outbox.Add(turn, changesRecord: KeyAnswers.Use(runtime, instance, turn, instance.Apply(turn)));
+            outbox.Add(turn, changesRecord: KeyAnswers.Use(runtime, instance, turn, instance.Apply(turn)) && _visits?.TryPostponeWrite() != true);
     }
 
     public void AbandonForDeletion()

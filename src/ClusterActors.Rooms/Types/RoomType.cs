@@ -40,7 +40,14 @@ internal sealed class LiveRoom(IActorRef actor)
     /// <summary>Whether it has jobs that are running or queued, so that it is not idle.</summary>
     public bool HasJobs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    public void NoteUse() => Volatile.Write(ref _lastUsed, Environment.TickCount64);
+    /// <summary>Whether it has been used since its load. Only its actor reads this.</summary>
+    public bool WasUsed { get; private set; }
+
+    public void NoteUse()
+    {
+        WasUsed = true;
+        Volatile.Write(ref _lastUsed, Environment.TickCount64);
+    }
 }
 
 /// <summary>A room type on one worker: how to create and call its rooms, which of them are live, and their counters. Thread-safe.</summary>
@@ -56,7 +63,8 @@ internal sealed class RoomType
         Name = room.Name;
         Class = room.Type;
         NeedsServices = room.Type.GetConstructors().Any(constructor => constructor.GetParameters().Length > 0);
-        KnowsSubscribers = Room.KnowsSubscribers(room.Type);
+        HasRules = room.Type.IsAssignableTo(typeof(IRoomAccess));
+        KnowsSubscribers = HasRules || Room.KnowsSubscribers(room.Type);
         IsStartedBySubscribers = Room.HasTimers(room.Type);
         MethodsByName = room.Calls.ToFrozenDictionary(call => call.Key, call => RoomMethod.Create(call.Key, call.Value, json), StringComparer.Ordinal);
         MethodsByCall = MethodsByName.Values.ToFrozenDictionary(method => method.Call.Contract.Type);
@@ -84,6 +92,9 @@ internal sealed class RoomType
 
     /// <summary>Whether the constructor has parameters, so that an object needs a scope.</summary>
     public bool NeedsServices { get; }
+
+    /// <summary>Whether its rooms implement <see cref="IRoomAccess"/>.</summary>
+    public bool HasRules { get; }
 
     /// <summary>Whether its rooms are told of their subscribers, and save them.</summary>
     public bool KnowsSubscribers { get; }

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Protocol;
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Requests;
@@ -32,8 +33,10 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
     private readonly HashSet<WatchedTopic> _added = [];
     private readonly HashSet<long> _removed = [];
     private readonly Dictionary<long, byte[]> _replies = [];
+    private readonly Requests.Envelope? _envelope = runtime.FindType(room.Type) is { HasRules: true } ? AccessRules.EnvelopeOf(Caller.Server) : null;
     private CancellationTokenSource _cancel = new();
     private long _id = Random.Shared.NextInt64();
+    private long _generation = 1;
     private long? _sender;
     private long _sequence;
     private long _applied;
@@ -51,6 +54,9 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
 
     private bool HasChanges => _added.Count > 0 || _removed.Count > 0;
 
+    /// <summary>Whether a failure comes from an outage or a deployment, so that a watch waits.</summary>
+    public static bool EndsByItself(RoomException failure) => failure.Error is RoomError.Timeout or RoomError.Overloaded or RoomError.Unknown;
+
     public WatchedTopic Join(string name)
     {
         if (!_byName.TryGetValue(name, out var topic))
@@ -60,7 +66,7 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
         }
 
         topic.Watchers++;
-        Watchers++;
+        Count(topic, 1);
         return topic;
     }
 
@@ -68,7 +74,7 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
     {
         if (_byName.GetValueOrDefault(topic.Name) != topic)
             return;
-        Watchers--;
+        Count(topic, -1);
         if (--topic.Watchers == 0)
             Remove(topic);
     }
@@ -87,7 +93,7 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
             _added.ExceptWith(added);
             _removed.ExceptWith(poll.Removed);
             var now = RoomRuntime.RealNow;
-            var call = new OutgoingCall(room, new WatchRequest(poll), now, now + WatchPoll.Timeout);
+            var call = new OutgoingCall(room, new WatchRequest(poll).In(_envelope), now, now + WatchPoll.Timeout);
             runtime.Caller.Start<RoomReply>(call, _cancel.Token)
                 .PipeTo(actor, success: reply => new Ended(this, poll, reply, null), failure: failure => new Ended(this, poll, null, failure));
         }
@@ -124,16 +130,18 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
             Show(topic, TopicValue.Of(failure));
     }
 
+    private void Count(WatchedTopic topic, int change) => Watchers += topic.IsCounted ? change : 0;
+
     private void Show(WatchedTopic topic, TopicValue value)
     {
-        topic.Show(value);
+        topic.Show(value, _generation);
         if (value.Error is not null)
             Remove(topic);
     }
 
     private void Remove(WatchedTopic topic)
     {
-        Watchers -= topic.Watchers;
+        Count(topic, -topic.Watchers);
         _byName.Remove(topic.Name);
         _byNumber.Remove(topic.Number);
         if (!_added.Remove(topic))
@@ -143,8 +151,7 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
     /// <summary>Begins a new feed, after a failure or because the room does not know this one.</summary>
     private void BeginAgain(RoomException? failure)
     {
-        // An outage or a deployment ends by itself.
-        var waits = failure?.Error is RoomError.Timeout or RoomError.Overloaded or RoomError.Unknown;
+        var waits = failure is not null && EndsByItself(failure);
         if (waits)
             runtime.Monitor!.Failed(runtime.FindType(room.Type)!, room.Id, "watch", $"{failure!.Message} Its {Watchers} watchers on this worker wait.");
         else if (failure is not null)
@@ -152,6 +159,7 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
         _cancel.Cancel();
         _cancel = new CancellationTokenSource();
         _id = Random.Shared.NextInt64();
+        _generation++;
         _sender = null;
         _sequence = 0;
         _applied = 0;

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Watching;
@@ -9,6 +11,12 @@ namespace ClusterActors.Rooms.Watching;
 /// <summary>Lets code on this worker watch rooms on any worker. Watches wait until the node has started. Thread-safe.</summary>
 internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
 {
+    /// <summary>A watcher's place in a topic.</summary>
+    private sealed record Membership(IActorRef Actor, RoomKey Room, WatchedTopic Topic) : IDisposable
+    {
+        public void Dispose() => Actor.Tell(new RoomFeedsActor.Leave(Room, Topic), ActorRefs.NoSender);
+    }
+
     private readonly TaskCompletionSource<IActorRef> _actor = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopped = new();
     private readonly ConcurrentDictionary<RoomKey, int> _watchers = new();
@@ -31,17 +39,19 @@ internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
     }
 
     /// <inheritdoc cref="IRoomRef.WatchAsync"/>
-    public async IAsyncEnumerable<TView> WatchViewsAsync<TView>(RoomKey room, string? viewer, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<TView> WatchViewsAsync<TView>(
+        RoomKey room, string? viewer, Caller caller, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        await foreach (var version in WatchAsync(room, Topics.OfViewer(viewer), cancellation).ConfigureAwait(false))
+        await foreach (var version in WatchViewAsync(room, viewer, caller, cancellation).ConfigureAwait(false))
             yield return runtime.Published.ReadView<TView>(version.Value.Bytes);
     }
 
     /// <inheritdoc cref="IRoomRef.WatchChangesAsync"/>
-    public async IAsyncEnumerable<RoomChange> WatchChangesAsync(RoomKey room, string? viewer, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<RoomChange> WatchChangesAsync(
+        RoomKey room, string? viewer, Caller caller, [EnumeratorCancellation] CancellationToken cancellation)
     {
         TopicVersion? seen = null;
-        await foreach (var version in WatchAsync(room, Topics.OfViewer(viewer), cancellation).ConfigureAwait(false))
+        await foreach (var version in WatchViewAsync(room, viewer, caller, cancellation).ConfigureAwait(false))
         {
             yield return version.ChangeFrom(seen);
             seen = version;
@@ -49,7 +59,11 @@ internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
     }
 
     /// <summary>Gives the newest version of a topic whenever it differs from the one before.</summary>
-    public async IAsyncEnumerable<TopicVersion> WatchAsync(RoomKey room, string name, [EnumeratorCancellation] CancellationToken cancellation)
+    /// <param name="room">The room.</param>
+    /// <param name="name">The topic.</param>
+    /// <param name="right">The right that the watcher needs for it, if any.</param>
+    /// <param name="cancellation">Ends the watch.</param>
+    public async IAsyncEnumerable<TopicVersion> WatchAsync(RoomKey room, string name, ReadRight? right, [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var inResponse = ResponseScope.Current is { } response ? new ResponseScope.Watch(response) : null;
 
@@ -60,27 +74,32 @@ internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
             throw NotFound(room);
         }
 
-        var (actor, topic) = await JoinAsync(room, name, cancellation).ConfigureAwait(false);
-        try
+        // A visitor without the right does not get as far as the topic.
+        using var rightJoined = right is null ? null : await JoinAsync(room, right.Name, cancellation).ConfigureAwait(false);
+        right?.Topic = rightJoined!.Topic;
+        while (right?.Check() is { Number: 0 } undecided)
         {
-            for (TopicValue? seen = null; ;)
+            ThrowIfEnded(inResponse, cancellation);
+            await Until(undecided.Replaced.Task, inResponse, cancellation).ConfigureAwait(false);
+        }
+
+        using var joined = await JoinAsync(room, name, cancellation).ConfigureAwait(false);
+        for (TopicValue? seen = null; ;)
+        {
+            ThrowIfEnded(inResponse, cancellation);
+            var version = joined.Topic.Current;
+            var granted = right?.Check();
+            if (version.Value.Error is not null)
+                throw version.Value.ToException();
+            if (version.Number > 0 && (granted is null || granted.Generation >= version.Generation))
             {
-                cancellation.ThrowIfCancellationRequested();
-                if (inResponse is { Stopped.IsCompleted: true })
-                    throw new RoomException(RoomError.Unavailable, "The watch has ended, because this instance is stopping.");
-                var version = topic.Current;
-                if (version.Value.Error is not null)
-                    throw version.Value.ToException();
-                if (version.Number > 0 && !version.Value.IsSameAs(seen))
+                if (!version.Value.IsSameAs(seen))
                     yield return version;
                 seen = version.Value;
-                var news = inResponse is null ? version.Replaced.Task : Task.WhenAny(version.Replaced.Task, inResponse.Stopped);
-                await news.WaitAsync(cancellation).ConfigureAwait(false);
             }
-        }
-        finally
-        {
-            actor.Tell(new RoomFeedsActor.Leave(room, topic), ActorRefs.NoSender);
+
+            var news = granted is null ? version.Replaced.Task : Task.WhenAny(version.Replaced.Task, granted.Replaced.Task);
+            await Until(news, inResponse, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -90,7 +109,29 @@ internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
         _stopped.Cancel();
     }
 
-    private async Task<(IActorRef Actor, WatchedTopic Topic)> JoinAsync(RoomKey room, string name, CancellationToken cancellation)
+    /// <summary>Returns a task that completes with another one, or when the watch must end.</summary>
+    private static Task Until(Task news, ResponseScope.Watch? inResponse, CancellationToken cancellation) =>
+        (inResponse is null ? news : Task.WhenAny(news, inResponse.Stopped)).WaitAsync(cancellation);
+
+    private static void ThrowIfEnded(ResponseScope.Watch? inResponse, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        if (inResponse is { Stopped.IsCompleted: true })
+            throw new RoomException(RoomError.Unavailable, "The watch has ended, because this instance is stopping.");
+    }
+
+    /// <summary>Watches the view of a viewer, who is the calling user unless another is named.</summary>
+    private IAsyncEnumerable<TopicVersion> WatchViewAsync(RoomKey room, string? viewer, Caller caller, CancellationToken cancellation)
+    {
+        viewer ??= caller.User;
+        if (!AccessRules.MustCheck(runtime.FindType(room.Type)!, caller))
+            return WatchAsync(room, Topics.OfViewer(viewer), right: null, cancellation);
+        return viewer == caller.User
+            ? WatchAsync(room, Topics.OfOwnView(viewer), right: null, cancellation)
+            : WatchAsync(room, Topics.OfViewer(viewer), new ReadRight(caller.User), cancellation);
+    }
+
+    private async Task<Membership> JoinAsync(RoomKey room, string name, CancellationToken cancellation)
     {
         await runtime.StartNodeAsync().WaitAsync(cancellation).ConfigureAwait(false);
         var actor = await _actor.Task.WaitAsync(cancellation).ConfigureAwait(false);
@@ -99,7 +140,7 @@ internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
         try
         {
             // The reader's token must not end this wait, because nothing would leave the topic then.
-            return (actor, await joined.Task.WaitAsync(_stopped.Token).ConfigureAwait(false));
+            return new Membership(actor, room, await joined.Task.WaitAsync(_stopped.Token).ConfigureAwait(false));
         }
         catch (OperationCanceledException)
         {

@@ -1,3 +1,4 @@
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Hosting;
@@ -18,6 +19,9 @@ namespace ClusterActors.Rooms.Watching;
 /// <item>Each watcher takes the newest <see cref="TopicVersion"/> when it is ready for one. <see cref="JsonDiff"/> makes its patch.</item>
 /// </list>
 /// A poll is routed and repeated like a call, so it starts the room again after a move or a crash.
+/// <para>
+/// The same turn asks the room's rules about each <see cref="ReadRight"/>. The head of the history needs no turn, so it waits for those answers.
+/// </para>
 /// </remarks>
 internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
 {
@@ -50,6 +54,9 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
         /// <summary>A value that travels in parts is completed first. Otherwise a busy room might never deliver one.</summary>
         public TopicValue Next => Received is { IsIncomplete: true } ? Sent! : topic.Value!;
 
+        /// <summary>Its place in a reply. Failures are first, so that a lost right arrives before the values that it would have covered.</summary>
+        public long Rank => topic.Value!.Error is null ? SentIn : -1;
+
         public bool IsDue => topic.ShownAt > addedAt && (Received is { IsIncomplete: true } || !ReferenceEquals(topic.Value, Sent));
     }
 
@@ -79,8 +86,10 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
     private readonly Dictionary<long, Feed> _feeds = [];
     private readonly Dictionary<string, Topic> _topics = new(StringComparer.Ordinal);
     private readonly HashSet<string> _stale = new(StringComparer.Ordinal);
-    private readonly List<(Task Durable, Dictionary<string, TopicValue> Views)> _unsaved = [];
+    private readonly List<(Task Durable, Dictionary<string, TopicValue> Views, HistoryMark History)> _unsaved = [];
     private HistoryLog? _shownHistory;
+    private HistoryMark _checkedHistory;
+    private int _rights;
     private long _clock;
     private bool _hasNews;
 
@@ -94,7 +103,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
     public void Accept(RoomRequest request, WatchPoll poll)
     {
         var feed = _feeds.GetValueOrDefault(poll.Feed) ?? new Feed();
-        if (type.View is null && poll.Added.Values.Any(name => name != Topics.History))
+        if (type.View is null && poll.Added.Values.Any(Topics.IsView))
         {
             recent.Refuse(request, RoomStatus.Unknown, $"The room's worker has a version of {type.Class.Name} that has no view.");
             return;
@@ -133,7 +142,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
     public void EndViews(RoomException reason, Task durable)
     {
         MarkStale();
-        Hold(TakeStale().ToDictionary(name => name, _ => TopicValue.Of(reason), StringComparer.Ordinal), durable);
+        Hold(TakeStale().ToDictionary(name => name, _ => TopicValue.Of(reason), StringComparer.Ordinal), HistoryLog.Empty, durable);
     }
 
     /// <summary>Returns the views to compute.</summary>
@@ -145,36 +154,42 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
     }
 
     /// <summary>Keeps computed views until the changes that they show are durable.</summary>
-    public void Hold(Dictionary<string, TopicValue> views, Task durable)
+    /// <param name="views">The values by topic.</param>
+    /// <param name="history">The history at the time when they were computed.</param>
+    /// <param name="durable">Completes when those changes are durable.</param>
+    public void Hold(Dictionary<string, TopicValue> views, HistoryLog history, Task durable)
     {
-        if (_unsaved is not [.., var (last, earlier)] || last != durable)
+        if (_unsaved is not [.., var (last, earlier, _)] || last != durable)
         {
-            _unsaved.Add((durable, views));
+            _unsaved.Add((durable, views, HistoryMark.Of(history)));
             return;
         }
 
         foreach (var (name, value) in views)
             earlier[name] = value;
+        _unsaved[^1] = (durable, earlier, HistoryMark.Of(history));
     }
 
     /// <summary>Answers the polls for which something has changed.</summary>
     /// <param name="history">The durable history.</param>
     public void Continue(HistoryLog history)
     {
-        if (!ReferenceEquals(history, _shownHistory) && _topics.ContainsKey(Topics.History))
-            Show(Topics.History, new TopicValue(HistoryHead.Write(_shownHistory = history)));
-        for (; _unsaved is [({ IsCompletedSuccessfully: true }, var views), ..]; _unsaved.RemoveAt(0))
+        for (; _unsaved is [({ IsCompletedSuccessfully: true }, var views, var mark), ..]; _unsaved.RemoveAt(0))
         {
+            _checkedHistory = mark;
             foreach (var (name, value) in views)
                 Show(name, value);
         }
 
+        var isChecked = _rights == 0 || _checkedHistory.Covers(HistoryMark.Of(history));
+        if (isChecked && !ReferenceEquals(history, _shownHistory) && _topics.ContainsKey(Topics.History))
+            Show(Topics.History, new TopicValue(HistoryHead.Write(_shownHistory = history)));
         if (!_hasNews)
             return;
         _hasNews = false;
         foreach (var feed in _feeds.Values)
         {
-            if (feed.Held is not null && feed.Watches.Where(watch => watch.Value.IsDue).OrderBy(watch => watch.Value.SentIn).ToList() is [_, ..] due)
+            if (feed.Held is not null && feed.Watches.Where(watch => watch.Value.IsDue).OrderBy(watch => watch.Value.Rank).ToList() is [_, ..] due)
                 Answer(feed, due);
         }
     }
@@ -202,7 +217,15 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
     private Watch Add(string name)
     {
         if (!_topics.TryGetValue(name, out var topic))
+        {
             _topics[name] = topic = new Topic(name);
+            _rights += Topics.IsRight(name) ? 1 : 0;
+
+            // The topic may have been watched before, and has missed the turns since then.
+            foreach (var (_, views, _) in _unsaved)
+                views.Remove(name);
+        }
+
         topic.Feeds++;
         if (name == Topics.History)
             _shownHistory = null;
@@ -216,7 +239,10 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
         foreach (var number in numbers)
         {
             if (feed.Watches.Remove(number, out var watch) && --watch.Topic.Feeds == 0 && _topics.Remove(watch.Topic.Name))
+            {
                 _stale.Remove(watch.Topic.Name);
+                _rights -= Topics.IsRight(watch.Topic.Name) ? 1 : 0;
+            }
         }
     }
 

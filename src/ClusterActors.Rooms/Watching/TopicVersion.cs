@@ -15,6 +15,9 @@ internal sealed class TopicVersion(long number, TopicValue value)
 
     public TopicValue Value => value;
 
+    /// <summary>Rises each time that the feed begins again, for example with another instance of the room; 0 before the first value.</summary>
+    public long Generation { get; init; }
+
     /// <summary>Completes when the topic has a newer version.</summary>
     public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -44,16 +47,19 @@ internal sealed class WatchedTopic(long number, string name)
 
     public int Watchers { get; set; }
 
+    /// <summary>Whether its watchers count as such. Those of a right watch another topic too.</summary>
+    public bool IsCounted { get; } = !Topics.IsRight(name);
+
     /// <summary>The bytes on which the room's next reply builds.</summary>
     public byte[] Received { get; private set; } = [];
 
-    public void Show(TopicValue value)
+    public void Show(TopicValue value, long generation)
     {
         Received = value.Bytes;
         if (value.IsIncomplete)
             return;
         var before = _current;
-        _current = new TopicVersion(before.Number + 1, value);
+        _current = new TopicVersion(before.Number + 1, value) { Generation = generation };
         before.Replaced.SetResult();
     }
 }

@@ -1,18 +1,36 @@
 using System.Text;
+using System.Text.Json.Serialization;
 
 namespace ClusterActors.Rooms.Watching;
 
-/// <summary>Names what can be watched in a room: the view of each viewer, and the head of the history.</summary>
+/// <summary>Names what can be watched in a room: the view of each viewer, the head of the history, and each user's right to read.</summary>
 internal static class Topics
 {
     public const string History = "history";
 
-    private const string Anonymous = "view";
-    private const string Prefix = "view:";
+    private const string View = "view";
+    private const string OwnView = "own";
+    private const string Right = "right";
 
-    public static string OfViewer(string? viewer) => viewer is null ? Anonymous : Prefix + viewer;
+    public static string OfViewer(string? viewer) => Of(View, viewer);
 
-    public static string? ViewerOf(string topic) => topic == Anonymous ? null : topic[Prefix.Length..];
+    /// <summary>Names a user's own view in a room with rules. It is computed only while the user may read.</summary>
+    public static string OfOwnView(string? user) => Of(OwnView, user);
+
+    /// <summary>Names a <see cref="Access.ReadRight"/>.</summary>
+    public static string OfRight(string? user) => Of(Right, user);
+
+    public static bool IsRight(string topic) => topic.StartsWith(Right, StringComparison.Ordinal);
+
+    public static bool IsView(string topic) => topic != History && !IsRight(topic);
+
+    /// <summary>Whether the room's rules decide about the topic.</summary>
+    public static bool IsChecked(string topic) => topic.StartsWith(OwnView, StringComparison.Ordinal) || IsRight(topic);
+
+    /// <summary>Returns the viewer or the user in the name of a topic.</summary>
+    public static string? ViewerOf(string topic) => topic.IndexOf(':', StringComparison.Ordinal) is >= 0 and var colon ? topic[(colon + 1)..] : null;
+
+    private static string Of(string kind, string? name) => name is null ? kind : $"{kind}:{name}";
 }
 
 /// <summary>The value of a topic.</summary>
@@ -48,5 +66,6 @@ internal sealed record WatchPoll(long Feed, long Sequence, Dictionary<long, stri
     public const long Timeout = 30_000;
 
     /// <summary>Whether the worker takes a value in several replies. One of version 0.9 does not.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool TakesParts { get; init; }
 }

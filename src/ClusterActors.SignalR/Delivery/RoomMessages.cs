@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Access;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
 using Microsoft.Extensions.DependencyInjection;
@@ -23,10 +24,15 @@ internal static class RoomMessages
         group is not null && group.StartsWith(Prefix, StringComparison.Ordinal) && group.AsSpan(Prefix.Length).Contains('/');
 
     /// <summary>Creates the invocation. Its arguments are the published value and the room's id.</summary>
+    /// <remarks>The notice of a lost right goes to a method of its own, so that the method for messages receives only what the room publishes.</remarks>
     public static InvocationMessage CreateInvocation(IHubProtocol protocol, string group, ExchangeMessage message)
     {
         var slash = group.IndexOf('/', Prefix.Length);
-        return new InvocationMessage(group[Prefix.Length..slash], [ValueOf(protocol, message), group[(slash + 1)..]]);
+        var type = group[Prefix.Length..slash];
+        var id = group[(slash + 1)..];
+        return message.Kind == MessageKind.Text && RefusalNotice.Read(message.Payload.Span) is { } refusal
+            ? new InvocationMessage($"{type}.refused", [JsonArguments.Convert(protocol, refusal), id])
+            : new InvocationMessage(type, [ValueOf(protocol, message), id]);
     }
 
     private static object? ValueOf(IHubProtocol protocol, ExchangeMessage message)
