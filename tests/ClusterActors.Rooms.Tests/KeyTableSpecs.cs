@@ -133,7 +133,8 @@ public class KeyTableSpecs
                 room.Save(Start);
         }
 
-        Assert.InRange(room.Record!.Recent.Length, 0, 4096);
+        Assert.Equal(Lifetime, room.Record!.Lifetime);
+        Assert.InRange(room.Record.Recent.Length, 0, 4096);
         Assert.InRange(room.Record.Segments.Length, 1, 40);
         Assert.InRange(room.SegmentBytesWritten, 1, 100_000 * 36 * 8);
         room.Crash(Start);

@@ -6,8 +6,6 @@ namespace ClusterActors.Rooms;
 /// <summary>The options of all rooms. Set them with <c>services.Configure&lt;RoomOptions&gt;(...)</c>, the same on every worker.</summary>
 public sealed class RoomOptions
 {
-    internal static readonly TimeSpan MaxKeyLifetime = TimeSpan.FromDays(1);
-
     private static readonly TimeSpan DebuggerCallTimeout = TimeSpan.FromMinutes(30);
 
     /// <summary>How long a call may take, including the wait for a failover; 100 ms to 10 minutes. The default is 30 seconds.</summary>
@@ -72,7 +70,7 @@ public sealed class RoomOptions
     {
         Check(nameof(CallTimeout), CallTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(10)),
         Check(nameof(IdleTimeout), IdleTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(30)),
-        Check(nameof(KeyLifetime), KeyLifetime, TimeSpan.FromSeconds(1), MaxKeyLifetime),
+        Check(nameof(KeyLifetime), KeyLifetime, TimeSpan.FromSeconds(1), TimeSpan.FromDays(1)),
         Check(nameof(MailboxSize), MailboxSize, 1, 10_000),
         Check(nameof(MaxCallBytes), MaxCallBytes, 1, 100_000),
         Check(nameof(MaxStateBytes), MaxStateBytes, 1, 512 * 1024),

@@ -58,6 +58,7 @@ internal sealed class KeyTable
     private readonly List<SegmentName> _lost = [];
     private StoredKeys? _stored;
     private long _sweptAt;
+    private long _lastExpiry;
     private int _given;
     private int _required;
     private long _givenBytes;
@@ -190,6 +191,7 @@ internal sealed class KeyTable
         _recent.Keys.RemoveAll(used => used.Home != _recent);
         return _stored = Count == 0 && _lost.Count == 0 ? null : new StoredKeys(
             Required: _required > 0 || _lost.Count > 0,
+            Lifetime: Math.Max(Math.Max(_lastExpiry, LostUntil) - now, 0),
             UsedKey.WriteAll(_recent.Keys),
             [.. _segments.Select(segment => segment.Name), .. _lost]);
     }
@@ -216,6 +218,7 @@ internal sealed class KeyTable
         if (other is not null)
             Forget(other);
         _byPlace.Add(used.Place, used);
+        _lastExpiry = Math.Max(_lastExpiry, used.Expires);
         Move(used, home);
         Account(used, +1);
         if (used.Key.Session is not { Id: var id })

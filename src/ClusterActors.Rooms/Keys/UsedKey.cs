@@ -93,9 +93,10 @@ internal sealed record SegmentName(long Id, long Expires);
 
 /// <summary>What a room's record holds of its keys. The names of all members are part of the stored format.</summary>
 /// <param name="Required">Whether it has a key that version 0.9 must not drop. See <see cref="CallKey.IsRequired"/>.</param>
+/// <param name="Lifetime">For how many milliseconds after the write a key may still be needed.</param>
 /// <param name="Recent">The keys that are in no segment yet.</param>
 /// <param name="Segments">The segments that have the others.</param>
-internal sealed record StoredKeys(bool Required, byte[] Recent, SegmentName[] Segments)
+internal sealed record StoredKeys(bool Required, long Lifetime, byte[] Recent, SegmentName[] Segments)
 {
     /// <summary>Throws if the keys cannot be loaded, so that their record counts as unreadable.</summary>
     /// <exception cref="FormatException">They are malformed.</exception>

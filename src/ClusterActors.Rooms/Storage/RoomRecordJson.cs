@@ -16,7 +16,7 @@ namespace ClusterActors.Rooms.Storage;
 ///   "alarms": { "name": [due, failures] }, "indexed": [due, token],
 ///   "relations": { "outgoing": [...], "incoming": [...], "forgottenUpTo": time, "subscriptions": [...], "removed": [...] },
 ///   "history": { "id": ..., "recent": [...], ... }, "jobs": { "name": { ... } }, "marker": [due, token], "unfinished": { ... },
-///   "keys": { "required": true, "recent": base64, "segments": [...] }, "forgotten": [sentAt, resentAt],
+///   "keys": { "required": true, "lifetime": ms, "recent": base64, "segments": [...] }, "forgotten": [sentAt, resentAt],
 ///   "calls": [[caller, slot, sequence, sentAt, resentAt, 0, reply], [..., status, error, errorType, mayHaveEffects]],
 ///   "dropped": { "forgotten": [sentAt, resentAt], "calls": [[caller, slot, sequence, sentAt, resentAt]] } }
 /// </code>

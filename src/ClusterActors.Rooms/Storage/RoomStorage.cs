@@ -76,8 +76,7 @@ internal sealed class RoomStorage
         return true;
     }
 
-    private static TimeSpan? LifetimeOf(RoomRecord record) =>
-        !record.Expires ? null : record.Keys is null ? EmptyLifetime : EmptyLifetime + RoomOptions.MaxKeyLifetime;
+    private static TimeSpan? LifetimeOf(RoomRecord record) => record.Expires ? EmptyLifetime + TimeSpan.FromMilliseconds(record.Keys?.Lifetime ?? 0) : null;
 
     private static (RoomRecord Record, CallReceipts Receipts, LoadedState? State, string? Problem) Parse(StoredRoom? stored, StateFormat? format)
     {
