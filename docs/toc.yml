@@ -41,6 +41,8 @@
       href: develop/jobs.md
     - name: Schedules
       href: develop/schedules.md
+    - name: Calls that take effect once
+      href: develop/keys.md
     - name: Projections
       href: develop/projections.md
     - name: Subscribers
