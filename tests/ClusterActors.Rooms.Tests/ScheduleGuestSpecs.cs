@@ -18,7 +18,7 @@ public sealed class ScheduleGuestSpecs : IAsyncLifetime
             if (test._isCut)
                 request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Retry, "The link is cut."));
             else
-                test._host.Router.Send(request);
+                test.Host.Router.Send(request);
         }
     }
 
@@ -30,14 +30,15 @@ public sealed class ScheduleGuestSpecs : IAsyncLifetime
     private readonly List<RoomHarness> _guests = [];
     private ScheduleTiming _timing = new() { Poll = TimeSpan.FromMilliseconds(10), Refresh = TimeSpan.FromMilliseconds(50) };
     private Action<JobOptions> _policy = job => job.MaxFailures = 1;
-    private volatile RoomHarness _host = null!;
     private volatile bool _isCut;
+
+    private RoomHarness Host { get; set; } = null!;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
     {
-        foreach (var rooms in _guests.Append(_host))
+        foreach (var rooms in _guests.Append(Host))
             await rooms.DisposeAsync();
     }
 
@@ -50,7 +51,7 @@ public sealed class ScheduleGuestSpecs : IAsyncLifetime
 
         await UntilAsync(status => status.LastSuccess is not null);
         Assert.Equal(_clock.GetUtcNow(), Assert.Single(_runs.Times));
-        Assert.Empty(_host.Failures);
+        Assert.Empty(Host.Failures);
     }
 
     [Fact]
@@ -102,7 +103,7 @@ public sealed class ScheduleGuestSpecs : IAsyncLifetime
         await Eventually.EqualsAsync(1, () => _runs.Times.Count, "the runs");
 
         _isCut = true;
-        await _host.StopRoomsAsync();
+        await Host.StopRoomsAsync();
         _isCut = false;
         await _guests[0].Runtime.Schedules.RefreshAsync();
         gate.SetResult();
@@ -145,7 +146,7 @@ public sealed class ScheduleGuestSpecs : IAsyncLifetime
 
     private async Task StartAsync(int guests)
     {
-        _host = new RoomHarness(_store, clock: _clock, services: services => services.AddSingleton(_timing).AddRoom<ScriptRoom>());
+        Host = new RoomHarness(_store, clock: _clock, services: services => services.AddSingleton(_timing).AddRoom<ScriptRoom>());
         while (_guests.Count < guests)
             await AddGuestAsync();
     }
@@ -166,7 +167,7 @@ public sealed class ScheduleGuestSpecs : IAsyncLifetime
     private async Task UntilAsync(Func<ScheduleStatus, bool> condition)
     {
         using var timeout = new CancellationTokenSource(Eventually.Limit);
-        while (!(await _host.Runtime.Schedules.ListAsync(timeout.Token)).Any(status => status.Name == Name && condition(status)))
+        while (!(await Host.Runtime.Schedules.ListAsync(timeout.Token)).Any(status => status.Name == Name && condition(status)))
             await Task.Delay(5, timeout.Token);
     }
 }

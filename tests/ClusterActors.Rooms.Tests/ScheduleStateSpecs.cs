@@ -56,8 +56,9 @@ public class ScheduleStateSpecs
     public void A_clock_that_is_a_few_seconds_behind_repeats_no_run()
     {
         var start = Parse("2026-01-01T00:00Z");
+        int[] seconds = [0, 1, 2, 3, 0, 1, 2, 3, 4];
 
-        var runs = RunsAt("* * * * * *", [.. new[] { 0, 1, 2, 3, 0, 1, 2, 3, 4 }.Select(second => start.AddSeconds(second))]);
+        var runs = RunsAt("* * * * * *", [.. seconds.Select(second => start.AddSeconds(second))]);
 
         Assert.Equal([1, 2, 3, 4], runs.Select(run => run.Second));
     }

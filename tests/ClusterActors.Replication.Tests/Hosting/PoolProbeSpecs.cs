@@ -26,7 +26,8 @@ public class PoolProbeSpecs
             return true;
         });
 
-        Assert.Equal([false, false, true], new[] { 0, 4, 1 }.Select(seconds => DefersAfter(probe, seconds)));
+        Assert.False(DefersAfter(probe, 0) || DefersAfter(probe, 4));
+        Assert.True(DefersAfter(probe, 1));
         _clock.Seconds += 2;
         Assert.Single(_pool).Execute();
 
@@ -39,7 +40,7 @@ public class PoolProbeSpecs
     {
         var probe = new PoolProbe(TimeSpan.FromSeconds(5), _clock, _ => false);
 
-        Assert.DoesNotContain(true, new[] { 0, 10, 10 }.Select(seconds => DefersAfter(probe, seconds)));
+        Assert.False(DefersAfter(probe, 0) || DefersAfter(probe, 10) || DefersAfter(probe, 10));
     }
 
     private bool DefersAfter(PoolProbe probe, int seconds)
