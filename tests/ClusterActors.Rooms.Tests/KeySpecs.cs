@@ -93,7 +93,8 @@ public class KeySpecs
     public async Task A_late_copy_of_a_command_does_not_run_after_its_refusal_or_after_its_page_has_gone_on()
     {
         await using var rooms = new RoomHarness();
-        var step = rooms.Script.Step(room => _ = room.State.Count == 0 ? throw new RoomException(RoomError.Refused, "No\nfunds.") { Code = "poor" } : room.Add());
+        var step = rooms.Script.Step(room =>
+            _ = room.State.Count == 0 ? throw new RoomException(RoomError.Refused, "No\nfunds.") { Code = "poor" } : room.Add());
         await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(step, Command(1, oldest: 1)));
         await rooms.Room.CallAsync(Increment);
         await rooms.StopRoomsAsync();
