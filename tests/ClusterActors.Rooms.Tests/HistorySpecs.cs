@@ -167,6 +167,24 @@ public class HistorySpecs
     }
 
     [Fact]
+    public async Task A_follower_of_the_newest_entries_of_an_empty_history_gets_all_that_are_appended()
+    {
+        await using var rooms = new RoomHarness();
+
+        // The first follower keeps the room's feed open, and the refusal shows that it has the empty history.
+        await using var first = rooms.Room.WatchHistoryAsync<long>().Read();
+        var waiting = first.NextAsync();
+        await Assert.ThrowsAsync<RoomException>(async () => await rooms.Room.WatchHistoryAsync<long>(after: 1).FirstAsync());
+        await using var follower = rooms.Room.WatchHistoryAsync<long>(after: -2).Read();
+        var oldest = follower.NextAsync();
+
+        await AppendAsync(rooms, 20);
+
+        Assert.Equal(1, (await waiting).Number);
+        Assert.Equal(1, (await oldest).Number);
+    }
+
+    [Fact]
     public async Task A_follower_goes_past_an_entry_of_another_type_and_a_lost_segment_and_reports_them()
     {
         await using var rooms = new RoomHarness();

@@ -84,6 +84,9 @@ internal sealed class HistoryFollower<T> : HistoryReader
         await foreach (var version in runtime.Feeds.WatchAsync(room, Topics.History, right, cancellation).ConfigureAwait(false))
         {
             await follower.UseAsync(version.History, after, cancellation).ConfigureAwait(false);
+
+            // If the history was empty, all its entries are new ones, however many the next head has.
+            after = Math.Max(after, 0);
             while (true)
             {
                 right?.Check();
