@@ -22,18 +22,34 @@ internal sealed class HistoryJson
         {
             var others = new JsonSerializerOptions(options);
             others.Converters.Remove(this);
-            return (JsonConverter)Activator.CreateInstance(
-                typeof(Converter<>).MakeGenericType(typeToConvert), WriterOf(typeToConvert, others, contracts), new ValueReader(others, contracts))!;
+            var converter = IsChangeOfStruct(typeToConvert)
+                ? typeof(StructChangeConverter<>).MakeGenericType(typeToConvert.GenericTypeArguments)
+                : typeof(Converter<>).MakeGenericType(typeToConvert);
+            return (JsonConverter)Activator.CreateInstance(converter, WriterOf(typeToConvert, others, contracts), new ValueReader(others, contracts))!;
         }
     }
 
-    private sealed class Converter<TEntry>(ValueWriter entryWriter, ValueReader entryReader) : JsonConverter<TEntry>
+    private class Converter<TEntry>(ValueWriter entryWriter, ValueReader entryReader) : JsonConverter<TEntry>
     {
         public override TEntry Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             entryReader.Read<TEntry>(RawJson.Read(ref reader));
 
-        public override void Write(Utf8JsonWriter writer, TEntry value, JsonSerializerOptions options) =>
-            writer.WriteRawValue(entryWriter.Write(value, typeof(TEntry)), skipInputValidation: true);
+        public override void Write(Utf8JsonWriter writer, TEntry value, JsonSerializerOptions options) => WriteAs(writer, value);
+
+        protected void WriteAs<TValue>(Utf8JsonWriter writer, TValue value) =>
+            writer.WriteRawValue(entryWriter.Write(value, typeof(TValue)), skipInputValidation: true);
+    }
+
+    // An erased entry has the default value, which cannot be serialized for a struct such as JsonElement or ImmutableArray.
+    private sealed class StructChangeConverter<T>(ValueWriter entryWriter, ValueReader entryReader) : Converter<HistoryChange<T>>(entryWriter, entryReader)
+    {
+        public override void Write(Utf8JsonWriter writer, HistoryChange<T> value, JsonSerializerOptions options)
+        {
+            if (value.Kind == HistoryChangeKind.Erased)
+                WriteAs(writer, new { value.Number, value.Kind });
+            else
+                WriteAs(writer, value);
+        }
     }
 
     private readonly bool _hasRooms;
@@ -54,8 +70,8 @@ internal sealed class HistoryJson
             (hubs, json) => json.Extend(hubs.PayloadSerializerOptions = new(hubs.PayloadSerializerOptions), IsEntry));
 
         // A converter hides the members of its type from OpenAPI, so the other entries keep their contract.
-        services.AddOptions<HttpJsonOptions>().PostConfigure<HistoryJson>((http, json) => json.Extend(http.SerializerOptions, json.IsEntryOfDerivedTypes));
-        services.AddOptions<MvcJsonOptions>().PostConfigure<HistoryJson>((mvc, json) => json.Extend(mvc.JsonSerializerOptions, json.IsEntryOfDerivedTypes));
+        services.AddOptions<HttpJsonOptions>().PostConfigure<HistoryJson>((http, json) => json.Extend(http.SerializerOptions, json.NeedsConverter));
+        services.AddOptions<MvcJsonOptions>().PostConfigure<HistoryJson>((mvc, json) => json.Extend(mvc.JsonSerializerOptions, json.NeedsConverter));
     }
 
     /// <summary>Whether a type is that of an entry which the Newtonsoft.Json and MessagePack protocols would not write completely.</summary>
@@ -69,7 +85,11 @@ internal sealed class HistoryJson
     private static bool IsEntry(Type type) =>
         type.IsGenericType && type.GetGenericTypeDefinition() is var open && (open == typeof(HistoryEntry<>) || open == typeof(HistoryChange<>));
 
-    private bool IsEntryOfDerivedTypes(Type type) => IsEntry(type) && WriterOf(type, JsonSerializerOptions.Web, _contracts).HasDerivedTypes(type);
+    private static bool IsChangeOfStruct(Type entry) =>
+        entry.GetGenericTypeDefinition() == typeof(HistoryChange<>) && entry.GenericTypeArguments[0].IsValueType;
+
+    private bool NeedsConverter(Type type) =>
+        IsEntry(type) && (IsChangeOfStruct(type) || WriterOf(type, JsonSerializerOptions.Web, _contracts).HasDerivedTypes(type));
 
     private void Extend(JsonSerializerOptions options, Func<Type, bool> converts)
     {

@@ -69,6 +69,8 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
 
     public sealed record Show(Stage Stage, Note Note) : IRoomCall;
 
+    public sealed record Erase(long Number) : IRoomCall;
+
     [Room("stage")]
     public sealed class StageRoom : Room<Stage>, IRoomView<Stage>
     {
@@ -79,6 +81,8 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
             History.Append(show.Note);
             Save(show.Stage);
         }
+
+        public void Handle(Erase erase) => History.Erase(erase.Number);
 
         protected override Stage Initial() => Empty;
     }
@@ -93,8 +97,8 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
         public IAsyncEnumerable<HistoryChange<Note>> Changes(long after, CancellationToken cancel) =>
             rooms.Get<StageRoom>("a").WatchHistoryChangesAsync<Note>(after, cancel);
 
-        public IAsyncEnumerable<HistoryEntry<JsonElement>> RawNotes(long after, CancellationToken cancel) =>
-            rooms.Get<StageRoom>("a").WatchHistoryAsync<JsonElement>(after, cancel);
+        public IAsyncEnumerable<HistoryChange<JsonElement>> RawNotes(long after, CancellationToken cancel) =>
+            rooms.Get<StageRoom>("a").WatchHistoryChangesAsync<JsonElement>(after, cancel);
 
         public IAsyncEnumerable<HistoryEntry<OpenNote>> OpenNotes(long after, CancellationToken cancel) =>
             rooms.Get<StageRoom>("a").WatchHistoryAsync<OpenNote>(after, cancel);
@@ -126,7 +130,7 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
         await using var server = room.WatchAsync<Stage>().GetAsyncEnumerator(limit.Token);
         await using var client = connection.WatchAsync<Stage>("Watch", [], options).GetAsyncEnumerator(limit.Token);
         await using var notes = connection.FollowAsync<Note>("Notes", [], options).GetAsyncEnumerator(limit.Token);
-        await using var rawNotes = connection.FollowAsync<JsonElement>("RawNotes", [], options).GetAsyncEnumerator(limit.Token);
+        await using var rawNotes = connection.FollowChangesAsync<JsonElement>("RawNotes", [], options).GetAsyncEnumerator(limit.Token);
         await using var openNotes = connection.FollowAsync<OpenNote>("OpenNotes", [], options).GetAsyncEnumerator(limit.Token);
         using var http = new HttpClient();
         using var page = await StartPageAsync(url, protocol);
@@ -166,6 +170,11 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
         {
             page.Kill();
         }
+
+        await room.CallAsync(new Erase(1));
+        Assert.True(await rawNotes.MoveNextAsync());
+        Assert.Equal((1, FollowedChangeKind.Erased), (rawNotes.Current.Number, rawNotes.Current.Kind));
+        Assert.Equal("""{"number":1,"kind":"Erased"}""", await http.GetStringAsync(new Uri($"{url}/erased"), limit.Token));
 
         await connection.StopAsync(limit.Token);
         await app.StopAsync(limit.Token);
@@ -254,6 +263,7 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
         app.MapClusterActorsScripts();
         app.MapHub<StageHub>("/stage");
         app.MapGet("/newest", (IRooms rooms) => rooms.Get<StageRoom>("a").ReadHistoryAsync<Note>(limit: 1));
+        app.MapGet("/erased", () => new HistoryChange<ImmutableArray<int>>(1, HistoryChangeKind.Erased, default));
         await app.StartAsync().WaitAsync(Eventually.Limit);
         return app;
     }
