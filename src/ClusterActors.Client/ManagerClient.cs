@@ -308,6 +308,10 @@ public sealed class ManagerClient : IAsyncDisposable
             cancellation);
     }
 
+    /// <summary>Asks any manager about the fleet's projections.</summary>
+    internal Task<Protocol.Rooms.ProjectionsView> ProjectionsAsync(Protocol.Rooms.ProjectionsRequest request, CancellationToken cancellation) =>
+        AskAsync(new ManagerCall(request, _settings.CommandTimeout), Replies.ReadProjections, cancellation);
+
     /// <summary>Makes the first server in the list read its configuration again.</summary>
     internal Task<Protocol.Reloading.ReloadResult> ReloadAsync(Protocol.Reloading.ReloadRequest request, CancellationToken cancellation) => AskAsync(
         new ManagerCall(request, _settings.CommandTimeout) { IsFirstManagerOnly = true },

@@ -57,6 +57,19 @@ internal static class Replies
         return Protocol.Rooms.JobsView.Read(answer.Reply) ?? throw Unreadable("jobs is missing or malformed");
     }
 
+    public static Protocol.Rooms.ProjectionsView ReadProjections(ManagerReply answer)
+    {
+        if (answer.Reply.Code == FailureCode.UnknownAction)
+        {
+            return Protocol.Rooms.ProjectionsView.Failed(
+                FailureCode.UnknownAction,
+                $"The manager at {answer.Manager} runs version 0.9 or older, which has no projections. Upgrade it, or use another manager.");
+        }
+
+        ThrowIfRefused(answer);
+        return Protocol.Rooms.ProjectionsView.Read(answer.Reply) ?? throw Unreadable("projections is missing or malformed");
+    }
+
     /// <summary>Reads a reply to a command. Missing or malformed values are treated as unknown.</summary>
     public static CommandOutcome ReadOutcome(ManagerReply answer, CommandRequest request)
     {

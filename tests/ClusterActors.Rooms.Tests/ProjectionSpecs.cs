@@ -181,7 +181,7 @@ public class ProjectionSpecs
 
         rig.Rooms.Runtime.Options.CallTimeout = TimeSpan.FromMilliseconds(100);
         rig.Table.Before = _ => RoomHarness.Gate().Task;
-        await Eventually.HoldsAsync(() => rig.Projection.Backlog.Examples.Any(room => room.Error.Contains("RoomOptions.CallTimeout")), "it times out");
+        await Eventually.HoldsAsync(() => rig.Projection.Backlog.Examples.Any(room => room.Problem.Contains("RoomOptions.CallTimeout")), "it times out");
         rig.Table.Before = _ => Task.CompletedTask;
         rig.Table.IsDown = false;
 

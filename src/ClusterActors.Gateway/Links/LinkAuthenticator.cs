@@ -88,7 +88,7 @@ internal sealed class AccessPolicy(Func<SecuritySettings> security, IReadOnlyLis
         ViewRequest { Events: > 0 } => AccessScope.Viewer,
         AllocateRequest or ViewRequest or InventoryRequest.View => Security.AnonymousView ? AccessScope.Anonymous : AccessScope.Viewer,
         CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or VoterChangeRequest => AccessScope.Operator,
-        InventoryRequest.RecordBackup or InventoryRequest.Retire or ReloadRequest or JobsRequest => AccessScope.Operator,
+        InventoryRequest.RecordBackup or InventoryRequest.Retire or ReloadRequest or JobsRequest or ProjectionsRequest => AccessScope.Operator,
         BackupStreamRequest { Use: StreamUse.Read or StreamUse.Forward, IsShared: false } => AccessScope.Operator,
         ExchangeRequest { Use: ExchangeUse.Push, Node: null, Stream: 0 } => AccessScope.Operator,
         _ => AccessScope.Node,
@@ -210,7 +210,8 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
     private static bool IsOrder(Message message) =>
         message is CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest
             or InventoryRequest.RecordBackup or InventoryRequest.Retire
-            or VoterChangeRequest or ReloadRequest or RoomsRequest { Deletes: true } or RoomsRequest { Resolve: not null } or JobsRequest { Order: not null };
+            or VoterChangeRequest or ReloadRequest or RoomsRequest { Deletes: true } or RoomsRequest { Resolve: not null } or JobsRequest { Order: not null }
+            or ProjectionsRequest { Rebuilds: true };
 
     private static string DescribeMissingScope(AccessScope needed) => needed switch
     {
@@ -224,7 +225,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
     {
         _ when IsOrder(message) && !context.IsClusterPort => "commands are not accepted on a client port; send them to the cluster port of a manager",
         _ when IsOrder(message) && _isCshBBrain => "an existing CshBBrain server may send reports and receive commands, but may not send commands",
-        ClusterQuery or InventoryRequest.Stopping or RoomsRequest or JobsRequest when !context.IsClusterPort =>
+        ClusterQuery or InventoryRequest.Stopping or RoomsRequest or JobsRequest or ProjectionsRequest when !context.IsClusterPort =>
             "send this query to the cluster port of a server",
         RegisterRequest when !context.IsClusterPort || _isCshBBrain => NoRegisters,
         ExchangeRequest when !context.IsClusterPort => "handler data is exchanged only over the cluster port",

@@ -107,6 +107,7 @@ internal static class CommandLine
         root.Add(LocateCommand.Create(console));
         root.Add(RoomsCommand.Create(console));
         root.Add(JobsCommand.Create(console));
+        root.Add(ProjectionsCommand.Create(console));
         root.Add(ExchangeCommand.Create(console));
         root.Add(HandoverCommand.CreateHandover(console));
         root.Add(HandoverCommand.CreateTakeover(console));

@@ -112,6 +112,7 @@ public static class MessageReader
             Reloading.ReloadRequest.Action => new Reloading.ReloadRequest { IsDryRun = given.Flag("dryRun") ?? false, By = given.Name("by") },
             Rooms.RoomsRequest.Action => Rooms.RoomsRequest.Read(ref given),
             Rooms.JobsRequest.Action => Rooms.JobsRequest.Read(ref given),
+            Rooms.ProjectionsRequest.Action => Rooms.ProjectionsRequest.Read(ref given),
             VoterChangeRequest.Action => VoterChangeRequest.Read(ref given),
             _ when CommandReader.Knows(action) => CommandReader.Read(action, ref given),
             _ => Inventory.InventoryRequest.Read(action, ref given),

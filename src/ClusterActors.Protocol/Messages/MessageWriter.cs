@@ -53,6 +53,9 @@ public static class MessageWriter
             case Rooms.JobsRequest jobs:
                 jobs.Write(Begin(writer, Rooms.JobsRequest.Action, jobs.Seq));
                 break;
+            case Rooms.ProjectionsRequest projections:
+                projections.Write(Begin(writer, Rooms.ProjectionsRequest.Action, projections.Seq));
+                break;
             case AuthenticateRequest authenticate:
                 authenticate.Write(Begin(writer, AuthenticateRequest.Action, authenticate.Seq));
                 break;

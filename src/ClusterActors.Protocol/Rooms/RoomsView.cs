@@ -187,5 +187,5 @@ public sealed record SavedRoom(ReadOnlyMemory<byte> State, IReadOnlyDictionary<s
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
-[JsonSerializable(typeof(RoomsView)), JsonSerializable(typeof(JobsView))]
+[JsonSerializable(typeof(RoomsView)), JsonSerializable(typeof(JobsView)), JsonSerializable(typeof(ProjectionsView))]
 internal sealed partial class RoomsJsonContext : JsonSerializerContext;

@@ -155,6 +155,10 @@ internal sealed class RoomMonitor : IDisposable
         "Room {RoomType}/{RoomId} has refused the one-way call {Call} from {Sender}: {Reason}",
         call.Type, call.Id, call.Call, sender.ToString(), Wording.WithoutControls(reason));
 
+    /// <summary>Writes the audit line of an operator's rebuild of a projection.</summary>
+    public void Rebuilds(string projection, string? by) =>
+        _log.Info("audit: projections rebuild {Projection} by {By}", projection, Wording.Name(by ?? "unknown"));
+
     /// <summary>Logs the end of a <see cref="Projections.ProjectionPass"/>.</summary>
     public void Projected(string projection, long delivered, long failed) => _log.Info(
         "The projection {Projection} has received {Delivered} existing rooms. {Failed} have failed, and are tried again", projection, delivered, failed);

@@ -69,6 +69,7 @@ internal sealed class RoomsFeature : INodeFeature
         };
         node.Get<RequestRoutes>().Add<RoomsRequest>((request, _) => RouteOf(request));
         node.Get<RequestRoutes>().Add<JobsRequest>((request, _) => RouteOf(request));
+        node.Get<RequestRoutes>().Add<ProjectionsRequest>((request, _) => RouteOf(request));
         if (Find(node) is { } runtime)
             Run(node, runtime, membership);
     }

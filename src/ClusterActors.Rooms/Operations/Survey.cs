@@ -7,7 +7,8 @@ namespace ClusterActors.Rooms.Operations;
 /// <param name="Node">Its node id.</param>
 /// <param name="IsReachable">Whether the cluster can reach it.</param>
 /// <param name="KnowsJobs">Whether it understands a <see cref="JobsRequest"/>. Version 0.9 does not.</param>
-internal sealed record SurveyedWorker(string Node, bool IsReachable = true, bool KnowsJobs = true);
+/// <param name="HasProjections">Whether it has registered a projection.</param>
+internal sealed record SurveyedWorker(string Node, bool IsReachable = true, bool KnowsJobs = true, bool HasProjections = false);
 
 /// <summary>A request for one worker.</summary>
 /// <param name="Worker">Its index among the workers of the survey. Two members can have the same node id during a restart.</param>
@@ -25,10 +26,14 @@ internal abstract record Survey
 
     public abstract TimeSpan Timeout { get; }
 
-    /// <param name="request">A <see cref="RoomsRequest"/> or a <see cref="JobsRequest"/>.</param>
+    /// <param name="request">A <see cref="RoomsRequest"/>, a <see cref="JobsRequest"/> or a <see cref="ProjectionsRequest"/>.</param>
     /// <param name="workers">The workers, beginning with the oldest.</param>
-    public static Survey Of(Message request, IReadOnlyList<SurveyedWorker> workers) =>
-        request is JobsRequest jobs ? new JobsSurvey(jobs, workers) : new RoomsSurvey((RoomsRequest)request, workers);
+    public static Survey Of(Message request, IReadOnlyList<SurveyedWorker> workers) => request switch
+    {
+        JobsRequest jobs => new JobsSurvey(jobs, workers),
+        ProjectionsRequest projections => new ProjectionsSurvey(projections, workers),
+        _ => new RoomsSurvey((RoomsRequest)request, workers),
+    };
 
     /// <summary>Adds the report of a worker that has an open query. A malformed report changes nothing.</summary>
     public abstract Survey With(int worker, string json);

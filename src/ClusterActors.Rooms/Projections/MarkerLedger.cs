@@ -116,8 +116,10 @@ internal sealed class MarkerLedger(long lifetime)
     public void EndRead(long number, long floor)
     {
         Floor = floor;
-        foreach (var marker in All.Where(marker => marker is { Phase: MarkerPhase.Open or MarkerPhase.Closed, IsWriting: false } && marker.AwaitedRead <= number))
+        foreach (var marker in All.Where(marker => marker.AwaitedRead <= number))
         {
+            if (marker is not { Phase: MarkerPhase.Open or MarkerPhase.Closed, IsWriting: false })
+                continue;
             marker.AwaitedRead = null;
             if (marker.Saved <= floor)
                 Doubt(marker);

@@ -1,4 +1,5 @@
 using ClusterActors.Protocol;
+using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Types;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,7 +11,7 @@ namespace ClusterActors.Rooms.Projections;
 /// <param name="Lag">The age of the oldest change among them.</param>
 /// <param name="Failing">How many of them have failed alone.</param>
 /// <param name="Examples">The oldest few of those.</param>
-internal sealed record Backlog(int Pending, TimeSpan Lag, int Failing, IReadOnlyList<(string Id, TimeSpan Lag, string Error)> Examples);
+internal sealed record Backlog(int Pending, TimeSpan Lag, int Failing, FailingRoom[] Examples);
 
 /// <summary>Delivers rooms to one projection on one worker. Thread-safe.</summary>
 /// <remarks>
@@ -24,7 +25,6 @@ internal sealed record Backlog(int Pending, TimeSpan Lag, int Failing, IReadOnly
 /// </remarks>
 internal sealed class Projection : IDisposable
 {
-    private const int MaxExamples = 20;
     private const int MaxErrorLength = 500;
 
     private readonly RoomRuntime _runtime;
@@ -77,10 +77,11 @@ internal sealed class Projection : IDisposable
     public Backlog Backlog => With((queue, _) =>
     {
         var now = Now;
-        var examples = queue.Failing.OrderBy(room => room.Since).Take(MaxExamples).Select(room => (room.Id, AgeOf(room.Since), room.Error));
-        return new Backlog(queue.Count, AgeOf(queue.OldestSince ?? now), queue.Failing.Count(), [.. examples]);
-
-        TimeSpan AgeOf(long since) => TimeSpan.FromMilliseconds(now - since);
+        var examples = queue.Failing
+            .OrderBy(room => room.Since)
+            .Take(ProjectionsView.MaxFailingRooms)
+            .Select(room => new FailingRoom(room.Id, now - room.Since, room.Error));
+        return new Backlog(queue.Count, TimeSpan.FromMilliseconds(now - (queue.OldestSince ?? now)), queue.Failing.Count(), [.. examples]);
     });
 
     private static long Now => Environment.TickCount64;

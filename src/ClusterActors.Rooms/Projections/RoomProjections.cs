@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Operations;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Projections;
@@ -24,7 +25,7 @@ internal sealed class RoomProjections : IDisposable
     public IReadOnlyList<Projection> All { get; }
 
     /// <summary>The Akka.Cluster roles that tell other workers of them.</summary>
-    public IEnumerable<string> Roles => All.Select(projection => ProjectionPeers.RoleOf(projection.Class));
+    public IEnumerable<string> Roles => All.Count == 0 ? [] : [ProjectionsSurvey.Role, .. All.Select(projection => ProjectionPeers.RoleOf(projection.Class))];
 
     /// <summary>Returns the link for a new instance of a room; <see langword="null"/> if its type has no projection.</summary>
     public ProjectedRoom? Connect(RoomKey room) => _byType.TryGetValue(room.Type, out var projections) ? new ProjectedRoom(room.Id, projections) : null;

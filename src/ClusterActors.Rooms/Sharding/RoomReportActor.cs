@@ -12,7 +12,7 @@ namespace ClusterActors.Rooms.Sharding;
 /// <summary>Reports this worker's rooms to a <see cref="RoomSurveyActor"/> on any member. It has no children and no state.</summary>
 /// <remarks>
 /// Managers have no serializer for rooms, so both directions use byte arrays. A query is one byte that asks for the stored
-/// state, followed by action 80 or 81. The report is JSON in parts of <see cref="PartBytes"/>, of which the last is shorter.
+/// state, followed by action 80, 81 or 82. The report is JSON in parts of <see cref="PartBytes"/>, of which the last is shorter.
 /// </remarks>
 internal sealed class RoomReportActor : UntypedActor
 {
@@ -75,6 +75,9 @@ internal sealed class RoomReportActor : UntypedActor
                 break;
             case JobsRequest jobs:
                 JobOperations.RunAsync(_runtime, jobs).PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
+                break;
+            case ProjectionsRequest projections:
+                ProjectionOperations.RunAsync(_runtime, projections).PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
                 break;
             default:
                 Unhandled(request);

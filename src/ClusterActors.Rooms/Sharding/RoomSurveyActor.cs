@@ -41,7 +41,10 @@ internal sealed class RoomSurveyActor : UntypedActor, IWithTimers
         _survey = Survey.Of(request, [.. hosts.Select(Describe)]);
 
         SurveyedWorker Describe(Member member) => new(
-            AkkaClusterConfig.NodeOf(member.Roles) ?? member.Address.ToString(), !state.Unreachable.Contains(member), member.HasRole(JobsSurvey.Role));
+            AkkaClusterConfig.NodeOf(member.Roles) ?? member.Address.ToString(),
+            !state.Unreachable.Contains(member),
+            member.HasRole(JobsSurvey.Role),
+            member.HasRole(ProjectionsSurvey.Role));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -115,7 +118,7 @@ internal sealed class RoomSurveysActor : UntypedActor
 
     protected override void OnReceive(object message)
     {
-        if (message is not Message request || request is not (RoomsRequest or JobsRequest))
+        if (message is not Message request || request is not (RoomsRequest or JobsRequest or ProjectionsRequest))
             Unhandled(message);
         else if (Cluster.Get(Context.System).State.Members.Count == 0)
             Sender.Tell(NotAMember);

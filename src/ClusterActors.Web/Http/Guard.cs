@@ -45,6 +45,7 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
         && (route.EndsWith("/clients", StringComparison.OrdinalIgnoreCase)
             || route.StartsWith("/api/v1/rooms/", StringComparison.OrdinalIgnoreCase)
             || path.StartsWithSegments("/api/v1/jobs", StringComparison.OrdinalIgnoreCase)
+            || path.StartsWithSegments("/api/v1/projections", StringComparison.OrdinalIgnoreCase)
             || path.StartsWithSegments("/api/v1/schedules", StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Returns the caller of a request that has passed this middleware.</summary>

@@ -87,6 +87,7 @@ internal static class WebServer
         new DataEndpoint(managers).Map(routes, stop);
         routes.MapRooms(managers, node);
         new JobEndpoints(managers, node).Map(routes);
+        new ProjectionEndpoints(managers, node).Map(routes);
     }
 
     private static void Configure(KestrelServerOptions kestrel, ClaimedListener listener, ConnectionSlots slots, PortTls? tls)

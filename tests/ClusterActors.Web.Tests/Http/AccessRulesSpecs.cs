@@ -64,6 +64,7 @@ public class AccessRulesSpecs
     [InlineData("GET", "/api/v1/rooms/list", 2)]
     [InlineData("HEAD", "/API/v1/Rooms/show/", 2)]
     [InlineData("GET", "/api/v1/jobs", 2)]
+    [InlineData("GET", "/api/v1/projections", 2)]
     [InlineData("HEAD", "/API/v1/Schedules/", 2)]
     [InlineData("POST", "/api/v1/schedules/run", 2)]
     [InlineData("POST", "/api/v1/push/messages", 3)]

@@ -75,6 +75,8 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     [InlineData("action=80&seq=c&type=auction&node=w-9&delete=1")] // delete rooms
     [InlineData("action=81&seq=c&schedules=1")] // read the errors of schedules
     [InlineData("action=81&seq=c&order=pause&schedule=Billing")]
+    [InlineData("action=82&seq=c")] // read the errors of projections
+    [InlineData("action=82&seq=c&rebuild=1")]
     [InlineData("action=40&seq=c&origin=w-9&node=eve&use=read")] // read everybody's data
     public async Task An_unauthenticated_command_is_refused_and_the_link_stays_open(string order)
     {

@@ -18,6 +18,9 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
     /// <summary>The counts of the current or last pass.</summary>
     public ImportCounts Counts { get; private set; } = new();
 
+    /// <summary>Whether <see cref="WriteAsync"/> has come across the record of a room.</summary>
+    public bool HasRooms { get; private set; }
+
     /// <summary>Finds the collisions, and counts what <see cref="WriteAsync"/> would do. Writes nothing.</summary>
     public async Task CheckAsync(IImportTarget target, Action<Collision> collided, Action progress, CancellationToken cancellation)
     {
@@ -43,6 +46,8 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
     {
         await foreach (var batch in BatchesAsync(ReadInStagesAsync(cancellation), _ => { }, cancellation))
         {
+            HasRooms |= batch.Exists(item => RoomEntries.IsRecord(item.Entry.Utf8Key.Span));
+
             // An entry that blocks a put can be gone again when it is compared. That put is repeated.
             for (FileEntry[] entries = [.. batch.Select(item => item.Entry)]; entries.Length > 0;)
             {

@@ -1,6 +1,8 @@
 using ClusterActors.Client;
 using ClusterActors.Node.Run;
 using ClusterActors.Protocol;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Rooms;
 
 namespace ClusterActors.Node.Operator.Backups.Files;
 
@@ -40,6 +42,8 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
             throw new TransferException($"{failure} The import is incomplete. You can safely run it again.");
         foreach (var (step, import) in plan.Steps.Zip(_imports))
             _output.Written(step, import.Counts);
+        if (_imports.Any(import => import.HasRooms))
+            await RebuildProjectionsAsync(cancellation);
         if (overwrite is null && _imports.Sum(import => import.Counts.Collisions) is > 0 and var late)
         {
             throw new TransferException(
@@ -48,6 +52,25 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
         }
 
         return ExitCodes.Success;
+    }
+
+    /// <summary>Has the imported rooms delivered to the fleet's projections, because no save has done that.</summary>
+    private async Task RebuildProjectionsAsync(CancellationToken cancellation)
+    {
+        ProjectionsView view;
+        try
+        {
+            view = await fleet.Managers.ProjectionsAsync(new ProjectionsRequest { Rebuilds = true, By = fleet.Console.By }, cancellation);
+        }
+        catch (FleetException failure)
+        {
+            view = ProjectionsView.Failed(FailureCode.Unreachable, failure.Message);
+        }
+
+        foreach (var projection in view.Projections)
+            fleet.Console.WriteError($"The projection {projection.Name} is being rebuilt. 'clusteractors projections list' shows the progress.");
+        if (view.Failure is { Problem: var problem })
+            fleet.Console.WriteError($"{problem} If the fleet has projections, run 'clusteractors projections rebuild --all'.");
     }
 
     /// <summary>Runs one pass over all steps. Returns the failure that ended it, or null.</summary>

@@ -27,14 +27,17 @@ internal static class RoomEntries
         : key.StartsWith("$rooms/alarms/"u8) ? ImportStage.Alarms
         : ImportStage.Data;
 
+    public static bool IsRecord(ReadOnlySpan<byte> key) => key.StartsWith("$rooms/state/"u8);
+
     /// <summary>Compares an entry of the file with the value that the fleet store has for its key.</summary>
     /// <remarks>
     /// Every fleet creates its schedules when it starts, and keeps changing them, so those never collide. One that the fleet has created by itself
     /// gives way to the file's. One that has the file's origin was restored earlier, and has gone on from there.
+    /// The progress of a projection never collides either, because a rebuild follows the import.
     /// </remarks>
     public static Presence Compare(FileEntry entry, ReadOnlyMemory<byte> stored)
     {
-        if (stored.Span.SequenceEqual(entry.Value.Span))
+        if (stored.Span.SequenceEqual(entry.Value.Span) || entry.Utf8Key.Span.StartsWith("$rooms/state/~projection/"u8))
             return Presence.Identical;
         if (StageOf(entry.Utf8Key.Span) != ImportStage.Schedules)
             return Presence.Different;
