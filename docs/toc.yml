@@ -37,6 +37,8 @@
       href: develop/views.md
     - name: History
       href: develop/history.md
+    - name: Callers and access
+      href: develop/access.md
     - name: Jobs
       href: develop/jobs.md
     - name: Schedules
