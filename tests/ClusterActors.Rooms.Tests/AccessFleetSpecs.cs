@@ -7,7 +7,7 @@ using static ClusterActors.Rooms.Tests.ClubRoom;
 namespace ClusterActors.Rooms.Tests;
 
 [Trait("Category", "Slow")]
-public class AccessFleetSpecs
+public sealed class AccessFleetSpecs(PostgreSqlServer server) : IClassFixture<PostgreSqlServer>
 {
     /// <summary>Subscribes a client as the user that it names. "unchecked" joins the room's group as a worker without the rules would.</summary>
     private sealed class ClubHandler(IRooms rooms, IBusinessHost host) : IAsyncBusinessHandler
@@ -56,6 +56,27 @@ public class AccessFleetSpecs
         Assert.StartsWith("""{"$refused":{"code":"forbidden",""", await bob.ReceiveAsync(Eventually.Limit), StringComparison.Ordinal);
         Assert.Equal("ok", await bob.AskAsync("ping"));
         Assert.Equal("ok", await intruder.AskAsync("ping"));
+    }
+
+    [SkippableFact]
+    public async Task Readers_end_at_their_removal_with_the_rooms_in_PostgreSQL()
+    {
+        await using var node = await DatabaseNode.StartAsync(await server.CreateSchemaAsync());
+        var room = node.Rooms.Get<ClubRoom>("a");
+        await room.AsServer().CallAsync(new Add("bob"));
+        for (var line = 1; line <= 100; line++)
+            await room.As("bob").CallAsync(new Say($"line {line}"));
+        await using var views = room.As("bob").WatchAsync<string>().Read();
+        await using var entries = room.As("bob").WatchHistoryAsync<string>().Read();
+        await views.NextAsync();
+        await entries.UntilAsync(entry => entry.Number == 100);
+        Assert.Equal(100, (await room.As("bob").ReadHistoryAsync<string>(limit: 1000)).Count);
+
+        await room.AsServer().CallAsync(new Say("secret", Removes: "bob"));
+
+        await AssertForbiddenAsync(views.NextAsync);
+        await AssertForbiddenAsync(entries.NextAsync);
+        await AssertForbiddenAsync(() => room.As("bob").ReadHistoryAsync<string>());
     }
 
     private static async Task<TestClient> SubscribeAsync(TestFleetWorker worker, string user)

@@ -1,0 +1,90 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using System.Threading.Channels;
+using ClusterActors.Rooms;
+using ClusterActors.SignalR.Tests.Harness;
+using ClusterActors.TestSupport;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Client;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.SignalR.Tests;
+
+public class RoomAccessSpecs
+{
+    private const string MayNotRead = "You are not allowed to read this room. (forbidden)";
+
+    public sealed record SetMembers(string[] Users) : IRoomCall;
+
+    [Room("team")]
+    public sealed class TeamRoom : Room<string[]>, IRoomAccess, IRoomView<int>
+    {
+        public bool Allows(string? user, RoomAccess access) => State.Contains(user);
+
+        public int View(string? viewer) => State.Length;
+
+        public void Handle(SetMembers call)
+        {
+            Save(call.Users);
+            PublishText("changed");
+        }
+
+        protected override string[] Initial() => [];
+    }
+
+    public sealed class TeamHub(IRooms rooms) : Hub
+    {
+        private IRoomRef Team => rooms.Get<TeamRoom>("a").As(Context.UserIdentifier);
+
+        public Task Subscribe() => Team.SubscribeAsync(Context);
+
+        public Task SubscribeWithoutCaller() => rooms.Get<TeamRoom>("a").SubscribeAsync(Context);
+
+        public IAsyncEnumerable<int> Size(CancellationToken cancel) => Team.WatchAsync<int>(cancellation: cancel);
+
+        public Task SetMembers(string[] users) => Team.CallAsync(new SetMembers(users));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_removed_member_is_told_in_its_stream_its_subscription_its_calls_and_over_HTTP(bool messagePack)
+    {
+        using var files = new TemporaryFiles();
+        var builder = WebFleet.CreateBuilder($"dataDirectory={files.Root}");
+        using var setup = new HubHost();
+        HubFleet.AddServices(builder.Services, setup.Events);
+        builder.Services.AddRoom<TeamRoom>().AddSignalR().AddClusterActors();
+        await using var app = builder.Build();
+        app.MapHub<TeamHub>("/team");
+        app.MapGet("/history", (IRooms rooms) => rooms.Get<TeamRoom>("a").As("bob").ReadHistoryAsync<int>());
+        await app.StartAsync();
+        var team = app.Services.GetRequiredService<IRooms>().Get<TeamRoom>("a").AsServer();
+        await team.CallAsync(new SetMembers(["bob"]));
+        await using var bob = await HubClient.ConnectAsync($"{app.Urls.Single()}/team", HubFleet.TokenOf("bob"), messagePack);
+        var received = Channel.CreateUnbounded<string>();
+        bob.Connection.On<string, string>("team", (text, id) => received.Writer.TryWrite($"{id}: {text}"));
+        bob.Connection.On<Dictionary<string, string>, string>("team.refused", (refusal, id) => received.Writer.TryWrite($"{id}: {refusal["code"]}"));
+        Assert.Contains(".As(user)", await ErrorOfAsync(bob.CallAsync("SubscribeWithoutCaller")), StringComparison.Ordinal);
+        await bob.CallAsync("Subscribe");
+        await bob.CallAsync("SetMembers", [(string[])["ann", "bob"]]);
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        await using var sizes = bob.Connection.StreamAsync<int>("Size", limit.Token).GetAsyncEnumerator(limit.Token);
+        Assert.True(await sizes.MoveNextAsync());
+
+        await team.CallAsync(new SetMembers(["ann"]));
+
+        Assert.Equal(["a: changed", "a: forbidden"], await received.Reader.ReadAllAsync(limit.Token).Take(2).ToListAsync(limit.Token));
+        Assert.Equal(MayNotRead, await ErrorOfAsync(sizes.MoveNextAsync().AsTask()));
+        Assert.EndsWith("(forbidden)", await ErrorOfAsync(bob.CallAsync("SetMembers", [(string[])["bob"]])), StringComparison.Ordinal);
+        using var http = new HttpClient();
+        using var response = await http.GetAsync(new Uri($"{app.Urls.Single()}/history"));
+        Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
+        Assert.Equal("forbidden", (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("code").GetString());
+        await app.StopAsync();
+    }
+
+    private static async Task<string> ErrorOfAsync(Task call) => (await Assert.ThrowsAsync<HubException>(() => call)).Message;
+}
