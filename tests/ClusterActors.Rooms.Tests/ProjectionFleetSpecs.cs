@@ -42,6 +42,6 @@ public class ProjectionFleetSpecs
             Eventually.EqualsAsync(Rooms, () => table.Rows.Values.Count(row => row.State?.Count == count), $"the rows with {count}");
     }
 
-    private static Task IncrementAllAsync(TestFleetWorker worker) =>
+    private static Task<int[]> IncrementAllAsync(TestFleetWorker worker) =>
         Task.WhenAll(Enumerable.Range(0, Rooms).Select(id => worker.Rooms.Get<ScriptRoom>($"{id}").CallAsync(new Increment())));
 }

@@ -19,7 +19,8 @@ namespace ClusterActors.Rooms.Sharding;
 /// </summary>
 internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRouter
 {
-    private sealed record Running(IActorRef Link, MemberLease Lease, IActorRef Region, IActorRef Departure, Func<RoomHosts> Hosts, Akka.Cluster.Cluster Cluster);
+    private sealed record Running(
+        IActorRef Link, MemberLease Lease, IActorRef Region, IActorRef Departure, Func<RoomHosts> Hosts, Akka.Cluster.Cluster Cluster);
 
     private sealed class Parent(MemberLease lease, RoomHosting hosting) : IRoomParent
     {
