@@ -1,0 +1,36 @@
+using ClusterActors.Rooms;
+using Microsoft.EntityFrameworkCore;
+
+namespace Bank;
+
+/// <summary>Copies the accounts to the table. It gets the newest state of each changed room at least once, also after a crash.</summary>
+public sealed class AccountRows(BankDb db) : IRoomProjection<Account>
+{
+    public async Task ApplyAsync(IReadOnlyList<SavedRoom<Account>> rooms, CancellationToken cancel)
+    {
+        await using var transaction = await db.Database.BeginTransactionAsync(cancel);
+        foreach (var room in rooms)
+        {
+            var balance = room.State?.Balance ?? 0;
+            var owners = string.Join(", ", room.State?.Owners ?? []);
+
+            // An instance that was frozen can deliver an old state late, so only a newer version replaces a row.
+            await db.Database.ExecuteSqlAsync(
+                $"""
+                INSERT INTO accounts (id, version, is_deleted, balance, owners)
+                VALUES ({room.Id}, {room.Version}, {room.IsDeleted}, {balance}, {owners})
+                ON CONFLICT (id) DO UPDATE
+                SET version = excluded.version, is_deleted = excluded.is_deleted, balance = excluded.balance, owners = excluded.owners
+                WHERE accounts.version < excluded.version
+                """,
+                cancel);
+        }
+
+        await transaction.CommitAsync(cancel);
+    }
+
+    /// <summary>Called after all rooms were delivered. An older row belongs to no room, for example after the fleet's data was reset.</summary>
+    public Task RemoveMissingAsync(long version, CancellationToken cancel) => db.Accounts
+        .Where(row => row.Version < version)
+        .ExecuteUpdateAsync(set => set.SetProperty(row => row.IsDeleted, true).SetProperty(row => row.Version, version), cancel);
+}

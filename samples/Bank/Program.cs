@@ -1,0 +1,49 @@
+using System.ComponentModel.DataAnnotations;
+using System.Security.Claims;
+using Bank;
+using ClusterActors;
+using ClusterActors.Rooms;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.EntityFrameworkCore;
+
+var builder = WebApplication.CreateBuilder(args);
+builder.Services.AddValidation().AddAuthorization().AddAuthentication().AddCookie();
+builder.Services.AddDataProtection().SetApplicationName("Bank").PersistKeysToClusterActors();
+builder.Services.AddSignalR().AddClusterActors().WithoutStickySessions();
+builder.Services.AddRoom<AccountRoom>().AddRoomProjection<AccountRoom, AccountRows>();
+builder.Services.AddDbContext<BankDb>(database =>
+{
+    if (builder.Configuration.GetConnectionString("PostgreSql") is { } server)
+        database.UseNpgsql(server);
+    else
+        database.UseSqlite(builder.Configuration.GetConnectionString("Sqlite"));
+});
+
+var app = builder.Build();
+app.UseFileServer();
+app.MapClusterActorsScripts();
+app.MapHub<BankHub>("/bank").RequireAuthorization();
+
+// A new account has no owner who could open it, so the application does that.
+app.MapPost("/login", async ([Required, RegularExpression(Names.Pattern)] string name, IRooms rooms) =>
+{
+    await rooms.Get<AccountRoom>(name).AsServer().CallAsync(new Open());
+    return Results.SignIn(new(new ClaimsIdentity([new(ClaimTypes.NameIdentifier, name)], "demo")));
+});
+
+// These are ordinary queries, and they start no room.
+app.MapGet("/admin/accounts", async (BankDb db) =>
+{
+    var accounts = db.Accounts.AsNoTracking().Where(row => !row.IsDeleted);
+    return new
+    {
+        Count = await accounts.CountAsync(),
+        Total = await accounts.SumAsync(row => row.Balance),
+        Richest = await accounts.OrderByDescending(row => row.Balance).ThenBy(row => row.Id).Take(20).ToListAsync(),
+    };
+}).RequireAuthorization();
+
+// The projection begins when the application has started, so the table exists by then.
+await using (var scope = app.Services.CreateAsyncScope())
+    await scope.ServiceProvider.GetRequiredService<BankDb>().CreateTableAsync();
+await app.RunAsync();
