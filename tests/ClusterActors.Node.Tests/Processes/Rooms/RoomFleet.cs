@@ -21,6 +21,9 @@ internal sealed class RoomFleet : IAsyncDisposable
 
     public IReadOnlyList<FleetMember> Members { get; }
 
+    /// <summary>The setting <c>worker.handler</c>.</summary>
+    public string Handler { get; init; } = $"{typeof(CounterHandler).FullName}, {typeof(CounterHandler).Assembly.GetName().Name}";
+
     /// <summary>The end of every node's log.</summary>
     public string Output => string.Join('\n', Members.Select(member => $"--- {member.Node}\n{string.Join('\n', member.Output.Split('\n').TakeLast(60))}"));
 
@@ -90,7 +93,7 @@ internal sealed class RoomFleet : IAsyncDisposable
     [
         $"clustersRole={node[0] switch { 'm' => 2, 'w' => 1, _ => 3 }}",
         $"clustersServer=[{string.Join(',', Managers.Select(manager => $"\"{manager.Address}\""))}]",
-        $"worker.handler=\"{typeof(CounterHandler).FullName}, {typeof(CounterHandler).Assembly.GetName().Name}\"",
+        $"worker.handler=\"{Handler}\"",
         $"security.insecure={(_network is null ? "off" : "on")}",
         "store.reserve=0",
         "links.redialMax=1s",

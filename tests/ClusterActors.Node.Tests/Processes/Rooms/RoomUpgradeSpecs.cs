@@ -1,0 +1,118 @@
+using System.Diagnostics;
+using System.Text.Json;
+using ClusterActors.Protocol.Rooms;
+
+namespace ClusterActors.Node.Tests.Processes.Rooms;
+
+/// <summary>Upgrades a fleet of the previous release one node at a time, while its rooms call each other across the versions.</summary>
+[Trait("Category", "Slow")]
+public sealed class RoomUpgradeSpecs
+{
+    private const int RoomCount = 30;
+
+    // The handler speaks the protocol of CounterLoad. Each call passes three rooms: two of them await the next, and the last one sends.
+    private const string Source = """
+        using ClusterActors.Actors.Worker;
+        using ClusterActors.Rooms;
+        using Microsoft.Extensions.DependencyInjection;
+
+        public sealed record Add(int Step) : IRoomCall<long>;
+        public sealed record Note : IRoomCall;
+
+        [Room("relay")]
+        public sealed class RelayRoom(IRooms rooms) : Room<long>
+        {
+            protected override long Initial() => 0;
+
+            public async Task<long> HandleAsync(Add call)
+            {
+                var next = $"{Id}+";
+                if (call.Step < 2)
+                    await rooms.Get<RelayRoom>(next).CallAsync(new Add(call.Step + 1));
+                else
+                    Send<RelayRoom>(next, new Note());
+                Save(State + 1);
+                return State;
+            }
+
+            public void Handle(Note note) => Save(State + 1);
+        }
+
+        public sealed class RelayHandler(IRooms rooms) : IBusinessHandler
+        {
+            public static void ConfigureServices(IServiceCollection services) => services.AddRoom<RelayRoom>();
+
+            public void OnMessage(IClient client, in ClientMessage message) => _ = CallAsync(client, message.Text.Split(' '));
+
+            private async Task CallAsync(IClient client, string[] words)
+            {
+                try
+                {
+                    client.Send($"{words[0]} ok {await rooms.Get<RelayRoom>(words[1]).CallAsync(new Add(0))}");
+                }
+                catch (RoomException failure)
+                {
+                    client.Send($"{words[0]} {(failure.MayHaveHappened ? "unknown" : "failed")} {failure.Message}");
+                }
+            }
+        }
+        """;
+
+    [SkippableFact]
+    public async Task Awaited_and_one_way_calls_between_rooms_take_effect_once_during_an_upgrade()
+    {
+        using var folder = new ScratchFolder();
+        var libraries = Directory.GetFiles(Path.GetDirectoryName(PreviousRelease.Node)!, "ClusterActors.*.dll");
+        var handler = UserCode.Compile(Path.Combine(folder.Path, "Relay.dll"), Source, libraries);
+        await using var fleet = new RoomFleet(["b1", "b2", "b3"]) { Handler = $"RelayHandler, {handler}" };
+        foreach (var member in fleet.Members)
+            member.Outer = PreviousRelease.Outer;
+        await Task.WhenAll(fleet.Members.Select(member => member.StartAsync()));
+
+        var load = new CounterLoad(fleet.Members, RoomCount, TimeSpan.FromMilliseconds(50));
+        await using (load)
+        {
+            await ServesAsync(fleet, load);
+            foreach (var member in fleet.Members)
+            {
+                member.Send(Signal.Terminate);
+                Assert.Equal(0, await member.EndAsync());
+                member.Outer = [];
+                await member.StartAsync();
+                await ServesAsync(fleet, load);
+            }
+        }
+
+        Assert.True(load.Errors.Count == 0, $"{string.Join('\n', load.Errors.Take(3))}\n{fleet.Output}");
+        Assert.Empty(load.Duplicates);
+        var acknowledged = load.Acknowledged();
+        for (var room = 0; room < RoomCount; room++)
+        {
+            var id = CounterLoad.NameOf(room);
+            long[] counts = [];
+            await Fleet.HoldsAsync(
+                async () => (counts = await Task.WhenAll(Enumerable.Range(0, 4).Select(step => CountAsync(fleet, id + new string('+', step))))) is [> 0, ..]
+                    && counts.Distinct().Count() == 1,
+                () => $"all rooms behind {id} have the same count: {string.Join(", ", counts)}\n{fleet.Output}");
+            Assert.InRange(counts[0], acknowledged[room].Count(), acknowledged[room].Count() + load.UnknownOf(room));
+        }
+    }
+
+    /// <summary>Waits until each node runs rooms, and every room has then replied.</summary>
+    private static async Task ServesAsync(RoomFleet fleet, CounterLoad load)
+    {
+        await fleet.IsWholeAsync();
+        await Fleet.HoldsAsync(
+            async () => await fleet.AskAsync(new RoomsRequest()) is { Workers.Count: 3 } view
+                && view.Workers.All(worker => worker.Types.Sum(type => type.Live) > RoomCount / 3),
+            () => $"each node runs its share of the rooms\n{fleet.Output}");
+        var now = Stopwatch.GetTimestamp();
+        await Fleet.HoldsAsync(
+            () => Task.FromResult(load.UnservedSince(now) == 0), () => $"all rooms reply: {string.Join('\n', load.Errors.TakeLast(3))}\n{fleet.Output}");
+    }
+
+    private static async Task<long> CountAsync(RoomFleet fleet, string id) =>
+        (await fleet.AskAsync(new RoomsRequest { Type = "relay", Id = id }))?.Stored is { Problem: null, State.IsEmpty: false } stored
+            ? JsonSerializer.Deserialize<long>(stored.State.Span)
+            : 0;
+}
