@@ -5,6 +5,7 @@ using ClusterActors.Benchmarks.Jobs;
 using ClusterActors.Benchmarks.Kestrel;
 using ClusterActors.Benchmarks.Links;
 using ClusterActors.Benchmarks.Micro;
+using ClusterActors.Benchmarks.Once;
 using ClusterActors.Benchmarks.PostgreSql;
 using ClusterActors.Benchmarks.Rollout;
 using ClusterActors.Benchmarks.Threads;
@@ -25,6 +26,8 @@ return args switch
     ["waiting-jobs", var jobs, var seconds] => await WaitingJobsScenario.RunAsync(int.Parse(jobs), int.Parse(seconds), database: null),
     ["waiting-jobs", var jobs, var seconds, var database] => await WaitingJobsScenario.RunAsync(int.Parse(jobs), int.Parse(seconds), database),
     [WaitingJobsApplication.Command, .. var options] => await WaitingJobsApplication.RunAsync(options),
+    ["once", var database, .. var options] when OnceOptions.Parse(options) is { } once => await OnceScenario.RunAsync(database, once),
+    [OnceApplication.Command, .. var options] => await OnceApplication.RunAsync(options),
     ["rollout", var clients, "--", .. var program] when int.TryParse(clients, out var count) && count > 0 && program.Length > 0 => await RolloutScenario.RunAsync(count, program),
     ["postgresql", var database, var pairs, var seconds] => await PutsScenario.RunAsync(database, int.Parse(pairs), int.Parse(seconds)),
     ["postgresql-watch", var database] => await WatchScenario.RunAsync(database),
@@ -47,6 +50,7 @@ static int Usage()
                ClusterActors.Benchmarks authority [EVENT...] [--rounds N] [--pause N] [--load N] -- NODE run [OPTION...]
                ClusterActors.Benchmarks failover EVENT... [--postgresql CONNECTION_STRING] [--lease SECONDS] [--seconds N] [--timeline] [-- OPTION...]
                ClusterActors.Benchmarks waiting-jobs JOBS SECONDS [CONNECTION_STRING]
+               ClusterActors.Benchmarks once CONNECTION_STRING [--size N] [--rounds N] [--seconds N]
                ClusterActors.Benchmarks rollout CLIENTS -- NODE
                ClusterActors.Benchmarks postgresql CONNECTION_STRING PAIRS SECONDS
                ClusterActors.Benchmarks postgresql-watch CONNECTION_STRING
