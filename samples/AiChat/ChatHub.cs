@@ -5,7 +5,8 @@ using Microsoft.AspNetCore.SignalR;
 public sealed class ChatHub(IRooms rooms) : Hub
 {
     /// <summary>Asks a question. It completes when the question is saved, and the answer arrives on the two streams.</summary>
-    public Task Ask(string id, string text) => rooms.Get<ChatRoom>(id).CallAsync(new Ask(text));
+    /// <remarks>The page's <c>command</c> adds the key, so a question that it repeats after a crash is asked once.</remarks>
+    public Task Ask(string id, string text, string key) => rooms.Get<ChatRoom>(id).CallOnceAsync(new Ask(text), key);
 
     /// <summary>Erases a line from the store and from every window that shows the chat.</summary>
     public Task Erase(string id, long number) => rooms.Get<ChatRoom>(id).CallAsync(new Erase(number));

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.SignalR;
 public sealed record Question(string Text, string[] Choices, string? Answer);
 public sealed record Game(int Round, Question? Question, string[] Players, string[] Answered, ImmutableDictionary<string, int> Points);
 public sealed record Start : IRoomCall;
-public sealed record Guess(string Player, int Round, string Choice) : IRoomCall<int>;
+public sealed record Guess(int Round, string Choice) : IRoomCall<int>;
 public sealed record Finished(ImmutableDictionary<string, int> Points) : IRoomCall;
 
 public sealed class QuizHub(IRooms rooms) : Hub
@@ -15,7 +15,8 @@ public sealed class QuizHub(IRooms rooms) : Hub
         (await rooms.ListAsync<GameRoom, Game>()).Rooms.Where(game => game.State.Players.Length > 0);
     public IAsyncEnumerable<RoomChange> Leaderboard(CancellationToken cancel) => rooms.Get<LeaderboardRoom>("all").WatchChangesAsync(null, cancel);
     public Task Start(string game) => rooms.Get<GameRoom>(game).CallAsync(new Start());
-    public Task<int> Guess(string game, int round, string choice) => rooms.Get<GameRoom>(game).CallAsync(new Guess(Context.UserIdentifier!, round, choice));
+    public Task<int> Guess(string game, int round, string choice, string key) =>
+        rooms.Get<GameRoom>(game).As(Context.UserIdentifier).CallOnceAsync(new Guess(round, choice), key);
     public async Task<IAsyncEnumerable<RoomChange>> Play(string game, CancellationToken cancel)
     {
         await rooms.Get<GameRoom>(game).SubscribeAsync(Context);
@@ -31,12 +32,13 @@ public sealed class GameRoom(Question[] questions) : Room<Game>, IRoomView<Game>
 
     public async Task<int> HandleAsync(Guess guess)
     {
-        if (State.Question is null || guess.Round != State.Round || !State.Players.Except(State.Answered).Contains(guess.Player))
+        var player = Caller!;
+        if (State.Question is null || guess.Round != State.Round || !State.Players.Except(State.Answered).Contains(player))
             throw Refuse("You cannot answer this question.", "closed");
         var secondsLeft = (Alarms.Get("next")!.Value - Now).Seconds;
         var won = guess.Choice == questions[State.Round - 1].Answer ? 100 + (10 * secondsLeft) : 0;
-        var points = State.Points.SetItem(guess.Player, State.Points.GetValueOrDefault(guess.Player) + won);
-        await UpdateAsync(State with { Answered = [.. State.Answered, guess.Player], Points = points });
+        var points = State.Points.SetItem(player, State.Points.GetValueOrDefault(player) + won);
+        await UpdateAsync(State with { Answered = [.. State.Answered, player], Points = points });
         if (State.Players.All(State.Answered.Contains))
             Alarms.Set("next", TimeSpan.FromSeconds(1));
         return won;

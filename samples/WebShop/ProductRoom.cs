@@ -2,8 +2,8 @@ using ClusterActors.Rooms;
 
 namespace WebShop;
 
-/// <summary>Sells one item. The reply is the number that is left, or null if the product was sold out.</summary>
-public sealed record Buy(string Customer) : IRoomCall<int?>;
+/// <summary>Sells one item to the caller. The reply is the number that is left, or null if the product was sold out.</summary>
+public sealed record Buy : IRoomCall<int?>;
 
 /// <summary>An entry of a product's history.</summary>
 public sealed record Sale(string Customer, int Left);
@@ -22,7 +22,7 @@ public sealed class ProductRoom : Room<int>, IHandle<Buy, int?>, IRoomView<int>
         if (State == 0)
             return new((int?)null);
         Save(State - 1);
-        History.Append(new Sale(buy.Customer, State));
+        History.Append(new Sale(Caller!, State));
         return new(State);
     }
 

@@ -13,7 +13,8 @@ public sealed class ShopHub(IRooms rooms) : Hub
     public IAsyncEnumerable<HistoryEntry<Sale>> Sales(string product, long after, CancellationToken cancel) =>
         Get(product).WatchHistoryAsync<Sale>(after, cancel);
 
-    public Task<int?> Buy(string product) => Get(product).CallAsync(new Buy(Context.UserIdentifier!));
+    /// <summary>The page's <c>command</c> adds the key, so an order that it repeats after a crash is one sale.</summary>
+    public Task<int?> Buy(string product, string key) => Get(product).As(Context.UserIdentifier).CallOnceAsync(new Buy(), key);
 
     private IRoomRef Get(string product) =>
         product == ProductRoom.Teapot ? rooms.Get<ProductRoom>(product) : throw new HubException("The shop does not have this product.");

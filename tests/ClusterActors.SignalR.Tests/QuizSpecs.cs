@@ -38,10 +38,12 @@ public sealed class QuizSpecs
         {
             var asked = (await WaitForRoundAsync(index + 1)).Question!;
             Assert.Equal((question.Text, null), (asked.Text, asked.Answer));
-            Assert.InRange(await ann.CallAsync<int>("Guess", "friday", index + 1, asked.Choices.Single(choice => choice == question.Answer)), 100, 250);
-            var refusal = await Assert.ThrowsAsync<HubException>(() => ann.CallAsync<int>("Guess", "friday", index + 1, question.Answer));
+            var won = await ann.CallAsync<int>("Guess", "friday", index + 1, asked.Choices.Single(choice => choice == question.Answer), $"guess {index}");
+            Assert.InRange(won, 100, 250);
+            Assert.Equal(won, await ann.CallAsync<int>("Guess", "friday", index + 1, question.Answer, $"guess {index}"));
+            var refusal = await Assert.ThrowsAsync<HubException>(() => ann.CallAsync<int>("Guess", "friday", index + 1, question.Answer, "another guess"));
             Assert.Equal("You cannot answer this question. (closed)", refusal.Message);
-            Assert.Equal(0, await bo.CallAsync<int>("Guess", "friday", index + 1, "no idea"));
+            Assert.Equal(0, await bo.CallAsync<int>("Guess", "friday", index + 1, "no idea", $"guess {index}"));
         }
 
         var result = await WaitForRoundAsync(6);

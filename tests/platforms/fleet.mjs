@@ -48,6 +48,7 @@ async function retry(action) {
 async function connect(n) {
   const socket = new WebSocket(`ws://127.0.0.1:${ports[n]}/hubs/auction`), calls = new Map();
   const send = message => socket.send(`${JSON.stringify(message)}\x1e`);
+  const page = crypto.randomUUID();
   let id = 0;
   await new Promise((resolve, reject) => {
     socket.onopen = () => send({ protocol: "json", version: 1 });
@@ -58,7 +59,7 @@ async function connect(n) {
   socket.onmessage = ({ data }) => data.split("\x1e").slice(0, -1).map(JSON.parse).forEach(reply => calls.get(reply.invocationId)?.(reply.error));
   return (lot, amount, bidder = "Ann") => new Promise(resolve => {
     calls.set(`${++id}`, resolve);
-    send({ type: 1, invocationId: `${id}`, target: "Bid", arguments: [lot, { bidder, amount }] });
+    send({ type: 1, invocationId: `${id}`, target: "Bid", arguments: [lot, { bidder, amount }, `command(${page},${id},${id})`] });
   });
 }
 

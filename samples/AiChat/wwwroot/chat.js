@@ -1,4 +1,4 @@
-const { watch, follow, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
+const { command, watch, follow, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
 const [model, status, lines, draft, notice] = ["model", "status", "lines", "draft", "notice"].map(id => document.getElementById(id));
 const form = document.querySelector("form");
 
@@ -38,7 +38,7 @@ form.onsubmit = async event => {
   form.question.value = notice.textContent = "";
   document.querySelector("main").scrollTop = 0;
   try {
-    await connection.invoke("Ask", id, text.trim());
+    await command(connection, "Ask", [id, text.trim()]);
   } catch (error) {
     notice.textContent = error.message;
     form.question.value ||= text;

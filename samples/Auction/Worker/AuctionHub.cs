@@ -13,7 +13,8 @@ public sealed class AuctionHub(IRooms rooms, IBusinessHost host) : Hub
     public IAsyncEnumerable<RoomChange> Watch(int lot, CancellationToken cancel) => RoomOf(lot).WatchChangesAsync(viewer: null, cancel);
 
     /// <summary>Bids as the user in the caller's token. Returns null, or the reason why the bid was refused.</summary>
-    public Task<string?> Bid(int lot, int amount) => RoomOf(lot).CallAsync(new Bid(Context.UserIdentifier!, amount));
+    /// <remarks>The page's <c>command</c> adds the key, so a bid that it repeats gets its first reply.</remarks>
+    public Task<string?> Bid(int lot, int amount, string key) => RoomOf(lot).As(Context.UserIdentifier).CallOnceAsync(new PlaceBid(amount), key);
 
     /// <summary>Returns the worker that the caller is connected to, and its time.</summary>
     public object Worker() => new { Name = host.Node, Now = DateTimeOffset.UtcNow };

@@ -10,8 +10,10 @@ public sealed record Lot(ImmutableList<Bid> Bids, int BidCount = 0, DateTimeOffs
 /// <summary>What a page shows: the lot, and the worker that runs the room.</summary>
 public sealed record LotView(Lot Lot, string Worker);
 
-/// <summary>Places a bid. The reply is null if it was accepted, and otherwise the reason.</summary>
-public sealed record Bid(string User, int Amount) : IRoomCall<string?>;
+public sealed record Bid(string User, int Amount);
+
+/// <summary>Bids for the caller. The reply is null if it was accepted, and otherwise the reason.</summary>
+public sealed record PlaceBid(int Amount) : IRoomCall<string?>;
 
 /// <summary>The bidding for one lot. The fleet runs one object per lot, and it handles one call at a time.</summary>
 [Room("auction")]
@@ -25,11 +27,8 @@ public sealed class AuctionRoom(IBusinessHost host) : Room<Lot>, IRoomView<LotVi
 
     public LotView View(string? viewer) => new(State, host.Node);
 
-    public string? Handle(Bid bid)
+    public string? Handle(PlaceBid bid)
     {
-        // A page repeats its bid if it lost the connection before the reply.
-        if (State.Bids.Contains(bid))
-            return null;
         if (State.ClosedAt is not null || Now >= State.ClosesAt)
             return "This lot is sold.";
         if (bid.Amount is < 1 or > MaxAmount)
@@ -38,7 +37,7 @@ public sealed class AuctionRoom(IBusinessHost host) : Room<Lot>, IRoomView<LotVi
             return $"{best.User} was faster.";
 
         var closesAt = Now + Countdown;
-        Save(new Lot([bid, .. State.Bids.Take(KeptBids - 1)], State.BidCount + 1, closesAt));
+        Save(new Lot([new Bid(Caller!, bid.Amount), .. State.Bids.Take(KeptBids - 1)], State.BidCount + 1, closesAt));
         Alarms.Set("close", closesAt);
         return null;
     }

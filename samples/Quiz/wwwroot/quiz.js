@@ -1,5 +1,5 @@
 // The page shows the lobby, or with ?game=NAME one game. A player leaves a game by closing the connection.
-const { watch, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
+const { command, watch, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
 const gameId = new URLSearchParams(location.search).get("game");
 const me = localStorage.getItem("player");
 const $ = id => document.getElementById(id);
@@ -52,7 +52,7 @@ function showGame({ round, question, players, answered, points }) {
 
 async function guess(button, round, choice) {
   try {
-    const won = await hub.invoke("Guess", gameId, round, choice);
+    const won = await command(hub, "Guess", [gameId, round, choice]);
     button.className = won > 0 ? "right" : "wrong";
     button.append(element("small", {}, won > 0 ? `✓ +${won}` : "✗ wrong"));
     notify();

@@ -1,5 +1,5 @@
 import { HubConnectionBuilder } from "@microsoft/signalr";
-import { retryForever, startWithRetry, withConnectTimeout } from "clusteractors";
+import { command, retryForever, startWithRetry, withConnectTimeout } from "clusteractors";
 import { StrictMode, useState } from "react";
 import { createRoot } from "react-dom/client";
 import { useHistory, useStatus, useView } from "./hooks.js";
@@ -14,7 +14,7 @@ function Product({ id }) {
   const stock = useView(hub, "Stock", id);
   const sales = useHistory(hub, "Sales", id);
   const [problem, setProblem] = useState("");
-  const buy = () => hub.invoke("Buy", id).then(() => setProblem(""), failure => setProblem(failure.message));
+  const buy = () => command(hub, "Buy", [id]).then(() => setProblem(""), failure => setProblem(failure.message));
 
   if (error?.statusCode === 401) return <a href="/Login?returnUrl=/react/index.html">Sign in</a>;
   return (

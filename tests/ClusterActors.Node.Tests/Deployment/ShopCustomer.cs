@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ClusterActors.SignalR.Client;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.SignalR.Client;
 
@@ -38,7 +39,7 @@ internal sealed partial class ShopCustomer : IDisposable
         using var limit = new CancellationTokenSource(Eventually.Limit);
         await using var hub = new HubConnectionBuilder().WithUrl($"{instance}/hubs/shop", options => options.Headers["Cookie"] = _login).Build();
         await hub.StartAsync(limit.Token);
-        return await hub.InvokeAsync<int>("Buy", "teapot", limit.Token);
+        return await hub.CommandAsync<int>("Buy", ["teapot"], cancel: limit.Token);
     }
 
     public void Dispose() => _http.Dispose();

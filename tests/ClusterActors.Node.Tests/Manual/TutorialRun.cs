@@ -56,8 +56,7 @@ internal sealed class TutorialRun(string packages, string cache) : IDisposable
         await ShellAsync($"echo '{texts[1].Replace("app-2", holder, StringComparison.Ordinal)}' > '{Input}'");
         await DevFleetSpecs.SeesAsync(dev, $"{holder} was killed.");
 
-        // A bid is lost with its connection, so Ann repeats it after each reconnect, as a person would.
-        await ann.RunAsync($"setInterval(() => document.querySelector('#price').textContent === '20' && {Bid("Ann", 30)}, 1000)");
+        await BidAsync(ann, "Ann", 30);
         await ShowsAsync(bo, "Ann", 30);
         await ShowsAsync(ann, "Ann", 30);
         using var http = new HttpClient(new HttpClientHandler { UseProxy = false, CheckCertificateRevocationList = true });

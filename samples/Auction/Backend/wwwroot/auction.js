@@ -1,7 +1,6 @@
-const { watch, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
+const { command, watch, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
 const element = id => document.getElementById(id);
 const money = new Intl.NumberFormat("en", { style: "currency", currency: "EUR", maximumFractionDigits: 0 });
-const pause = milliseconds => new Promise(resolve => setTimeout(resolve, milliseconds));
 
 let user = JSON.parse(sessionStorage.getItem("user"));
 let connection, item, view, stopWatching, noticeTimer;
@@ -54,23 +53,18 @@ async function catchUp() {
   }
 }
 
-// Repeats a bid until it has a reply. The room counts the same bid only once.
+// A command is repeated until it has a reply, and the room counts it once.
 async function bid(amount) {
-  const [lot, pressedAt] = [item.lot, performance.now()];
   myBid = amount;
   render();
-  while (lot === item.lot && connection.state !== "Disconnected") {
-    try {
-      const refusal = await connection.invoke("Bid", lot, amount);
-      showNotice(refusal ?? "");
-      if (refusal) myBid = 0;
-      return render();
-    } catch {
-      // A move to another worker takes a moment, which is not worth a notice.
-      if (performance.now() - pressedAt > 5000) showNotice(`Sending your bid of ${money.format(amount)} again…`);
-      await pause(200);
-    }
-  }
+
+  // A move to another worker takes a moment, which is not worth a notice.
+  const slow = setTimeout(showNotice, 5000, `Still sending your bid of ${money.format(amount)}…`);
+  const refusal = await command(connection, "Bid", [item.lot, amount]).catch(error => error.message);
+  clearTimeout(slow);
+  showNotice(refusal ?? "");
+  if (refusal) myBid = 0;
+  render();
 }
 
 // The page

@@ -24,8 +24,8 @@ public sealed class DisposableAuctionSpecs(PostgreSqlServer server, ITestOutputH
         instances.Program = firstProgram ?? program;
         await instances.StartAsync(3);
         instances.Program = program;
-        await using var ann = new Bidder(instances, "Ann", firstLot: 1000);
-        await using var bo = new Bidder(instances, "Bo", firstLot: 2001);
+        await using var ann = new Bidder(instances, "Ann", firstLot: 1000) { SendsKeys = worker is null };
+        await using var bo = new Bidder(instances, "Bo", firstLot: 2001) { SendsKeys = worker is null };
         Bidder[] bidders = [ann, bo];
         using var stop = new CancellationTokenSource();
         var bidding = Task.WhenAll(bidders.Select(bidder => bidder.BidAsync(stop.Token)));
