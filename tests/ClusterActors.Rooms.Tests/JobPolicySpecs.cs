@@ -1,3 +1,4 @@
+using System.Globalization;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
@@ -6,6 +7,11 @@ namespace ClusterActors.Rooms.Tests;
 
 public class JobPolicySpecs
 {
+    private sealed class UnreadableException : Exception
+    {
+        public override string Message => string.Format(CultureInfo.InvariantCulture, Data["format"] as string ?? "{0}", []);
+    }
+
     private readonly Script _script = new();
 
     private int Attempts => _script.Events.Count(each => each.StartsWith("job ", StringComparison.Ordinal));
@@ -36,6 +42,32 @@ public class JobPolicySpecs
         await room.WaitForJobsAsync();
 
         Assert.Equal((1, 1), (Attempts, _script.CountOf("failed a: PermanentJobException: No such customer.")));
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 2)]
+    public async Task A_permanent_failure_of_blocking_code_is_retried_only_beside_another_failure(bool hasOther, int attempts)
+    {
+        Exception other = hasOther ? new IOException() : new AggregateException(new PermanentJobException("No such order."));
+        _script.OnJob = (_, _) => throw new AggregateException(new PermanentJobException("No such customer."), other);
+        await using var room = await StartAsync(job => job.MaxFailures = 2);
+
+        await room.WaitForJobsAsync();
+
+        Assert.Equal(attempts, Attempts);
+    }
+
+    [Fact]
+    public async Task An_exception_whose_message_throws_counts_as_a_failure()
+    {
+        _script.OnJob = (_, _) => Attempts < 10 ? throw new UnreadableException() : Task.CompletedTask;
+        await using var room = await StartAsync(job => job.MaxFailures = 1);
+
+        await room.WaitForJobsAsync();
+
+        var error = "InvalidOperationException: The job has thrown UnreadableException, whose text throws FormatException.";
+        Assert.Equal((1, 1), (Attempts, _script.CountOf($"failed a: {error}")));
     }
 
     [Fact]

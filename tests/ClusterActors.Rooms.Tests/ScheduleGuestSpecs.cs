@@ -94,6 +94,31 @@ public sealed class ScheduleGuestSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_run_that_ignores_its_cancellation_on_a_guest_does_not_hold_up_the_next()
+    {
+        var gate = RoomHarness.Gate();
+        _runs.OnRun = _ => _runs.Times.Count == 1 ? gate.Task : Task.CompletedTask;
+        _policy += job => job.Timeout = TimeSpan.FromMinutes(5);
+        await StartAsync(guests: 1);
+        _guests[0].Runtime.Jobs.StopTimeout = TimeSpan.FromMilliseconds(10);
+        _clock.Advance(TimeSpan.FromHours(1));
+        await Eventually.EqualsAsync(1, () => _runs.Times.Count, "the runs");
+
+        try
+        {
+            _clock.Advance(TimeSpan.FromMinutes(5));
+            await UntilAsync(status => status.HasFailed);
+            await Host.Runtime.Schedules.RunNowAsync(Name, default);
+
+            await UntilAsync(status => status.LastSuccess is not null);
+        }
+        finally
+        {
+            gate.SetResult();
+        }
+    }
+
+    [Fact]
     public async Task A_run_goes_on_when_its_room_moves()
     {
         var gate = RoomHarness.Gate();

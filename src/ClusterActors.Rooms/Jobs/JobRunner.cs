@@ -117,7 +117,7 @@ internal sealed class JobRunner
                 using var timeout = After(known.Policy.Timeout, () => execution.Cancel(CancelReason.TimedOut));
                 using var probation = suspicion is null ? null : After(TimeSpan.FromMilliseconds(job.Probation), () => _ = ClearAsync(execution, suspicion));
                 code = InvokeAsync(execution, known);
-                await WaitForCodeAsync(execution, code).ConfigureAwait(false);
+                await WaitForCodeAsync(code, execution.Name, problem => Warn(execution, problem), execution.Token).ConfigureAwait(false);
             }
         }
         finally
@@ -133,6 +133,15 @@ internal sealed class JobRunner
 
     /// <summary>Has the room's code learn that a job was given up. It repeats that while the code throws.</summary>
     public Task AnnounceAsync(JobExecution execution) => NotifyAsync<NoReply>(execution, new JobGivenUpRequest(execution.Job.Run), execution.Token);
+
+    /// <summary>Waits until a job's code has ended, or has ignored its cancellation for <see cref="StopTimeout"/>.</summary>
+    public async Task WaitForCodeAsync(Task code, string name, Action<string> warn, CancellationToken cancel)
+    {
+        await code.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await code.WaitAsync(StopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!code.IsCompleted)
+            warn($"The job {name} is still running {StopTimeout.TotalSeconds:0.#} s after its cancellation, and is no longer waited for.");
+    }
 
     private static string TextOf(Exception failure)
     {
@@ -215,8 +224,9 @@ internal sealed class JobRunner
                 await known.Class.RunAsync(scope.ServiceProvider, known.Carrier.Read(job.Input, out _), context, execution.Token).ConfigureAwait(false);
             return null;
         }
-        catch (Exception failure)
+        catch (Exception thrown)
         {
+            var failure = JobFailures.Of(thrown);
             if (!execution.IsOrphaned)
                 activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
             return failure;
@@ -225,15 +235,6 @@ internal sealed class JobRunner
 
     private ITimer? After(TimeSpan delay, Action action) =>
         delay == Timeout.InfiniteTimeSpan ? null : _runtime.Node.Clock.CreateTimer(_ => action(), null, delay, Timeout.InfiniteTimeSpan);
-
-    /// <summary>Waits until the code has ended, or has ignored its cancellation for too long.</summary>
-    private async Task WaitForCodeAsync(JobExecution execution, Task code)
-    {
-        await code.WaitAsync(execution.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await code.WaitAsync(StopTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!code.IsCompleted)
-            Warn(execution, $"The job {execution.Name} is still running {StopTimeout.TotalSeconds:0.#} s after its cancellation, and is no longer waited for.");
-    }
 
     /// <summary>Ends the probation of a suspect. Others enter only when that is durable, because they may kill the process.</summary>
     private async Task ClearAsync(JobExecution execution, IDisposable suspicion)
@@ -254,7 +255,7 @@ internal sealed class JobRunner
             case CancelReason.Interrupted:
                 return new AttemptRequest(new AttemptReport(attempt.Run, attempt.Number, AttemptEvent.Released));
             case CancelReason.TimedOut:
-                failure = new TimeoutException($"The attempt has run for longer than JobOptions.Timeout ({policy.Timeout}).", failure);
+                failure = JobFailures.TimedOut(policy.Timeout, failure);
                 break;
         }
 

@@ -42,35 +42,24 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
 
     private async Task<ScheduleRoom.Release> RunAsync(string claim, DateTimeOffset due, long askedAt, CancellationToken stop)
     {
-        using var asServer = JobScope.Enter();
-        var limit = runtime.Schedules.Options.Find(schedule.Name).Timeout;
-        using var timeout = new CancellationTokenSource(limit ?? Timeout.InfiniteTimeSpan, runtime.Node.Clock);
+        var limit = runtime.Schedules.Options.Find(schedule.Name).Timeout ?? Timeout.InfiniteTimeSpan;
+        using var timeout = new CancellationTokenSource(limit, runtime.Node.Clock);
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
         using var ended = new CancellationTokenSource();
         using var bound = runtime.LeaseBound.Add(cancel);
         var renewing = RenewAsync(claim, askedAt, cancel, ended.Token);
         try
         {
-            cancel.Token.ThrowIfCancellationRequested();
-            var scope = runtime.Services.CreateAsyncScope();
-            await using (scope.ConfigureAwait(false))
-                await schedule.RunAsync(scope.ServiceProvider, due, cancel.Token).ConfigureAwait(false);
+            var code = InvokeAsync(due, cancel.Token);
+            await runtime.Jobs.WaitForCodeAsync(code, ScheduleRoom.RunName, Warn, cancel.Token).ConfigureAwait(false);
+            var failure = code.IsCompleted ? await code.ConfigureAwait(false) : null;
+            if (timeout.IsCancellationRequested)
+                return Failed(claim, JobFailures.TimedOut(limit, failure));
 
             // A run can return early because it was cancelled, so that does not complete it.
-            cancel.Token.ThrowIfCancellationRequested();
-            return new(claim, GuestOutcome.Succeeded, "");
-        }
-        catch (Exception failure) when (timeout.IsCancellationRequested)
-        {
-            return Failed(claim, new TimeoutException($"The attempt has run for longer than JobOptions.Timeout ({limit}).", failure));
-        }
-        catch (Exception) when (cancel.IsCancellationRequested)
-        {
-            return new(claim, GuestOutcome.Running, "");
-        }
-        catch (Exception failure)
-        {
-            return Failed(claim, failure);
+            if (cancel.IsCancellationRequested)
+                return new(claim, GuestOutcome.Running, "");
+            return failure is null ? new(claim, GuestOutcome.Succeeded, "") : Failed(claim, failure);
         }
         finally
         {
@@ -79,15 +68,37 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
         }
     }
 
+    /// <summary>Runs the user's code, and returns what it has thrown.</summary>
+    private async Task<Exception?> InvokeAsync(DateTimeOffset due, CancellationToken cancel)
+    {
+        // The code may block before its first await.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        using var asServer = JobScope.Enter();
+        try
+        {
+            cancel.ThrowIfCancellationRequested();
+            var scope = runtime.Services.CreateAsyncScope();
+            await using (scope.ConfigureAwait(false))
+                await schedule.RunAsync(scope.ServiceProvider, due, cancel).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception thrown)
+        {
+            return JobFailures.Of(thrown);
+        }
+    }
+
+    private void Warn(object problem) => runtime.Monitor!.Failed(runtime.TypeOf(typeof(ScheduleRoom)), schedule.Name, "job", problem);
+
     private ScheduleRoom.Release Failed(string claim, Exception failure)
     {
-        runtime.Monitor!.Failed(runtime.TypeOf(typeof(ScheduleRoom)), schedule.Name, "job", failure);
+        Warn(failure);
         var isPermanent = failure is PermanentJobException;
         var error = isPermanent ? failure.Message : $"{failure.GetType().Name}: {failure.Message}";
         return new(claim, isPermanent ? GuestOutcome.FailedPermanently : GuestOutcome.Failed, string.Concat(error.EnumerateRunes().Take(MaxErrorLength)));
     }
 
-    /// <summary>Renews a claim until its run has ended, also after a cancellation, so that the next run waits for this one.</summary>
+    /// <summary>Renews a claim for as long as its run is waited for, also after a cancellation, so that the next run waits too.</summary>
     private async Task RenewAsync(string claim, long askedAt, CancellationTokenSource run, CancellationToken ended)
     {
         for (var isHeld = true; ;)
