@@ -82,6 +82,15 @@ public class JobLifeSpecs
     }
 
     [Fact]
+    public void A_suspect_that_is_cleared_shows_its_own_last_error_again()
+    {
+        var suspect = New.Begun(Start).Failed(Start, "Boom", Default, isPermanent: false).Begun(Start).Crashed(Start).Begun(Start).Crashed(Start);
+
+        Assert.Equal("Its process has ended during each of its last 2 attempts.", suspect.LastError);
+        Assert.Equal("Boom", suspect.Begun(Start).Cleared().LastError);
+    }
+
+    [Fact]
     public void An_attempt_that_reports_its_cancellation_late_was_no_crash()
     {
         var job = New.Begun(Start).Crashed(Start).Begun(Start).Released(Start, attempt: 1);

@@ -97,6 +97,10 @@ internal sealed record Job(string Type, [property: JsonConverter(typeof(RawJson)
     [JsonIgnore]
     public string? FullProblem { get; init; }
 
+    /// <summary>The last error for an operator. A suspicion is not stored as the <see cref="Problem"/>, so a job that is cleared does not keep it.</summary>
+    [JsonIgnore]
+    public string? LastError => Crashes > 1 && !IsGivenUp ? CrashProblem : Problem;
+
     /// <summary>Identifies the job for an operator.</summary>
     [JsonIgnore]
     public string Key => Run.ToString("x16", CultureInfo.InvariantCulture);
@@ -120,6 +124,8 @@ internal sealed record Job(string Type, [property: JsonConverter(typeof(RawJson)
     /// <summary>About how many bytes it takes in the record, also after a failure.</summary>
     [JsonIgnore]
     public int Bytes => 600 + Input.Length + (6 * MaxProblemLength);
+
+    private string CrashProblem => $"Its process has ended during each of its last {Crashes} attempts.";
 
     public JobPhase PhaseAt(long now) => RetryAt switch
     {
@@ -171,11 +177,9 @@ internal sealed record Job(string Type, [property: JsonConverter(typeof(RawJson)
         return crashed.Crashes switch
         {
             1 => crashed with { RetryAt = now },
-            < MaxCrashes => crashed with { RetryAt = now + RoomRecord.RetryDelay(crashed.Crashes - 2), Problem = CrashProblem(crashed.Crashes) },
-            _ => crashed.GivenUp(CrashProblem(crashed.Crashes)),
+            < MaxCrashes => crashed with { RetryAt = now + RoomRecord.RetryDelay(crashed.Crashes - 2) },
+            _ => crashed.GivenUp(crashed.CrashProblem),
         };
-
-        static string CrashProblem(int crashes) => $"Its process has ended during each of its last {crashes} attempts.";
     }
 
     /// <summary>Makes the next attempt wait for the running one, which was cancelled, but no longer than until a time.</summary>

@@ -55,7 +55,7 @@ internal static class JobAnswers
             }
             else if (crashed.Crashes > 1)
             {
-                var problem = $"The job {name} is held back. {crashed.Problem} It is given up after {Job.MaxCrashes}.";
+                var problem = $"The job {name} is held back. {crashed.LastError} It is given up after {Job.MaxCrashes}.";
                 room.Runtime.Monitor!.Stuck(room.Instance.Type, room.Instance.Key.Id, "crash", problem);
             }
 
@@ -145,7 +145,7 @@ internal static class JobAnswers
             int.MaxValue => $"It is set aside as {job.Key}. Use 'clusteractors jobs' to retry or drop it.",
             var max => $"It is set aside as {job.Key}, and only the last {max} of that name are kept. Use 'clusteractors jobs' to retry or drop it.",
         };
-        room.Runtime.Monitor!.Stuck(room.Instance.Type, room.Instance.Key.Id, "finish", $"The job {name} is given up: {job.Problem} {fate}");
+        room.Runtime.Monitor!.Stuck(room.Instance.Type, room.Instance.Key.Id, "finish", $"The job {name} is given up: {job.Problem!.TrimEnd('.')}. {fate}");
     }
 
     private static void Refuse(RoomDispatcher room, RoomRequest request, string reason) => room.Outbox.Answer(

@@ -74,7 +74,7 @@ internal sealed record WorkItem(RoomKey Room, WorkKind Kind, string Key, string 
             Attempt = job.Attempt,
             Failures = job.Failures,
             Crashes = job.Crashes,
-            Problem = job.Problem,
+            Problem = job.LastError,
             NextAt = phase == WorkPhase.Failing ? job.RetryAt : null,
         };
     }
