@@ -176,6 +176,21 @@ public class ScheduleSpecs
     }
 
     [Fact]
+    public async Task A_pause_that_an_import_has_restored_is_reported_before_the_room_next_writes()
+    {
+        await using var rooms = await StartAsync("0 3 1 * *");
+        var schedules = rooms.Runtime.Schedules;
+        await schedules.PauseAsync(Key.Id, default);
+        var backup = await _store.ReadAsync(Key, default);
+        await schedules.ResumeAsync(Key.Id, default);
+
+        Assert.NotNull(await _store.TryWriteAsync(Key, backup!.Json, (await _store.ReadAsync(Key, default))!.Version, lifetime: null, default));
+        await schedules.RefreshAsync();
+
+        Assert.True(Assert.Single(schedules.Registered).IsPaused);
+    }
+
+    [Fact]
     public async Task A_request_for_an_unknown_or_a_running_schedule_is_refused()
     {
         _runs.OnRun = cancel => Task.Delay(Timeout.Infinite, cancel);

@@ -130,9 +130,11 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
         try
         {
             var standing = await room.CallAsync(OfferOf(schedule)).ConfigureAwait(false);
-            Note(standing.Status);
             if (standing.NeedsGuest)
                 _ = StartUnlessRunning(_guests, schedule, own => new ScheduleGuest(runtime, own).ServeAsync(_stop.Token));
+
+            // The room notices that an import has replaced its record only when it next writes, which a paused schedule gives it no cause to.
+            Note(await ReadAsync(schedule.Name).ConfigureAwait(false) ?? standing.Status);
         }
         catch (RoomException failure) when (failure.Error == RoomError.Unknown)
         {
@@ -153,8 +155,7 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
         var status = _latest.GetValueOrDefault(schedule.Name);
         try
         {
-            using var timeout = new CancellationTokenSource(Timing.Refresh);
-            status = await ReadAsync(schedule.Name, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
+            status = await ReadAsync(schedule.Name).ConfigureAwait(false);
         }
         catch (Exception)
         {
@@ -169,6 +170,13 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
     }
 
     private ScheduleStatus Note(ScheduleStatus status) => _own.ContainsKey(status.Name) ? _latest[status.Name] = status : status;
+
+    /// <summary>Reads a schedule for a refresh, and gives up before the next one is due.</summary>
+    private async Task<ScheduleStatus?> ReadAsync(string name)
+    {
+        using var timeout = new CancellationTokenSource(Timing.Refresh);
+        return await ReadAsync(name, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
+    }
 
     private async Task<ScheduleStatus?> ReadAsync(string name, CancellationToken cancellation) =>
         await runtime.Node.Store.ReadAsync(new RoomKey(ScheduleRoom.TypeName, name), cancellation).ConfigureAwait(false) is { } stored
