@@ -21,6 +21,9 @@ internal sealed class RoomProblems(IEnumerable<RoomClass> rooms, IHostApplicatio
 {
     private readonly ConditionalWeakTable<RouteEndpoint, RouteEndpoint> _wrapped = [];
 
+    // An application without access rules may have a code of that name of its own, whose status is 409 like that of any other.
+    private readonly bool _hasAccessRules = rooms.Any(room => room.Type.IsAssignableTo(typeof(IRoomAccess)));
+
     public override int Order => int.MaxValue;
 
     public bool AppliesToEndpoints(IReadOnlyList<Endpoint> endpoints) => rooms.Any();
@@ -37,14 +40,14 @@ internal sealed class RoomProblems(IEnumerable<RoomClass> rooms, IHostApplicatio
         return Task.CompletedTask;
     }
 
-    private static async Task EndAsync(HttpContext http, RoomException reason)
+    private async Task EndAsync(HttpContext http, RoomException reason)
     {
         var isRefusal = reason.Error == RoomError.Refused;
         if (!http.Response.HasStarted)
         {
             Dictionary<string, object?>? extensions = reason.Code is null ? null : new() { ["code"] = reason.Code };
             var status = !isRefusal ? StatusCodes.Status503ServiceUnavailable
-                : reason.Code == AccessRules.Code ? StatusCodes.Status403Forbidden
+                : _hasAccessRules && reason.Code == AccessRules.Code ? StatusCodes.Status403Forbidden
                 : StatusCodes.Status409Conflict;
             await Results.Problem(reason.Message, statusCode: status, extensions: extensions).ExecuteAsync(http).ConfigureAwait(false);
         }
