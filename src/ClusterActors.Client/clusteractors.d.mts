@@ -165,7 +165,10 @@ export interface CommandOptions {
 export interface CommandError extends Error {
   /** The code of the refusal, if it has one, or `outcome-unknown`. */
   code?: string;
-  /** Whether the room may have saved the command: its outcome is unknown, or the hub itself has refused a repeat of it. */
+  /**
+   * Whether the command may have taken effect: its outcome is unknown, the hub itself has refused a repeat of it, or the room has refused it
+   * after a call to another room.
+   */
   mayHaveHappened: boolean;
 }
 

@@ -548,7 +548,18 @@ globalThis.ClusterActors = (() => {
   const commandError = (message, code, mayHaveHappened, cause) => Object.assign(new Error(message, { cause }), { code, mayHaveHappened });
 
   // A room's refusal has no prefix. Any other comes from the hub or from SignalR.
-  const refusalParts = /^(?<hub>An (?:unexpected )?error occurred.*? HubException: )?(?<reason>.*?)(?: \((?<code>[\w.-]{1,64})\))?$/s;
+  const refusalParts =
+    /^(?<hub>An (?:unexpected )?error occurred.*? HubException: )?(?<reason>.*?)(?: \((?<code>[\w.-]{1,64})?(?<effects>; may have happened)?\))?$/s;
+
+  // SignalR closes the connection with these words when it cannot read a message, such as one that is too large.
+  const isUnreadable = error => /^Server returned an error on close: Connection closed with an error/.test(error?.message);
+
+  // SignalR names no cause for these two failures, unless detailed errors are on.
+  function withAdvice(reason) {
+    if (reason.endsWith(" due to an error on the server.")) return `${reason} Check that the hub method takes these arguments, and then a string for the key.`;
+    if (reason.endsWith("Connection closed with an error.")) return `${reason} Check that the arguments fit the hub's MaximumReceiveMessageSize.`;
+    return reason;
+  }
 
   // SignalR fails in these ways while its transport is closing. Any other failure of a transport has a class of its own.
   const isClosing = error => !(error instanceof Error) || error.message.startsWith("Cannot send ");
@@ -612,7 +623,8 @@ globalThis.ClusterActors = (() => {
         this.#remove(entry);
       } catch (error) {
         entry.lastError = error;
-        if (this.#connection.state === "Connected" && !isClosing(error)) this.#endUnlessRepeatable(entry, error);
+        if (isUnreadable(error)) this.#countFault(entry);
+        else if (this.#connection.state === "Connected" && !isClosing(error)) this.#endUnlessRepeatable(entry, error);
         if (!this.#commands.has(entry)) return;
         entry.phase = "delaying";
         entry.delay = setTimeout(() => {
@@ -624,17 +636,22 @@ globalThis.ClusterActors = (() => {
 
     #endUnlessRepeatable(entry, error) {
       if (error.constructor === Error && isRefusal(error)) {
-        const { hub, reason, code } = refusalParts.exec(error.message).groups;
+        const { hub, reason, code, effects } = refusalParts.exec(error.message).groups;
         const isFromRoom = hub === undefined && !reason.startsWith("Failed to invoke ");
-        if (code !== outcomeUnknown) this.#fail(entry, commandError(reason, code, entry.attempts > 1 && !isFromRoom, error));
-      } else if (++entry.faults >= maxFaults) {
-        this.#giveUp(entry);
+        const mayHaveHappened = effects !== undefined || (entry.attempts > 1 && !isFromRoom);
+        if (code !== outcomeUnknown) this.#fail(entry, commandError(withAdvice(reason), code, mayHaveHappened, error));
+      } else {
+        this.#countFault(entry);
       }
+    }
+
+    #countFault(entry) {
+      if (++entry.faults >= maxFaults) this.#giveUp(entry);
     }
 
     #giveUp(entry) {
       const { method, lastError } = entry;
-      const reason = lastError?.message ?? lastError ?? "There was no result in time.";
+      const reason = withAdvice(String(lastError?.message ?? lastError ?? "There was no result in time."));
       this.#fail(entry, commandError(`${method}: outcome unknown. ${reason}`, outcomeUnknown, true, lastError));
     }
 

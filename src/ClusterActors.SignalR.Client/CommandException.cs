@@ -13,6 +13,9 @@ public sealed class CommandException(string message, Exception? innerException =
     /// <summary>The code of the refusal, if it has one, or <see cref="OutcomeUnknown"/>.</summary>
     public string? Code { get; init; }
 
-    /// <summary>Whether the room may have saved the command: its outcome is unknown, or the hub itself has refused a repeat of it.</summary>
+    /// <summary>
+    /// Whether the command may have taken effect: its outcome is unknown, the hub itself has refused a repeat of it, or the room has refused it
+    /// after a call to another room.
+    /// </summary>
     public bool MayHaveHappened { get; init; }
 }

@@ -47,12 +47,12 @@ internal sealed partial class CommandQueue(HubConnection connection)
 
         public Exception? LastFailure { get; set; }
 
-        public void GiveUp(Exception? cause = null) => Result.TrySetException(
-            new CommandException($"{method}: outcome unknown. {(cause ?? LastFailure)?.Message ?? "There was no result in time."}", cause ?? LastFailure)
-            {
-                Code = CommandException.OutcomeUnknown,
-                MayHaveHappened = true,
-            });
+        public void GiveUp(Exception? cause = null)
+        {
+            cause ??= LastFailure;
+            var message = $"{method}: outcome unknown. {WithAdvice(cause?.Message ?? "There was no result in time.")}";
+            Result.TrySetException(new CommandException(message, cause) { Code = CommandException.OutcomeUnknown, MayHaveHappened = true });
+        }
     }
 
     private const int MaxInFlight = 32;
@@ -105,16 +105,29 @@ internal sealed partial class CommandQueue(HubConnection connection)
         }
     }
 
-    // The words of SignalR for an exception that the hub has not meant for its client, and for a result that does not fit its type.
-    [GeneratedRegex("^(An (unexpected )?error occurred(?!.* HubException: )|Error trying to deserialize)", RegexOptions.Singleline)]
+    // The words of SignalR for an exception that the hub has not meant for its client, for a result that does not fit its type, and for a
+    // message that the server cannot read, such as one that is too large.
+    [GeneratedRegex(
+        "^(An (unexpected )?error occurred(?!.* HubException: )|Error trying to deserialize|The server closed .*: Connection closed with an error)",
+        RegexOptions.Singleline)]
     private static partial Regex Fault();
 
     // A room's refusal has no prefix. Any other comes from the hub or from SignalR.
     [GeneratedRegex(
         @"^(?:(?<hub>An (?:unexpected )?error occurred.*? HubException: )|(?<hub>(?=Failed to invoke )))?"
-        + @"(?<reason>.*?)(?: \((?<code>[A-Za-z0-9._-]{1,64})\))?\z",
+        + @"(?<reason>.*?)(?: \((?<code>[A-Za-z0-9._-]{1,64})?(?<effects>; may have happened)?\))?\z",
         RegexOptions.Singleline)]
     private static partial Regex Refusal();
+
+    // SignalR names no cause for these two failures, unless detailed errors are on.
+    private static string WithAdvice(string reason)
+    {
+        if (reason.EndsWith(" due to an error on the server.", StringComparison.Ordinal))
+            return $"{reason} Check that the hub method takes these arguments, and then a string for the key.";
+        if (reason.EndsWith("Connection closed with an error.", StringComparison.Ordinal))
+            return $"{reason} Check that the arguments fit the hub's MaximumReceiveMessageSize.";
+        return reason;
+    }
 
     private LinkedListNode<Command> Add(Command command)
     {
@@ -226,9 +239,10 @@ internal sealed partial class CommandQueue(HubConnection connection)
         {
             var parts = Refusal().Match(failure.Message).Groups;
             var code = parts["code"].Success ? parts["code"].Value : null;
-            var mayHaveHappened = command.Attempts > 1 && parts["hub"].Success;
+            var mayHaveHappened = parts["effects"].Success || (command.Attempts > 1 && parts["hub"].Success);
+            var reason = WithAdvice(parts["reason"].Value);
             if (code != CommandException.OutcomeUnknown)
-                command.Result.TrySetException(new CommandException(parts["reason"].Value, failure) { Code = code, MayHaveHappened = mayHaveHappened });
+                command.Result.TrySetException(new CommandException(reason, failure) { Code = code, MayHaveHappened = mayHaveHappened });
         }
     }
 

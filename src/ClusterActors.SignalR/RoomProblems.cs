@@ -45,7 +45,11 @@ internal sealed class RoomProblems(IEnumerable<RoomClass> rooms, IHostApplicatio
         var isRefusal = reason.Error == RoomError.Refused;
         if (!http.Response.HasStarted)
         {
-            Dictionary<string, object?>? extensions = reason.Code is null ? null : new() { ["code"] = reason.Code };
+            Dictionary<string, object?> extensions = [];
+            if (reason.Code is not null)
+                extensions["code"] = reason.Code;
+            if (reason.MayHaveHappened)
+                extensions["mayHaveHappened"] = true;
             var status = !isRefusal ? StatusCodes.Status503ServiceUnavailable
                 : _hasAccessRules && reason.Code == AccessRules.Code ? StatusCodes.Status403Forbidden
                 : StatusCodes.Status409Conflict;

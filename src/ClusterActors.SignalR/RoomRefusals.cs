@@ -67,16 +67,18 @@ internal sealed class RoomRefusals : IHubFilter
         }
         catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
         {
+            if (wrap is null)
+                return new Refusal(IsCommand(invocationContext) ? TextForCommand(refusal) : TextOf(refusal));
             if (stream is null)
-                return wrap is null ? new Refusal(TextOf(refusal)) : throw new HubException(TextOf(refusal));
+                throw new HubException(TextOf(refusal));
             stream.Refusal = refusal;
-            return wrap!(stream, null);
+            return wrap(stream, null);
         }
         catch (ArgumentException failure) when (wrap is null && KeyText.ProblemOf(failure) is { } problem)
         {
             return new Refusal($"{problem} ({KeyText.InvalidCode})");
         }
-        catch (RoomException failure) when (invocationContext.HubMethodArguments is [.., string key] && KeyHashes.IsCommand(key) && IsWorthRepeating(failure))
+        catch (RoomException failure) when (IsCommand(invocationContext) && IsWorthRepeating(failure))
         {
             throw new HubException("The room has given no result. (outcome-unknown)", failure);
         }
@@ -107,10 +109,16 @@ internal sealed class RoomRefusals : IHubFilter
     public Task OnDisconnectedAsync(HubLifetimeContext context, Exception? exception, Func<HubLifetimeContext, Exception?, Task> next) =>
         context.Context.Items.ContainsKey(RefusedKey) ? Task.CompletedTask : next(context, exception);
 
+    private static bool IsCommand(HubInvocationContext invocation) => invocation.HubMethodArguments is [.., string key] && KeyHashes.IsCommand(key);
+
     // The client of a command repeats it until its timeout for this code. It gives up sooner after any other exception.
     private static bool IsWorthRepeating(RoomException failure) =>
         failure is { Error: RoomError.Timeout or RoomError.Overloaded or RoomError.Unavailable }
             or { Error: RoomError.Failed, ExceptionType: "ClusterActors.Rooms.RoomException", MayHaveHappened: true };
 
     private static string TextOf(RoomException refusal) => refusal.Code is null ? refusal.Message : $"{refusal.Message} ({refusal.Code})";
+
+    // The client of a command takes this apart. The parentheses are always there, so that those of a reason are not taken for a code.
+    private static string TextForCommand(RoomException refusal) =>
+        $"{refusal.Message} ({refusal.Code}{(refusal.MayHaveHappened ? "; may have happened" : "")})";
 }

@@ -18,9 +18,19 @@ public sealed class CommandSpecs(CommandSpecs.Bank bank) : IClassFixture<Command
 {
     public sealed record Deposit(int Amount) : IRoomCall<int>;
 
+    /// <summary>Deposits in another till, if it names one, and then refuses.</summary>
+    public sealed record Regret(string? Other) : IRoomCall;
+
     [Room("till")]
-    public sealed class TillRoom : Room<int>
+    public sealed class TillRoom(IRooms rooms) : Room<int>
     {
+        public async Task HandleAsync(Regret regret)
+        {
+            if (regret.Other is not null)
+                await rooms.Get<TillRoom>(regret.Other).CallAsync(new Deposit(1));
+            throw Refuse("Closed (sorry)");
+        }
+
         public int Handle(Deposit deposit)
         {
             Save(deposit.Amount < 0 ? throw Refuse("Pay in (not out).", "negative") : State + deposit.Amount);
@@ -45,6 +55,8 @@ public sealed class CommandSpecs(CommandSpecs.Bank bank) : IClassFixture<Command
             };
         }
 
+        public Task Regret(string id, string? other, string key) => rooms.Get<TillRoom>(id).CallOnceAsync(new Regret(other), key);
+
         private int Close()
         {
             Context.Abort();
@@ -67,6 +79,7 @@ public sealed class CommandSpecs(CommandSpecs.Bank bank) : IClassFixture<Command
             _app.MapHub<TillHub>("/till");
             _app.MapPost("/tills/{id}", (string id, Deposit deposit, [FromHeader(Name = "Idempotency-Key")] string key, IRooms rooms) =>
                 rooms.Get<TillRoom>(id).CallOnceAsync(deposit, key));
+            _app.MapPost("/tills/{id}/regrets", (string id, Regret regret, IRooms rooms) => rooms.Get<TillRoom>(id).CallAsync(regret));
             await _app.StartAsync().WaitAsync(Eventually.Limit);
         }
 
@@ -131,6 +144,50 @@ public sealed class CommandSpecs(CommandSpecs.Bank bank) : IClassFixture<Command
         Assert.Equal(("Pay in (not out).", "negative", false), (refusal.Message, refusal.Code, refusal.MayHaveHappened));
         Assert.False(unknown.MayHaveHappened);
         Assert.Equal(2, await connection.CommandAsync<int>("Deposit", [_id, 2, "", 0]));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_refusal_says_whether_a_call_to_another_room_may_have_happened(bool callsOther)
+    {
+        var other = callsOther ? $"{_id}-other" : null;
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        await using var connection = Create();
+        await connection.StartAsync();
+
+        var refusal = await Assert.ThrowsAsync<CommandException>(() => connection.CommandAsync("Regret", [_id, other]));
+        using var response = await http.PostAsJsonAsync($"{bank.Url}/tills/{_id}/regrets", new Regret(other));
+
+        Assert.Equal(("Closed (sorry)", null, callsOther), (refusal.Message, refusal.Code, refusal.MayHaveHappened));
+        Assert.Equal(HttpStatusCode.Conflict, response.StatusCode);
+        Assert.Equal(callsOther, (await response.Content.ReadAsStringAsync()).Contains("\"mayHaveHappened\":true", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_command_for_a_hub_method_without_a_parameter_for_the_key_says_what_is_missing()
+    {
+        await using var connection = Create();
+        await connection.StartAsync();
+
+        var failure = await Assert.ThrowsAsync<CommandException>(() => connection.CommandAsync("Regret", [_id, null, "one too many"]));
+
+        Assert.EndsWith("a string for the key.", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_command_that_is_too_large_for_the_server_is_given_up_and_the_next_one_goes_on()
+    {
+        await using var connection = Create();
+        connection.Closed += _ => connection.StartAsync();
+        await connection.StartAsync();
+
+        var large = connection.CommandAsync("Deposit", [_id, 1, new string('x', 40_000), 0]);
+        var next = connection.CommandAsync<int>("Deposit", [_id, 2, "", 0]);
+
+        Assert.Equal(2, await next.WaitAsync(Eventually.Limit));
+        Assert.Contains("MaximumReceiveMessageSize", (await Assert.ThrowsAsync<CommandException>(() => large)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -382,13 +382,16 @@ test("Commands wait for the connection, and are repeated in order with their key
     [[{ amount: 1 }, "command(page,1,1)"], ["b", "command(page,2,1)"], ["c", "command(page,3,3)"]]);
 });
 
-test("A refusal rejects a command at once, and only that of a room shows that a repeated command has not happened", async context => {
+test("A refusal rejects a command at once, and says whether the command may have happened", async context => {
   const server = createServer(context);
   await server.connection.start();
   let index = 0;
   for (const [isRepeat, text, message, code, mayHaveHappened] of [
     [false, "No (more)\nfunds. (poor)", "No (more)\nfunds.", "poor", false],
-    [true, "No funds.", "No funds.", undefined, false],
+    [true, "No funds (sorry) ()", "No funds (sorry)", undefined, false],
+    [false, "No funds. (poor; may have happened)", "No funds.", "poor", true],
+    [false, "No funds. (; may have happened)", "No funds.", undefined, true],
+    [false, "Failed to invoke 'Pay' due to an error on the server.", /a string for the key\.$/, undefined, false],
     [false, `${unexpected} HubException: Log in. (login)`, "Log in.", "login", false],
     [true, `${unexpected} HubException: Log in. (login)`, "Log in.", "login", true],
     [true, "Failed to invoke 'Pay' because user is unauthorized", "Failed to invoke 'Pay' because user is unauthorized", undefined, true],
@@ -411,6 +414,24 @@ test("A command that cannot be sent is repeated, and does not count as refused",
   (await server.call(0)).reply(1);
 
   assert.equal(await result, 1);
+});
+
+test("A command that is too large for the server is given up, and the next one goes on", async context => {
+  const server = createServer(context);
+  await server.connection.start();
+
+  const large = assert.rejects(command(server.connection, "Pay", ["large"]), { code: "outcome-unknown", message: /MaximumReceiveMessageSize/ });
+  const next = command(server.connection, "Pay", ["small"]);
+  for (let index = 1; index <= 4; index++) {
+    await server.call(index);
+    server.close("Connection closed with an error.", true);
+  }
+  const last = await server.call(5);
+  last.reply(1);
+
+  assert.equal(last.args[0], "small");
+  assert.equal(await next, 1);
+  await large;
 });
 
 test("The outcome of a command is unknown after its timeout, after a sleep, and when its hub keeps throwing", async context => {

@@ -51,8 +51,9 @@ internal sealed class BankPage(Uri balancer, string user, string account, BankJo
             journal.Resolved(order.Id, new Effect(account, -amount), new Effect(to, amount));
             return null;
         }
-        catch (CommandException refusal) when (!refusal.MayHaveHappened && refusal.Code is not null)
+        catch (CommandException refusal) when (refusal.Code is not (null or CommandException.OutcomeUnknown))
         {
+            // After a failover, a refusal cannot rule out an inner call. This bank never refuses after one that took effect, and the journal checks that.
             journal.Refused(order.Id);
             return refusal.Code;
         }
