@@ -83,6 +83,34 @@ public class DeliveryQueueSpecs
         }
     }
 
+    [Theory]
+    [InlineData(10, 80_000)]
+    [InlineData(5000, 700_000)]
+    public void A_room_that_hangs_costs_its_batch_one_full_timeout_and_a_slow_target_still_gets_the_rest(long usualDuration, long limit)
+    {
+        const long FullTimeout = 30_000;
+        var queue = new DeliveryQueue(gather: 0);
+        for (var id = 0; id < DeliveryQueue.MaxBatch; id++)
+            queue.TryAdd(new RoomCopy($"{id}", Version: 1, State: null), since: 0);
+        List<(Delivery Delivery, long EndsAt, string? Error)> running = [];
+
+        for (var now = 0L; now < limit; now += 10)
+        {
+            foreach (var ended in running.Where(each => each.EndsAt <= now))
+                queue.End(ended.Delivery, AllReadable, ended.Error, now);
+            running.RemoveAll(each => each.EndsAt <= now);
+            while (queue.Take(now) is { } begun)
+            {
+                var timeout = (long)Math.Min(begun.Timeout.TotalMilliseconds, FullTimeout);
+                var isLate = usualDuration > timeout || begun.Rooms.Any(room => room.Id == "100");
+                running.Add(isLate ? (begun, now + timeout, "late") : (begun, now + usualDuration, null));
+            }
+        }
+
+        Assert.Equal("100", Assert.Single(queue.Failing).Id);
+        Assert.Equal(1, queue.Count);
+    }
+
     [Fact]
     public void A_long_outage_costs_a_few_attempts_a_second_and_its_backlog_goes_in_large_batches()
     {

@@ -15,12 +15,17 @@ internal enum Lane
 }
 
 /// <summary>One batch for a projection, ordered by id, so that the transactions of two workers lock their rows in the same order.</summary>
-internal sealed record Delivery(Lane Lane, IReadOnlyList<RoomCopy> Rooms, long StartedAt);
+internal sealed record Delivery(Lane Lane, IReadOnlyList<RoomCopy> Rooms, long StartedAt)
+{
+    /// <summary>How long the projection may take, if that is less than usual.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.MaxValue;
+}
 
 /// <summary>Decides which rooms a projection gets next. It keeps the newest state of each, and does no I/O. Times are monotonic milliseconds.</summary>
 /// <remarks>
 /// A failure does not tell whether the target is down or one room is at fault. A lane therefore halves its batches after a failure, which
-/// isolates a room, and doubles them after a success, which ends the backlog of an outage quickly.
+/// isolates a room, and doubles them after a success, which ends the backlog of an outage quickly. A room can also make its batches hang, so
+/// suspects get only a few times as long as the last batch that has succeeded. A room that has failed alone has the full time again.
 /// </remarks>
 /// <param name="gather">The <see cref="ProjectionTiming.Gather"/>.</param>
 internal sealed class DeliveryQueue(long gather)
@@ -64,6 +69,9 @@ internal sealed class DeliveryQueue(long gather)
     // As many failures as it takes to isolate one room of a full batch.
     private const int FailuresWithoutPause = 9;
 
+    private const int SuspectTimeoutFactor = 4;
+    private const long MinSuspectTimeout = 2000;
+
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan ProbePause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxFreshPause = TimeSpan.FromSeconds(1);
@@ -73,6 +81,7 @@ internal sealed class DeliveryQueue(long gather)
     private readonly LaneState[] _lanes = [new(), new(), new()];
     private long _bytes;
     private long _gatherUntil;
+    private TimeSpan _suspectTimeout = TimeSpan.FromMilliseconds(MinSuspectTimeout);
 
     public int Count => _items.Count;
 
@@ -148,7 +157,7 @@ internal sealed class DeliveryQueue(long gather)
             state.Running++;
             if (lane == Lane.Fresh)
                 _gatherUntil = state.Waiting.Count > 0 ? now : now + gather;
-            return new Delivery(lane, rooms, now);
+            return new Delivery(lane, rooms, now) { Timeout = lane == Lane.Suspect ? _suspectTimeout : TimeSpan.MaxValue };
         }
 
         return null;
@@ -172,6 +181,8 @@ internal sealed class DeliveryQueue(long gather)
                 Enqueue(item, tried == 1 || delivery.Lane == Lane.Failing || unreadable.ContainsKey(copy.Id) ? Lane.Failing : Lane.Suspect);
         }
 
+        if (error is null && tried > 0)
+            _suspectTimeout = TimeSpan.FromMilliseconds(Math.Max(SuspectTimeoutFactor * (now - delivery.StartedAt), MinSuspectTimeout));
         var state = this[delivery.Lane];
         var hasFailed = error is not null || (tried == 0 && delivery.Lane == Lane.Failing);
         state.Running--;

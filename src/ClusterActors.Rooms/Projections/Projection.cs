@@ -142,10 +142,13 @@ internal sealed class Projection : IDisposable
         return RoomCopy.Read(id, await _runtime.Node.Store.ReadAsync(new RoomKey(_type.Name, id), timeout.Token).ConfigureAwait(false), floor);
     }
 
-    /// <summary>Runs the user's code in a scope of its own. It gives up waiting after <see cref="RoomOptions.CallTimeout"/>.</summary>
-    public async Task RunAsync(Func<IServiceProvider, CancellationToken, Task> code)
+    /// <summary>Runs the user's code in a scope of its own. It gives up waiting after <see cref="RoomOptions.CallTimeout"/>, or a shorter limit.</summary>
+    public async Task RunAsync(Func<IServiceProvider, CancellationToken, Task> code, TimeSpan? limit = null)
     {
         using var timeout = NewTimeout();
+        var isShortened = limit < _runtime.Options.CurrentCallTimeout;
+        if (isShortened)
+            timeout.CancelAfter(limit!.Value);
         var cancel = timeout.Token;
         try
         {
@@ -153,7 +156,9 @@ internal sealed class Projection : IDisposable
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested && !Stopped.IsCancellationRequested)
         {
-            throw new TimeoutException($"It has not returned within {_runtime.Options.CallTimeout.TotalSeconds} s (RoomOptions.CallTimeout).");
+            throw new TimeoutException(isShortened
+                ? $"It has not returned within {limit!.Value.TotalSeconds} s, which is the limit while a batch that has failed is split."
+                : $"It has not returned within {_runtime.Options.CallTimeout.TotalSeconds} s (RoomOptions.CallTimeout).");
         }
 
         async Task RunInScopeAsync()
@@ -213,7 +218,7 @@ internal sealed class Projection : IDisposable
     {
         Dictionary<string, string> unreadable = [];
         var rooms = ReadStates(delivery, unreadable);
-        var error = rooms.Count == 0 ? null : await TryApplyAsync(rooms).ConfigureAwait(false);
+        var error = rooms.Count == 0 ? null : await TryApplyAsync(rooms, delivery.Timeout).ConfigureAwait(false);
         if (delivery.Lane == Lane.Failing)
             await Task.WhenAll(delivery.Rooms.Where(copy => error is not null || unreadable.ContainsKey(copy.Id)).Select(RefreshAsync)).ConfigureAwait(false);
         With((queue, ledger) =>
@@ -249,11 +254,11 @@ internal sealed class Projection : IDisposable
     }
 
     /// <returns>Why it has failed, or <see langword="null"/>.</returns>
-    private async Task<string?> TryApplyAsync(List<(RoomCopy Copy, object? State)> rooms)
+    private async Task<string?> TryApplyAsync(List<(RoomCopy Copy, object? State)> rooms, TimeSpan timeout)
     {
         try
         {
-            await RunAsync((scope, cancel) => Class.ApplyAsync(scope, rooms, cancel)).ConfigureAwait(false);
+            await RunAsync((scope, cancel) => Class.ApplyAsync(scope, rooms, cancel), timeout).ConfigureAwait(false);
             return null;
         }
         catch (Exception failure)
