@@ -9,26 +9,24 @@ export function useStatus(connection) {
 
 // Returns undefined until the view of this room has arrived.
 export function useView(connection, method, id) {
-  const [view, setView] = useState();
-  useEffect(() => {
-    setView(undefined);
-    return watch(connection, method, [id], setView);
-  }, [connection, method, id]);
-  return view;
+  const [latest, setLatest] = useState({});
+  useEffect(() => watch(connection, method, [id], view => setLatest({ id, view })), [connection, method, id]);
+  return latest.id === id ? latest.view : undefined;
 }
 
 // Returns the newest entries, as { number, value }.
 export function useHistory(connection, method, id, count = 50) {
-  const [entries, setEntries] = useState([]);
+  const [history, setHistory] = useState({ entries: [] });
   useEffect(() => {
-    setEntries([]);
-    const add = (value, number) => setEntries(old => [...old, { number, value }].slice(-count));
+    const change = update => setHistory(old => ({ id, entries: update(old.entries) }));
+    change(() => []);
+    const add = (value, number) => change(old => [...old, { number, value }].slice(-count));
     return follow(connection, method, [id], add, {
       last: count,
-      onReplaced: (value, number) => setEntries(old => old.map(each => each.number === number ? { number, value } : each)),
-      onErased: number => setEntries(old => old.filter(each => each.number !== number)),
-      onTrimmed: () => setEntries([]),
+      onReplaced: (value, number) => change(old => old.map(each => each.number === number ? { number, value } : each)),
+      onErased: number => change(old => old.filter(each => each.number !== number)),
+      onTrimmed: () => change(() => []),
     });
   }, [connection, method, id, count]);
-  return entries;
+  return history.id === id ? history.entries : [];
 }
