@@ -42,7 +42,7 @@ public sealed class AiChatSpecs
         await using var client = await HubClient.ConnectAsync(app.Server, "/chat");
         using var limit = new CancellationTokenSource(Eventually.Limit);
 
-        await client.CallAsync("Ask", "first", "Hi");
+        await client.CallAsync("Ask", "first", "Hi", "a key");
 
         var lines = await client.Connection.FollowAsync<Line>("Lines", ["first"]).Take(2).ToListAsync(limit.Token);
         Assert.Equal([new(1, new("user", "Hi")), new(2, new("assistant", "Hello"))], lines);
