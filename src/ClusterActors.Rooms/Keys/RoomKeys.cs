@@ -22,7 +22,7 @@ internal sealed class RoomKeys(RoomRuntime runtime, RoomType type, RoomKey room,
     private sealed record Transfer(List<KeySegment> Segments, Task Ended);
 
     // From this size on, the recent keys are written to a segment while the room goes on saving.
-    private const int CutBytes = 4 * 1024;
+    private const int CutBytes = 2 * 1024;
 
     // Beyond this size they do not fit into the record, whose write then waits for the segment.
     private const int MaxRecentBytes = 16 * 1024;
