@@ -59,7 +59,7 @@ public sealed class RoomUpgradeSpecs
         """;
 
     [SkippableFact]
-    public async Task Awaited_and_one_way_calls_between_rooms_take_effect_once_during_an_upgrade()
+    public async Task An_upgrade_loses_no_call_between_rooms_and_doubles_no_one_way_call()
     {
         using var folder = new ScratchFolder();
         var libraries = Directory.GetFiles(Path.GetDirectoryName(PreviousRelease.Node)!, "ClusterActors.*.dll");
@@ -92,9 +92,12 @@ public sealed class RoomUpgradeSpecs
             long[] counts = [];
             await Fleet.HoldsAsync(
                 async () => (counts = await Task.WhenAll(Enumerable.Range(0, 4).Select(step => CountAsync(fleet, id + new string('+', step))))) is [> 0, ..]
-                    && counts.Distinct().Count() == 1,
-                () => $"all rooms behind {id} have the same count: {string.Join(", ", counts)}\n{fleet.Output}");
+                    && counts[0] <= counts[1] && counts[1] <= counts[2] && counts[2] == counts[3],
+                () => $"the calls of {id} have reached all rooms behind it: {string.Join(", ", counts)}\n{fleet.Output}");
             Assert.InRange(counts[0], acknowledged[room].Count(), acknowledged[room].Count() + load.UnknownOf(room));
+
+            // Version 0.9 gives an awaited call no key. It therefore runs again if a restart interrupts one of the two rooms that wait.
+            Assert.InRange(counts[2] - counts[0], 0, 2 * fleet.Members.Count);
         }
     }
 
