@@ -19,6 +19,9 @@ public sealed class DisposableAuctionSpecs(PostgreSqlServer server, ITestOutputH
     {
         Requires.Linux("env and signals");
         var database = await server.CreateSchemaAsync();
+
+        // Each fleet uses this schema, and the last release cannot read the rooms with keys that the other test leaves there.
+        await PostgreSqlServer.ExecuteAsync(database, "DROP SCHEMA IF EXISTS clusteractors CASCADE");
         await using var instances = new AuctionInstances(database, worker);
         var program = instances.Program;
         instances.Program = firstProgram ?? program;
