@@ -3,8 +3,8 @@ using ClusterActors.Actors.Worker;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Storage;
-using ClusterActors.TestSupport;
 using ClusterActors.Testing;
+using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 
