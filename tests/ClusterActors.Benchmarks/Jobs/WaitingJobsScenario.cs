@@ -39,6 +39,7 @@ internal static class WaitingJobsScenario
             Console.WriteLine(Invariant($"{100 * cores[index],12:0.0} {100 * idle[index],13:0.0} {instance.WorkingSet64 >> 20,13}"));
         }
 
+        Console.WriteLine(Invariant($"The goal is under {100 * Goal:0} % of a core for each instance."));
         if (found != jobs)
             Console.WriteLine(Invariant($"The instances have {found} of {jobs} jobs, so the figures do not count."));
         return found == jobs && cores.Max() < Goal ? 0 : 1;
