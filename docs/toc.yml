@@ -7,6 +7,10 @@
       href: start/overview.md
     - name: Tutorial
       href: start/tutorial.md
+    - name: Coming from Orleans
+      href: start/from-orleans.md
+    - name: Coming from Hangfire
+      href: start/from-hangfire.md
     - name: News
       href: news.md
 - name: Web applications
@@ -33,6 +37,10 @@
   items:
     - name: Rooms
       href: develop/rooms.md
+    - name: Designing rooms
+      href: develop/designing-rooms.md
+    - name: Choose how to deliver updates
+      href: develop/live-updates.md
     - name: Live views
       href: develop/views.md
     - name: History
@@ -73,12 +81,16 @@
       href: operate/three-machines.md
     - name: PostgreSQL
       href: operate/postgresql.md
+    - name: Kubernetes
+      href: operate/kubernetes.md
+    - name: Zones and regions
+      href: operate/zones.md
     - name: Proxies and TLS
       href: operate/proxies.md
     - name: Install the program
       href: operate/service.md
-    - name: Kubernetes
-      href: operate/kubernetes.md
+    - name: The Helm chart
+      href: operate/helm.md
     - name: Configure
       href: operate/configure.md
     - name: Secure
@@ -103,10 +115,14 @@
       href: operate/backup.md
     - name: Recover
       href: operate/recover.md
+    - name: Leaving ClusterActors
+      href: operate/leaving.md
 - name: Concepts
   items:
     - name: Architecture
       href: concepts/architecture.md
+    - name: The lifecycle of a room
+      href: concepts/room-lifecycle.md
     - name: Failures and guarantees
       href: concepts/failures.md
     - name: Replication
@@ -151,3 +167,5 @@
       href: contribute/guarantee-tests.md
     - name: Running the benchmarks
       href: contribute/benchmarking.md
+    - name: Performance of the parts
+      href: contribute/performance.md

@@ -81,6 +81,14 @@ public sealed partial class CSharpExampleSpecs : IDisposable
         Assert.Contains("page.md(4,", failure.Message, StringComparison.Ordinal);
     }
 
+    /// <summary>Compiles the blocks of a page into a folder, and returns the path of the assembly.</summary>
+    internal static string Compile(ManualPage page, ScratchFolder folder)
+    {
+        var examples = page.Examples("csharp").Where(example => !Exemption().IsMatch(example.Comment));
+        var source = string.Join('\n', [Surroundings, .. examples.Select(example => InContext(page, example))]);
+        return UserCode.Compile(Path.Combine(folder.Path, "Page.dll"), source);
+    }
+
     private static string InContext(ManualPage page, Example example)
     {
         // The directive gives diagnostics the page's name and lines.
@@ -119,9 +127,5 @@ public sealed partial class CSharpExampleSpecs : IDisposable
     [GeneratedRegex("^<!-- not compiled: needs .+ -->$")]
     private static partial Regex Exemption();
 
-    private void Compile(ManualPage page)
-    {
-        var examples = page.Examples("csharp").Where(example => !Exemption().IsMatch(example.Comment));
-        UserCode.Compile(Path.Combine(_folder.Path, "Page.dll"), string.Join('\n', [Surroundings, .. examples.Select(example => InContext(page, example))]));
-    }
+    private void Compile(ManualPage page) => Compile(page, _folder);
 }
