@@ -24,17 +24,18 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
     private static readonly TimeSpan DiskFullFor = TimeSpan.FromSeconds(10);
 
     private readonly Channel<Session> _idle = Channel.CreateBounded<Session>(size);
-    private volatile bool _isDisposed;
 
-    // The connections that are open, and those together with the ones that are being opened.
+    // Guards the fields below.
+    private readonly Lock _lock = new();
+    private bool _isDisposed;
     private int _open;
-    private int _reserved;
+    private int _opening;
 
-    // Timestamps, or 0.
-    private long _refusedAt;
-    private long _deniedAt;
-    private long _exhaustedAt;
-    private long _diskFullAt;
+    // Timestamps.
+    private long? _refusedAt;
+    private long? _deniedAt;
+    private long? _exhaustedAt;
+    private long? _diskFullAt;
 
     public DatabaseHosts Hosts => hosts;
 
@@ -42,14 +43,38 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
     public Func<string, string?>? ObjectTo { get; set; }
 
     /// <summary>Whether the server has rejected a statement for lack of disk space in the last seconds.</summary>
-    public bool IsDiskFull => IsRecent(ref _diskFullAt, DiskFullFor);
+    public bool IsDiskFull
+    {
+        get
+        {
+            lock (_lock)
+                return IsRecent(_diskFullAt, DiskFullFor);
+        }
+    }
 
     /// <summary>Another pool of the same hosts. Set it before the first use.</summary>
     public ConnectionPool? Sibling { get; set; }
 
     /// <summary>The sibling, while it has a connection and this pool has none because the server denies the login; otherwise null.</summary>
-    public ConnectionPool? Substitute =>
-        Volatile.Read(ref _open) == 0 && IsRecent(ref _deniedAt, RefusalPause) && Sibling is { } other && Volatile.Read(ref other._open) > 0 ? other : null;
+    public ConnectionPool? Substitute => IsLockedOut && Sibling is { HasConnection: true } other ? other : null;
+
+    private bool HasConnection
+    {
+        get
+        {
+            lock (_lock)
+                return _open > 0;
+        }
+    }
+
+    private bool IsLockedOut
+    {
+        get
+        {
+            lock (_lock)
+                return _open == 0 && IsRecent(_deniedAt, RefusalPause);
+        }
+    }
 
     /// <summary>Creates a transaction that begins with a statement. It takes a connection when it runs.</summary>
     public PooledCommand CreateCommand(string sql) => new(this, sql);
@@ -70,42 +95,43 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
 
     public void NoteFailure(Exception failure)
     {
-        if (failure is PostgresException { SqlState: PostgresErrorCodes.DiskFull })
-            Volatile.Write(ref _diskFullAt, Stopwatch.GetTimestamp());
+        if (failure is not PostgresException { SqlState: PostgresErrorCodes.DiskFull })
+            return;
+        lock (_lock)
+            _diskFullAt = Stopwatch.GetTimestamp();
     }
 
     /// <summary>Takes a connection. Pass it to <see cref="Return"/> or <see cref="Discard"/> afterwards.</summary>
     public async ValueTask<Session> RentAsync(CancellationToken cancellation)
     {
-        var (started, opening) = (Stopwatch.GetTimestamp(), (Task<Exception?>?)null);
+        var started = Stopwatch.GetTimestamp();
+        Task<Exception?>? opening = null;
         while (true)
         {
-            ObjectDisposedException.ThrowIf(_isDisposed, this);
-            if (!_idle.Reader.TryRead(out var session))
+            if (TakeIdle() is not { } session)
             {
                 cancellation.ThrowIfCancellationRequested();
                 if (opening is not { IsCompleted: false })
                 {
                     var failure = opening is null ? null : await opening.ConfigureAwait(false);
-                    if ((failure is not null && Volatile.Read(ref _open) == 0) || Stopwatch.GetElapsedTime(started) > RentTimeout)
+                    if ((failure is not null && !HasConnection) || Stopwatch.GetElapsedTime(started) > RentTimeout)
                         throw failure ?? new NpgsqlException("All connections to PostgreSQL are busy");
                     opening = TryReserve() ? AddAsync() : opening;
                 }
 
-                session = await WaitAsync(opening).ConfigureAwait(false);
+                if (await WaitAsync(opening).ConfigureAwait(false) is not { } returned)
+                    continue;
+                session = returned;
             }
 
-            if (_idle.Reader.Count == 0)
-                Volatile.Write(ref _exhaustedAt, Stopwatch.GetTimestamp());
-            if (session is null)
-                continue;
-            if (ReferenceEquals(session.Server, hosts.Current) && ObjectTo?.Invoke(session.Server.StartedAt) is { } objection)
+            var isCurrent = ReferenceEquals(session.Server, hosts.Current);
+            if (isCurrent && ObjectTo?.Invoke(session.Server.StartedAt) is { } objection)
             {
                 Return(session);
                 throw new NpgsqlException(objection);
             }
 
-            if (ReferenceEquals(session.Server, hosts.Current) && !(Stopwatch.GetElapsedTime(session.OpenedAt) > hosts.Lifetime))
+            if (isCurrent && !(Stopwatch.GetElapsedTime(session.OpenedAt) > hosts.Lifetime))
                 return session;
             Discard(session, Task.CompletedTask);
         }
@@ -113,59 +139,94 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
 
     public void Return(Session session)
     {
-        var isSpare = _idle.Reader.Count > 0 && !IsRecent(ref _exhaustedAt, hosts.SpareLifetime);
-        if (isSpare || session.Connection.State != ConnectionState.Open || !_idle.Writer.TryWrite(session))
-            Discard(session, Task.CompletedTask);
+        lock (_lock)
+        {
+            var isSpare = _idle.Reader.Count > 0 && !IsRecent(_exhaustedAt, hosts.SpareLifetime);
+            if (!isSpare && session.Connection.State == ConnectionState.Open && _idle.Writer.TryWrite(session))
+                return;
+        }
+
+        Discard(session, Task.CompletedTask);
     }
 
     /// <summary>Frees the place of a connection now, and closes it after its operation.</summary>
     public void Discard(Session session, Task operation)
     {
         _ = DatabaseHosts.CloseAfterAsync(operation, session.Connection);
-        Interlocked.Decrement(ref _open);
-        Interlocked.Decrement(ref _reserved);
+        lock (_lock)
+            _open--;
     }
 
     public void Dispose()
     {
-        _isDisposed = true;
+        lock (_lock)
+            _isDisposed = true;
         _idle.Writer.TryComplete();
         while (_idle.Reader.TryRead(out var session))
             Discard(session, Task.CompletedTask);
     }
 
-    private static bool IsRecent(ref long timestamp, TimeSpan period) =>
-        Volatile.Read(ref timestamp) is not 0 and var at && Stopwatch.GetElapsedTime(at) < period;
+    private static bool IsRecent(long? timestamp, TimeSpan period) => timestamp is { } at && Stopwatch.GetElapsedTime(at) < period;
+
+    private Session? TakeIdle()
+    {
+        lock (_lock)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            _idle.Reader.TryRead(out var session);
+            if (_idle.Reader.Count == 0)
+                _exhaustedAt = Stopwatch.GetTimestamp();
+            return session;
+        }
+    }
 
     private bool TryReserve()
     {
-        if (Interlocked.Increment(ref _reserved) <= size && (Volatile.Read(ref _open) == 0 || !IsRecent(ref _refusedAt, RefusalPause)))
+        lock (_lock)
+        {
+            if (_open + _opening >= size || (_open > 0 && IsRecent(_refusedAt, RefusalPause)))
+                return false;
+            _opening++;
             return true;
-        Interlocked.Decrement(ref _reserved);
-        return false;
+        }
     }
 
-    /// <summary>Opens a connection for the first caller that waits. Returns the failure, if any.</summary>
+    /// <summary>Opens a reserved connection for the first caller that waits. Returns the failure, if any.</summary>
     private async Task<Exception?> AddAsync()
     {
         var server = hosts.Current;
+        Session session;
         try
         {
-            var session = await hosts.OpenAsync().ConfigureAwait(false);
-            Interlocked.Increment(ref _open);
-            Return(session);
-            return null;
+            session = await hosts.OpenAsync().ConfigureAwait(false);
         }
         catch (Exception failure)
         {
-            if (Volatile.Read(ref _open) > 0 && server == hosts.Current)
-                Volatile.Write(ref _refusedAt, Stopwatch.GetTimestamp());
+            NoteRefusal(failure, isSameServer: server == hosts.Current);
+            return failure;
+        }
+
+        lock (_lock)
+        {
+            _opening--;
+            _open++;
+        }
+
+        Return(session);
+        return null;
+    }
+
+    private void NoteRefusal(Exception failure, bool isSameServer)
+    {
+        lock (_lock)
+        {
+            _opening--;
+            if (_open > 0 && isSameServer)
+                _refusedAt = Stopwatch.GetTimestamp();
 
             // PgBouncer reports a wrong password as a violation of the protocol.
             if (failure is PostgresException { SqlState: ['2', '8', ..] or PostgresErrorCodes.ProtocolViolation })
-                Volatile.Write(ref _deniedAt, Stopwatch.GetTimestamp());
-            Interlocked.Decrement(ref _reserved);
-            return failure;
+                _deniedAt = Stopwatch.GetTimestamp();
         }
     }
 

@@ -35,6 +35,9 @@ internal sealed class DatabaseHosts : IDisposable
     private readonly NpgsqlDataSource? _borrowed;
     private readonly Activity? _unsampled;
     private readonly TimeSpan _openLimit;
+
+    // Guards the fields below. Only the current primary may be read without it.
+    private readonly Lock _lock = new();
     private volatile Primary? _current;
     private Lazy<Task<Primary>>? _search;
     private bool _hasFailed;
@@ -59,7 +62,9 @@ internal sealed class DatabaseHosts : IDisposable
         _openLimit = MinOpenLimit + TimeSpan.FromSeconds(settings.Timeout * (settings.Host ?? "").AsSpan().Count(','));
         var ambient = Activity.Current;
         _unsampled = new Activity("clusteractors").SetParentId(ActivityTraceId.CreateRandom(), ActivitySpanId.CreateRandom()).Start();
-        (Activity.Current, _borrowed, SpareLifetime) = (ambient, source, SlowAfter);
+        Activity.Current = ambient;
+        _borrowed = source;
+        SpareLifetime = SlowAfter;
     }
 
     /// <summary>The primary that was found last; null before the first.</summary>
@@ -86,10 +91,13 @@ internal sealed class DatabaseHosts : IDisposable
     /// <param name="hasFailed">Whether an open connection has failed. The others are then replaced, if a new one can be opened.</param>
     public void Suspect(Primary? server, bool hasFailed)
     {
-        if (!ReferenceEquals(server, _current) || (!hasFailed && Stopwatch.GetElapsedTime(Volatile.Read(ref _foundAt)) < SlowAfter))
-            return;
-        if (hasFailed)
-            Volatile.Write(ref _hasFailed, true);
+        lock (_lock)
+        {
+            if (!ReferenceEquals(server, _current) || (!hasFailed && Stopwatch.GetElapsedTime(_foundAt) < SlowAfter))
+                return;
+            _hasFailed |= hasFailed;
+        }
+
         _ = ObserveAsync(SearchAsync());
 
         static async Task ObserveAsync(Task search) => await search.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -172,9 +180,16 @@ internal sealed class DatabaseHosts : IDisposable
 
     private Task<Primary> SearchAsync()
     {
-        if (Volatile.Read(ref _search) is var last && last?.Value is null or { IsCompleted: true })
-            Interlocked.CompareExchange(ref _search, new(FindAsync), last);
-        return Volatile.Read(ref _search)!.Value;
+        // Lazy, so that the search begins outside the lock.
+        Lazy<Task<Primary>> search;
+        lock (_lock)
+        {
+            if (_search is null or { IsValueCreated: true, Value.IsCompleted: true })
+                _search = new(FindAsync);
+            search = _search;
+        }
+
+        return search.Value;
     }
 
     private async Task<Primary> FindAsync()
@@ -206,12 +221,20 @@ internal sealed class DatabaseHosts : IDisposable
 
     private Primary Adopt(Primary found)
     {
-        Volatile.Write(ref _foundAt, Stopwatch.GetTimestamp());
-        if (!Interlocked.Exchange(ref _hasFailed, false) && found == _current)
-            return _current;
-        if (_current is not null)
-            _borrowed?.Clear();
-        return _current = found;
+        lock (_lock)
+        {
+            _foundAt = Stopwatch.GetTimestamp();
+            if (!_hasFailed && found == _current)
+                return _current;
+            _hasFailed = false;
+            if (_current is null)
+                return _current = found;
+        }
+
+        // The application's idle connections may lead to the previous server. They must be gone before a caller sees the new one.
+        _borrowed?.Clear();
+        lock (_lock)
+            return _current = found;
     }
 
     private async Task<(Primary? Found, Exception? Failure)> ProbeAsync(NpgsqlDataSource source, TimeSpan delay, CancellationToken ended)
