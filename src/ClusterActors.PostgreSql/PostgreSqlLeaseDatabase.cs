@@ -15,9 +15,13 @@ internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database, string sch
     // It follows the node's id, which version 0.8 does not evaluate. A column would need a migration that the role may not be allowed to run.
     private const string SideMark = ", cut off from the leader on a side of ";
 
+    // A server that restarts after the crash of one of its processes keeps its start time, and loses its asynchronous commits (D4).
+    private const string CommitLeaseToDisk =
+        "CASE WHEN $10 IS NOT NULL AND current_setting('synchronous_commit') = 'off' THEN set_config('synchronous_commit', 'local', true) END";
+
     // Only the node that has written the lease removes the rows of others, so two statements never wait for each other.
     private readonly string _exchange = $"""
-        WITH server AS (SELECT extract(epoch FROM pg_postmaster_start_time())::text AS id),
+        WITH server AS (SELECT extract(epoch FROM pg_postmaster_start_time())::text AS id, {CommitLeaseToDisk}),
         heartbeat AS (
             INSERT INTO {database.Schema}.clusteractors_nodes AS listed (address, run, node, is_manager, epoch, started_at, expires_at)
             SELECT $1, $2, $3, $4, $5, now(), now() + $6 WHERE NOT $7
@@ -70,7 +74,11 @@ internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database, string sch
         command.Parameters.AddRange(ParametersOf(request));
         await using var row = await command.ExecuteReaderAsync(cancellation).ConfigureAwait(false);
         await row.ReadAsync(cancellation).ConfigureAwait(false);
-        var (runs, expiries, addresses, nodes, managers) = (Column<string>(10), Column<long>(11), Column<string>(12), Column<string>(13), Column<bool>(14));
+        var runs = Column<string>(10);
+        var expiries = Column<long>(11);
+        var addresses = Column<string>(12);
+        var nodes = Column<string>(13);
+        var managers = Column<bool>(14);
         var others = addresses.Select((address, index) => Listed(new ManagerRun(address, runs[index]), nodes[index], managers[index]));
         var view = new DatabaseView(row.GetString(0), ReadLease(row), row.GetInt64(1), [.. others])
         {
@@ -88,7 +96,9 @@ internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database, string sch
 
     private NpgsqlParameter[] ParametersOf(DatabaseRequest request)
     {
-        var (self, change, next) = (request.Self, request.Change, request.Change?.Next);
+        var self = request.Self;
+        var change = request.Change;
+        var next = change?.Next;
         var node = self.Side == 0 ? self.Node : string.Create(CultureInfo.InvariantCulture, $"{self.Node}{SideMark}{self.Side}");
         return
         [

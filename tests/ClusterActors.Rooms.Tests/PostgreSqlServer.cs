@@ -10,10 +10,11 @@ public sealed class PostgreSqlServer : IAsyncLifetime
 {
     private const string DebianFolder = "/usr/lib/postgresql";
 
-    internal static readonly string? Programs = Directory.Exists(DebianFolder)
+    /// <summary>The folder that <c>CLUSTERACTORS_POSTGRESQL</c> names, or that of Debian's newest version.</summary>
+    internal static readonly string? Programs = Environment.GetEnvironmentVariable("CLUSTERACTORS_POSTGRESQL") ?? (Directory.Exists(DebianFolder)
         ? Directory.GetDirectories(DebianFolder).Order(StringComparer.Ordinal).Select(version => Path.Combine(version, "bin"))
             .LastOrDefault(bin => File.Exists(Path.Combine(bin, "initdb")))
-        : null;
+        : null);
 
     private readonly string _folder = Path.Combine(Path.GetTempPath(), $"clusteractors-postgres-{Guid.NewGuid():N}");
     private readonly int _port = FreePort.Next();

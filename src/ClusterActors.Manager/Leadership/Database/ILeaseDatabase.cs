@@ -48,7 +48,7 @@ internal sealed record ListedNode(ManagerRun Run, string Node, bool IsManager)
 }
 
 /// <summary>What the database holds.</summary>
-/// <param name="Server">Identifies the server process. It changes with every restart and failover.</param>
+/// <param name="Server">Identifies the server process. It changes with every restart or failover that can lose a write of the lease.</param>
 /// <param name="Lease">The lease; null in a new database.</param>
 /// <param name="Epoch">The highest epoch that any node has reported.</param>
 /// <param name="Others">Up to <see cref="MaxOthers"/> other live nodes: managers first, and the oldest first.</param>
