@@ -1,14 +1,17 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using ClusterActors.Actors.Data;
+using ClusterActors.Core.Logs;
 using ClusterActors.FleetStore.Routing;
 using ClusterActors.Protocol.Data;
 using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Logging;
 
 namespace ClusterActors.Web.Applications;
 
 /// <summary>An <see cref="IDistributedCache"/> in the fleet store. An entry holds its <see cref="Expiry"/>, followed by the value.</summary>
-internal sealed class FleetCache(IFleetStore fleetStore, TimeProvider time) : IDistributedCache
+internal sealed class FleetCache(IFleetStore fleetStore, TimeProvider time, ILogger<FleetCache> log) : IDistributedCache
 {
     /// <summary>When an entry expires, in Unix milliseconds. The store's own expiry only frees the space, because it is at least 1 s.</summary>
     /// <param name="At">The current expiry.</param>
@@ -45,7 +48,11 @@ internal sealed class FleetCache(IFleetStore fleetStore, TimeProvider time) : ID
 
     private const long MaxMarginMs = 60_000;
 
+    private static readonly TimeSpan ReadRenewalTimeout = TimeSpan.FromSeconds(1);
+
     private readonly IFleetStore _store = FleetStoreService.FailingFast(fleetStore);
+    private readonly Lock _warningLock = new();
+    private long _nextWarningAt;
 
     private long Now => time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -57,23 +64,15 @@ internal sealed class FleetCache(IFleetStore fleetStore, TimeProvider time) : ID
 
     public void Remove(string key) => Blocking.Wait(RemoveAsync(key));
 
+    /// <summary>Returns the value even if the store cannot renew its sliding expiry, as on a full disk.</summary>
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
     {
         var name = NameOf(key);
-        if (await _store.GetAsync(name, token).ConfigureAwait(false) is not { } entry)
+        if (await ReadAsync(name, token).ConfigureAwait(false) is not { } entry)
             return null;
-        var (expiry, now) = (Expiry.Read(entry.Value.Span), Now);
-        if (expiry.At <= now)
-            return null;
-        var value = entry.Value[Expiry.Bytes..].ToArray();
-        if (expiry.NeedsRenewal(now))
-        {
-            // If the condition fails, another caller has renewed, replaced or removed the entry.
-            var renewed = expiry.Renew(now);
-            await _store.TryPutAsync(name, renewed.Prepend(value), entry.Version, renewed.LifetimeFrom(now), token).ConfigureAwait(false);
-        }
-
-        return value;
+        if (NeedsRenewal(entry))
+            await TryRenewAsync(name, entry, token).ConfigureAwait(false);
+        return entry.Value[Expiry.Bytes..].ToArray();
     }
 
     public Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
@@ -92,7 +91,12 @@ internal sealed class FleetCache(IFleetStore fleetStore, TimeProvider time) : ID
         return _store.PutAsync(NameOf(key), expiry.Prepend(value), expiry.LifetimeFrom(now), token);
     }
 
-    public Task RefreshAsync(string key, CancellationToken token = default) => GetAsync(key, token);
+    public async Task RefreshAsync(string key, CancellationToken token = default)
+    {
+        var name = NameOf(key);
+        if (await ReadAsync(name, token).ConfigureAwait(false) is { } entry && NeedsRenewal(entry))
+            await RenewAsync(name, entry, token).ConfigureAwait(false);
+    }
 
     public Task RemoveAsync(string key, CancellationToken token = default) => _store.RemoveAsync(NameOf(key), token);
 
@@ -103,5 +107,50 @@ internal sealed class FleetCache(IFleetStore fleetStore, TimeProvider time) : ID
     {
         ArgumentNullException.ThrowIfNull(key);
         return $"$aspnet/cache/{Convert.ToHexStringLower(SHA256.HashData(MemoryMarshal.AsBytes(key.AsSpan())))}";
+    }
+
+    private async Task<DataEntry?> ReadAsync(string name, CancellationToken token) =>
+        await _store.GetAsync(name, token).ConfigureAwait(false) is { } entry && Expiry.Read(entry.Value.Span).At > Now ? entry : null;
+
+    private bool NeedsRenewal(DataEntry entry) => Expiry.Read(entry.Value.Span).NeedsRenewal(Now);
+
+    // If the condition fails, another caller has renewed, replaced or removed the entry.
+    private Task<EntryVersion?> RenewAsync(string name, DataEntry entry, CancellationToken token)
+    {
+        var now = Now;
+        var renewed = Expiry.Read(entry.Value.Span).Renew(now);
+        return _store.TryPutAsync(name, renewed.Prepend(entry.Value.Span[Expiry.Bytes..]), entry.Version, renewed.LifetimeFrom(now), token);
+    }
+
+    private async Task TryRenewAsync(string name, DataEntry entry, CancellationToken token)
+    {
+        // A slow renewal continues after the read has returned.
+        await RenewOrWarnAsync().WaitAsync(ReadRenewalTimeout, time, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        token.ThrowIfCancellationRequested();
+
+        async Task RenewOrWarnAsync()
+        {
+            try
+            {
+                await RenewAsync(name, entry, CancellationToken.None).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                Warn(failure);
+            }
+        }
+    }
+
+    private void Warn(Exception failure)
+    {
+        var now = Now;
+        lock (_warningLock)
+        {
+            if (now < _nextWarningAt)
+                return;
+            _nextWarningAt = now + (long)LogThrottle.Interval.TotalMilliseconds;
+        }
+
+        log.LogWarning("Cannot renew the sliding expiry of a cache entry, so entries that are in use can expire: {Reason}", failure.Message);
     }
 }

@@ -1,8 +1,11 @@
+using System.Reflection;
+using ClusterActors.Protocol.Data;
 using ClusterActors.TestSupport;
 using ClusterActors.Web.Applications;
 using ClusterActors.Web.Tests.Harness;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Web.Tests.Applications;
@@ -81,6 +84,41 @@ public sealed class CacheSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_read_returns_the_value_and_warns_once_when_only_its_renewal_fails()
+    {
+        await Cache.SetAsync("session", [1], new() { SlidingExpiration = Minute });
+        var warnings = new Warnings();
+        var full = Task.FromException<EntryVersion?>(new FleetStoreException(DataCode.Unavailable, "The disk is full."));
+        var cache = new FleetCache(FailingRenewals.Of(App.Get<IFleetStore>(), full), _time, warnings);
+        _time.Advance(0.5 * Minute);
+
+        Assert.Equal([1], await cache.GetAsync("session"));
+        Assert.Equal([1], await cache.GetAsync("session"));
+
+        Assert.EndsWith("The disk is full.", Assert.Single(warnings.Lines), StringComparison.Ordinal);
+        await Assert.ThrowsAsync<FleetStoreException>(() => cache.RefreshAsync("session"));
+    }
+
+    [Fact]
+    public async Task A_read_does_not_wait_for_a_renewal_that_hangs()
+    {
+        await Cache.SetAsync("session", [1], new() { SlidingExpiration = 60 * Minute });
+        var cache = new FleetCache(FailingRenewals.Of(App.Get<IFleetStore>(), new TaskCompletionSource<EntryVersion?>().Task), _time, new Warnings());
+        _time.Advance(2 * Minute);
+
+        var read = cache.GetAsync("session");
+
+        await Eventually.HoldsAsync(
+            () =>
+            {
+                _time.Advance(TimeSpan.FromSeconds(1));
+                return read.IsCompleted;
+            },
+            "the read returns");
+        Assert.Equal([1], await read);
+    }
+
+    [Fact]
     public async Task A_value_above_the_limit_and_a_past_expiry_are_refused()
     {
         await Cache.SetAsync("key", new byte[FleetCache.MaxValueBytes]);
@@ -93,4 +131,35 @@ public sealed class CacheSpecs : IAsyncLifetime
 
     private Task<Actors.Data.DataEntry[]> EntriesAsync() =>
         App.Get<IFleetStore>().ListAsync("$aspnet/", "").Select(entry => entry.Value).ToArrayAsync().AsTask().WaitAsync(Eventually.Limit);
+
+    /// <summary>A store whose conditional writes all have one result.</summary>
+    public class FailingRenewals : DispatchProxy
+    {
+        private IFleetStore? _store;
+        private Task<EntryVersion?>? _result;
+
+        public static IFleetStore Of(IFleetStore store, Task<EntryVersion?> result)
+        {
+            var proxy = (FailingRenewals)Create(typeof(IFleetStore), typeof(FailingRenewals));
+            proxy._store = store;
+            proxy._result = result;
+            return (IFleetStore)proxy;
+        }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            targetMethod!.Name == nameof(IFleetStore.TryPutAsync) ? _result : targetMethod.Invoke(_store, args);
+    }
+
+    private sealed class Warnings : ILogger<FleetCache>
+    {
+        public List<string> Lines { get; } = [];
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            Lines.Add(formatter(state, exception));
+    }
 }
