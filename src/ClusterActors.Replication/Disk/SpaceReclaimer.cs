@@ -11,7 +11,7 @@ namespace ClusterActors.Replication.Disk;
 /// <param name="directory">The directory of their store.</param>
 internal sealed class SpaceReclaimer(EntryStore entries, string directory) : IDisposable
 {
-    // After RocksDB has run out of space, it skips compactions without an error until its next check, up to 5 s later.
+    // After RocksDB has run out of space, it refuses compactions until its next check, up to 5 s later.
     private const int Rounds = 8;
 
     private static readonly TimeSpan RoundInterval = TimeSpan.FromSeconds(1);
@@ -19,6 +19,7 @@ internal sealed class SpaceReclaimer(EntryStore entries, string directory) : IDi
     private readonly CancellationTokenSource _disposal = new();
     private Thread? _thread;
     private long _reclaimedRemovals;
+    private volatile bool _hasFailed;
     private volatile bool _isDisposed;
 
     /// <summary>
@@ -29,15 +30,16 @@ internal sealed class SpaceReclaimer(EntryStore entries, string directory) : IDi
     /// <param name="disk">The store.</param>
     public static long MinFreeBytes(long reserveBytes, StorePlace disk) => Math.Min(reserveBytes, disk.MemoryBytes) / 2;
 
-    /// <summary>Starts to compact for some seconds, unless that is running or nothing was removed since it last started.</summary>
+    /// <summary>Starts to compact for some seconds, unless that is running, or the last one did not fail and nothing was removed since.</summary>
     /// <param name="freeBytes">Returns the free bytes on the disk of a directory. Called on another thread.</param>
     /// <param name="minFreeBytes">The compaction stops when fewer bytes are free.</param>
     /// <param name="log">Receives the result.</param>
     public void Start(Func<string, long> freeBytes, long minFreeBytes, ILoggingAdapter log)
     {
-        if (_isDisposed || _thread is { IsAlive: true } || entries.Removals == _reclaimedRemovals)
+        if (_isDisposed || _thread is { IsAlive: true } || (!_hasFailed && entries.Removals == _reclaimedRemovals))
             return;
         _reclaimedRemovals = entries.Removals;
+        _hasFailed = false;
         _thread = new Thread(() => Compact(freeBytes, minFreeBytes, log)) { Name = "reclaim", IsBackground = true };
         _thread.Start();
     }
@@ -57,15 +59,7 @@ internal sealed class SpaceReclaimer(EntryStore entries, string directory) : IDi
     {
         try
         {
-            // A round has nothing to do unless the one before was skipped, or more entries were removed meanwhile.
-            var isComplete = true;
-            for (var round = 0; round < Rounds && isComplete; round++)
-            {
-                isComplete = (round == 0 || !_disposal.Token.WaitHandle.WaitOne(RoundInterval))
-                    && entries.Compact(() => _isDisposed || freeBytes(directory) < minFreeBytes);
-            }
-
-            if (isComplete)
+            if (CompactInRounds(() => _isDisposed || freeBytes(directory) < minFreeBytes))
             {
                 log.Info("Compacted {Directory} after removals. {Free} bytes are free", directory, freeBytes(directory));
             }
@@ -79,7 +73,30 @@ internal sealed class SpaceReclaimer(EntryStore entries, string directory) : IDi
         catch (Exception failure)
         {
             // An exception on this thread would end the process. A broken store shows at the next write.
+            _hasFailed = true;
             log.Warning("Cannot compact {Directory}: {Reason}", directory, failure.Message);
         }
+    }
+
+    /// <summary>Returns false if it was stopped. A round has nothing to do unless the one before failed, or more entries were removed meanwhile.</summary>
+    private bool CompactInRounds(Func<bool> mustStop)
+    {
+        for (var round = 1; round < Rounds; round++)
+        {
+            try
+            {
+                if (!entries.Compact(mustStop))
+                    return false;
+            }
+            catch (EntriesFailedException)
+            {
+                // The last round reports a failure that lasts.
+            }
+
+            if (_disposal.Token.WaitHandle.WaitOne(RoundInterval))
+                return false;
+        }
+
+        return entries.Compact(mustStop);
     }
 }

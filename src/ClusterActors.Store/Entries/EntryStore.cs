@@ -313,7 +313,8 @@ public sealed class EntryStore : IDisposable
     /// </summary>
     /// <param name="mustStop">Polled every few milliseconds. Stopping deletes the files of the unfinished step.</param>
     /// <returns>False if the compaction was stopped.</returns>
-    /// <exception cref="EntriesFailedException">The disk failed.</exception>
+    /// <exception cref="EntriesFailedException">The disk failed or is full.</exception>
+    /// <exception cref="EntriesDamagedException">A file is damaged.</exception>
     /// <exception cref="ObjectDisposedException">The store is closed.</exception>
     internal bool Compact(Func<bool> mustStop)
     {

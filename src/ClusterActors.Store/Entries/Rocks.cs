@@ -34,7 +34,10 @@ internal sealed partial class Rocks
 
     private Rocks(string directory, nint database, nint options, long fileBytes)
     {
-        (_directory, _database, _options, _fileBytes) = (directory, database, options, fileBytes);
+        _directory = directory;
+        _database = database;
+        _options = options;
+        _fileBytes = fileBytes;
         RocksApi.DisableLog(_write, 1);
         RocksApi.SetReadTier(_readCached, BlockCacheTier);
         RocksApi.SetWait(_flush, 1);
@@ -49,12 +52,16 @@ internal sealed partial class Rocks
     /// <summary>Called on any thread before an <see cref="EntriesDamagedException"/> is thrown.</summary>
     public Action<string>? Damaged { get; set; }
 
+    /// <summary>How many flushes and compactions have failed since the database was opened.</summary>
+    private ulong BackgroundFailures => RocksApi.GetProperty(_database, "rocksdb.background-errors", out var count) == 0 ? count : 0;
+
     /// <summary>Opens or creates the database in a directory.</summary>
     /// <exception cref="EntriesLibraryException">This system cannot load RocksDB.</exception>
     public static Rocks Open(string directory, EntriesOptions options, bool create)
     {
         RocksLibrary.Check();
-        var (defaults, chosen) = (RocksApi.CreateOptions(), RocksApi.CreateOptions());
+        var defaults = RocksApi.CreateOptions();
+        var chosen = RocksApi.CreateOptions();
         try
         {
             nint error = 0;
@@ -174,6 +181,7 @@ internal sealed partial class Rocks
     /// <returns>False if the compaction was stopped.</returns>
     public bool Compact(Func<bool> mustStop)
     {
+        var earlierFailures = BackgroundFailures;
         LimitCompactions(SmallCompactionFiles);
         var compaction = new Thread(() => RocksApi.CompactRange(_database, 0, 0, 0, 0)) { Name = "compaction", IsBackground = true };
         compaction.Start();
@@ -181,8 +189,10 @@ internal sealed partial class Rocks
         {
             while (!mustStop())
             {
-                if (compaction.Join(StopCheckInterval))
-                    return true;
+                if (!compaction.Join(StopCheckInterval))
+                    continue;
+                CheckCompaction(earlierFailures);
+                return true;
             }
 
             return false;
@@ -229,7 +239,8 @@ internal sealed partial class Rocks
     /// <summary>Creates a snapshot and its read options. Both are valid until <see cref="Release"/>.</summary>
     public (nint Snapshot, nint ReadOptions) CreateSnapshot()
     {
-        var (snapshot, options) = (RocksApi.CreateSnapshot(_database), RocksApi.CreateReadOptions());
+        var snapshot = RocksApi.CreateSnapshot(_database);
+        var options = RocksApi.CreateReadOptions();
         RocksApi.SetSnapshot(options, snapshot);
         RocksApi.SetFillCache(options, 0);
         return (snapshot, options);
@@ -266,6 +277,23 @@ internal sealed partial class Rocks
         return isMissingFile || message.Contains("Corruption", StringComparison.Ordinal)
             ? new EntriesDamagedException(path, message, null)
             : new EntriesFailedException(operation, directory, new IOException(message));
+    }
+
+    /// <summary>Throws if the compaction has failed or could not start. RocksDB's C function for it returns no result.</summary>
+    private void CheckCompaction(ulong earlierFailures)
+    {
+        // The wait returns the error that has stopped the background work. A timeout only means that other work is running.
+        nint error = 0;
+        var wait = RocksApi.CreateWaitOptions();
+        RocksApi.SetWaitTimeout(wait, microseconds: 1);
+        RocksApi.WaitForCompactions(_database, wait, ref error);
+        RocksApi.DestroyWaitOptions(wait);
+        if (Marshal.PtrToStringUTF8(error)?.StartsWith("Operation timed out", StringComparison.Ordinal) == true)
+            RocksApi.Free(error);
+        else
+            Check("compact", error);
+        if (BackgroundFailures > earlierFailures)
+            throw new EntriesFailedException("compact", _directory, new IOException("RocksDB has abandoned the compaction. Its file LOG has the reason"));
     }
 
     private void LimitCompactions(int files)

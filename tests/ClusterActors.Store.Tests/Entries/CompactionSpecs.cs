@@ -45,6 +45,17 @@ public sealed class CompactionSpecs : IDisposable
     }
 
     [Fact]
+    public void A_compaction_that_meets_a_damaged_file_throws_and_so_does_the_next_one()
+    {
+        var table = new DirectoryInfo(_directory).GetFiles("*.sst").MaxBy(file => file.Length)!;
+        using (var damaged = table.Open(FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+            damaged.Write(new byte[ValueBytes]);
+
+        Assert.Contains(table.Name, Assert.Throws<EntriesDamagedException>(() => _store.Compact(() => false)).Message, StringComparison.Ordinal);
+        Assert.Throws<EntriesDamagedException>(() => _store.Compact(() => false));
+    }
+
+    [Fact]
     public async Task A_stopped_compaction_leaves_the_store_usable_and_can_be_repeated()
     {
         Assert.False(_store.Compact(() => true));

@@ -17,10 +17,20 @@ public sealed class RocksLibrarySpecs : IDisposable
 
     [Theory]
     [InlineData("win-arm64", "has no library for win-arm64. Keep the data in PostgreSQL (postgreSql.connectionString), or build the program for win-x64")]
-    [InlineData("linux-arm", "has no library for linux-arm. Keep the data in PostgreSQL (postgreSql.connectionString), or install the-file on this system")]
+    [InlineData("linux-arm", "has no library for linux-arm. Keep the data in PostgreSQL (postgreSql.connectionString), or install RocksDB 11.12 on this system")]
     [InlineData("linux-arm64", "there is no the-file for linux-arm64 beside the program. A build has only the library of its own platform. Use dotnet publish")]
     public void The_advice_depends_on_whether_RocksDB_has_a_library_for_the_platform(string system, string expected) =>
         Assert.Contains(expected, RocksLibrary.DescribeMissing(system, "the-file"), StringComparison.Ordinal);
+
+    [Fact]
+    public void The_packaged_version_is_required_and_a_library_that_the_system_knows_does_not_replace_a_missing_one()
+    {
+        EntryStore.Create(Path.Combine(_files.Root, "entries"), EntryExamples.Options).Dispose();
+        var options = Directory.GetFiles(Path.Combine(_files.Root, "entries"), "OPTIONS-*")[0];
+
+        Assert.Contains($"rocksdb_version={RocksLibrary.Version}.", File.ReadAllText(options), StringComparison.Ordinal);
+        Assert.Contains("is missing", Refusal(), StringComparison.Ordinal);
+    }
 
     [Fact]
     public void An_invalid_library_file_is_reported_with_its_path()
