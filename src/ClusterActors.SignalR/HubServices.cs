@@ -1,6 +1,7 @@
 using ClusterActors.Actors;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Delivery;
+using ClusterActors.SignalR.Telemetry;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -50,6 +51,7 @@ public static class HubServices
         {
             ConnectFailures.AddTo(services);
             RoomRefusals.AddTo(services);
+            HubMeasurement.AddTo(services);
             RoomMessages.AddTo(services);
         }
 

@@ -56,7 +56,7 @@ internal sealed class RoomRefusals : IHubFilter
     {
         if (invocationContext.Context.Items.ContainsKey(RefusedKey))
             throw new HubException("The connection was refused.");
-        var wrap = RefusableStream.WrapperOf(invocationContext.HubMethod);
+        var wrap = ObservedStream.WrapperOf(invocationContext.HubMethod);
         var stream = wrap is null ? null : RefusableStream.Current;
         object? result = null;
         try

@@ -32,9 +32,12 @@ internal sealed class NodeMetrics : IDisposable
         Reloads = Meter.CreateCounter<long>(
             "clusteractors.settings.reloads", "{reload}", "Reloads of the configuration or of changed secret files, by their result.");
         TokenKeyLoads = Meter.CreateCounter<long>("clusteractors.token_keys.loads", "{load}", "Attempts to load the keys that verify tokens, by their result.");
+        Hubs = new HubMetrics(Meter);
     }
 
     public Meter Meter { get; }
+
+    public HubMetrics Hubs { get; }
 
     public Histogram<double> ConnectionDuration { get; }
 

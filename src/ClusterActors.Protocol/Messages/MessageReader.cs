@@ -113,6 +113,7 @@ public static class MessageReader
             Rooms.RoomsRequest.Action => Rooms.RoomsRequest.Read(ref given),
             Rooms.JobsRequest.Action => Rooms.JobsRequest.Read(ref given),
             Rooms.ProjectionsRequest.Action => Rooms.ProjectionsRequest.Read(ref given),
+            Activity.ActivityRequest.Action => Activity.ActivityRequest.Read(ref given),
             VoterChangeRequest.Action => VoterChangeRequest.Read(ref given),
             _ when CommandReader.Knows(action) => CommandReader.Read(action, ref given),
             _ => Inventory.InventoryRequest.Read(action, ref given),

@@ -56,6 +56,9 @@ public static class MessageWriter
             case Rooms.ProjectionsRequest projections:
                 projections.Write(Begin(writer, Rooms.ProjectionsRequest.Action, projections.Seq));
                 break;
+            case Activity.ActivityRequest activity:
+                activity.Write(Begin(writer, Activity.ActivityRequest.Action, activity.Seq));
+                break;
             case AuthenticateRequest authenticate:
                 authenticate.Write(Begin(writer, AuthenticateRequest.Action, authenticate.Seq));
                 break;

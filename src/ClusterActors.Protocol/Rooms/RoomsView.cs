@@ -188,4 +188,5 @@ public sealed record SavedRoom(ReadOnlyMemory<byte> State, IReadOnlyDictionary<s
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(RoomsView)), JsonSerializable(typeof(JobsView)), JsonSerializable(typeof(ProjectionsView))]
+[JsonSerializable(typeof(Activity.ActivityView))]
 internal sealed partial class RoomsJsonContext : JsonSerializerContext;

@@ -1,9 +1,12 @@
 using System.Collections.Frozen;
+using System.Diagnostics;
 using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.SignalR.Connections;
+using ClusterActors.SignalR.Telemetry;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
 using Microsoft.Extensions.DependencyInjection;
@@ -21,18 +24,20 @@ internal sealed class FleetHub
     private readonly HubSessions _sessions;
     private readonly WorkerLifetime _lifetime;
     private readonly LargeMessages _large;
+    private readonly CallWindow _messages;
     private readonly IHubProtocol[] _protocols;
     private readonly Func<string> _findPath;
     private volatile Address? _address;
     private volatile bool _hasWarnedOfRoomGroup;
 
-    private FleetHub(Func<string> findPath, IHubProtocol[] protocols, IServiceProvider services)
+    private FleetHub(string name, Func<string> findPath, IHubProtocol[] protocols, IServiceProvider services)
     {
         Results = services.GetRequiredService<ClientResults>();
         _host = services.GetRequiredService<IBusinessHost>();
         _sessions = services.GetRequiredService<HubSessions>();
         _lifetime = services.GetRequiredService<WorkerLifetime>();
         _large = services.GetRequiredService<LargeMessages>();
+        _messages = HubMeasurement.MetricsOf(services).MessagesOf(name);
         _protocols = protocols;
         _findPath = findPath;
     }
@@ -70,7 +75,10 @@ internal sealed class FleetHub
             ?? services.GetRequiredService<IOptions<HubOptions>>().Value.SupportedProtocols;
         var protocols = services.GetRequiredService<IHubProtocolResolver>().AllProtocols;
         return new FleetHub(
-            findPath, [.. protocols.Where(protocol => supported?.Contains(protocol.Name, StringComparer.OrdinalIgnoreCase) != false)], services);
+            typeof(THub).Name,
+            findPath,
+            [.. protocols.Where(protocol => supported?.Contains(protocol.Name, StringComparer.OrdinalIgnoreCase) != false)],
+            services);
     }
 
     /// <summary>Adds a new client to the group of all connections and to that of its user.</summary>
@@ -102,6 +110,9 @@ internal sealed class FleetHub
 
     public IMessageEncoder EncoderOf(IHubProtocol protocol) => Bound.Encoders[protocol.Name];
 
+    /// <summary>Counts a message that this worker sends, once for all its recipients.</summary>
+    public void CountMessage() => _messages.Add(Stopwatch.GetTimestamp(), CallResult.Success);
+
     /// <summary>Serializes a call of a client method.</summary>
     public byte[] Pack(string method, object?[] arguments)
     {
@@ -109,8 +120,12 @@ internal sealed class FleetHub
         return Pack(_ => invocation);
     }
 
-    /// <summary>Serializes a message that differs between protocols.</summary>
-    public byte[] Pack(Func<IHubProtocol, HubMessage> message) => HubEnvelope.Write(EnvelopeKind.Message, _address?.Path ?? "", _protocols, message);
+    /// <summary>Serializes a message that differs between protocols, and counts it.</summary>
+    public byte[] Pack(Func<IHubProtocol, HubMessage> message)
+    {
+        CountMessage();
+        return HubEnvelope.Write(EnvelopeKind.Message, _address?.Path ?? "", _protocols, message);
+    }
 
     /// <summary>Serializes a call whose result this worker waits for.</summary>
     public byte[] PackWithResult(InvocationMessage invocation) =>

@@ -30,9 +30,10 @@ internal class FleetLifetimeManager<THub>(Lazy<FleetHub> hub) : HubLifetimeManag
     public override Task SendConnectionAsync(string connectionId, string methodName, object?[] args, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(connectionId);
-        return Fleet.FindLocal(connectionId) is { Connection: { } connection } local
-            ? local.WriteAsync(connection, new InvocationMessage(methodName, args), cancellationToken)
-            : Fleet.SendToConnectionAsync(connectionId, Fleet.Pack(methodName, args), cancellationToken);
+        if (Fleet.FindLocal(connectionId) is not { Connection: { } connection } local)
+            return Fleet.SendToConnectionAsync(connectionId, Fleet.Pack(methodName, args), cancellationToken);
+        Fleet.CountMessage();
+        return local.WriteAsync(connection, new InvocationMessage(methodName, args), cancellationToken);
     }
 
     // Local connections take the route of groups here too, so that one slow client does not hold up the others.
@@ -71,8 +72,12 @@ internal class FleetLifetimeManager<THub>(Lazy<FleetHub> hub) : HubLifetimeManag
         return Fleet.RemoveAsync(connectionId, HubRecipients.OfGroup(groupName), cancellationToken);
     }
 
-    public override Task<T> InvokeConnectionAsync<T>(string connectionId, string methodName, object?[] args, CancellationToken cancellationToken) =>
-        Fleet.Results.InvokeAsync<T>(Fleet, connectionId ?? throw new ArgumentNullException(nameof(connectionId)), methodName, args, cancellationToken);
+    public override Task<T> InvokeConnectionAsync<T>(string connectionId, string methodName, object?[] args, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(connectionId);
+        Fleet.CountMessage();
+        return Fleet.Results.InvokeAsync<T>(Fleet, connectionId, methodName, args, cancellationToken);
+    }
 
     public override Task SetConnectionResultAsync(string connectionId, CompletionMessage result)
     {

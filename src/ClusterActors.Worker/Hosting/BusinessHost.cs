@@ -5,6 +5,7 @@ using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
@@ -35,6 +36,9 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
     public int ClientCount => clients.Taken;
 
     public ILoggingAdapter Log { get; init; } = NoLogger.Instance;
+
+    /// <summary>The metrics of the node, to which its hubs add.</summary>
+    public NodeMetrics? Metrics { get; init; }
 
     public CancellationToken Stopping { get; init; }
 

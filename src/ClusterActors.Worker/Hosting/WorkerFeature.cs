@@ -9,6 +9,7 @@ using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
@@ -80,6 +81,7 @@ internal sealed class WorkerFeature : INodeFeature
             RunsWorker = node.Setup.Handler is not null,
             MaxPayloadBytes = settings.Connection.MaxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, settings.Connection.MaxMessageBytes / 2),
             Log = PartLogger.Of(system, node.Setup.Handler ?? typeof(BusinessHost)),
+            Metrics = NodeMetrics.Install(system, settings.Node),
             Stopping = WhenLeaving(system),
             Drain = DrainSignal.Of(system),
             Moves = MoveProgress.Of(system),

@@ -191,7 +191,7 @@ internal sealed class WorkerStart
             backup)
         {
             ClientTotal = () => clients.Total,
-            MessageTotal = () => _clients.Broadcaster.Total(ClientCount.MessagesReceived),
+            MessageTotal = () => _clients.Broadcaster.Total(ClientCount.MessagesReceived) + _node.Metrics.Hubs.HostedCalls,
             IsFull = () => clients.IdleProbe?.Start(clients, IdleConnectionProbe.BackgroundProbeInterval),
         };
         return _node.Register<WorkerContracts.IWorker>(_node.StartActor<WorkerActor>(WorkerActor.Props(options, _threads, _node.Startup), "worker"));
