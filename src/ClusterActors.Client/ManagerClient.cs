@@ -312,6 +312,10 @@ public sealed class ManagerClient : IAsyncDisposable
     internal Task<Protocol.Rooms.ProjectionsView> ProjectionsAsync(Protocol.Rooms.ProjectionsRequest request, CancellationToken cancellation) =>
         AskAsync(new ManagerCall(request, _settings.CommandTimeout), Replies.ReadProjections, cancellation);
 
+    /// <summary>Asks any manager what the fleet's hubs and rooms have done recently.</summary>
+    internal Task<Protocol.Activity.ActivityView> ActivityAsync(Protocol.Activity.ActivityRequest request, CancellationToken cancellation) =>
+        AskAsync(new ManagerCall(request, _settings.CommandTimeout), Replies.ReadActivity, cancellation);
+
     /// <summary>Makes the first server in the list read its configuration again.</summary>
     internal Task<Protocol.Reloading.ReloadResult> ReloadAsync(Protocol.Reloading.ReloadRequest request, CancellationToken cancellation) => AskAsync(
         new ManagerCall(request, _settings.CommandTimeout) { IsFirstManagerOnly = true },

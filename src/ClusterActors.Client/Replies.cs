@@ -70,6 +70,12 @@ internal static class Replies
         return Protocol.Rooms.ProjectionsView.Read(answer.Reply) ?? throw Unreadable("projections is missing or malformed");
     }
 
+    public static Protocol.Activity.ActivityView ReadActivity(ManagerReply answer)
+    {
+        ThrowIfRefused(answer);
+        return Protocol.Activity.ActivityView.Read(answer.Reply) ?? throw Unreadable("activity is missing or malformed");
+    }
+
     /// <summary>Reads a reply to a command. Missing or malformed values are treated as unknown.</summary>
     public static CommandOutcome ReadOutcome(ManagerReply answer, CommandRequest request)
     {

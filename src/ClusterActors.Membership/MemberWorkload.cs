@@ -58,6 +58,9 @@ internal static class MemberRoles
     /// <summary>The member runs rooms or users' actors.</summary>
     public const string Host = "fleet:host";
 
+    /// <summary>The member is a worker that reports the activity of its hubs and rooms. Members of version 0.9 do not.</summary>
+    public const string Activity = "fleet:activity";
+
     /// <summary>Names a member by its address and its incarnation.</summary>
     public static string KeyOf(UniqueAddress member) => KeyOf(member.Address, member.Uid);
 

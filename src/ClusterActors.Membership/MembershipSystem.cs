@@ -28,6 +28,7 @@ internal sealed class MembershipSystem : IDisposable
     private readonly Config _config;
     private readonly IPEndPoint _configured;
     private readonly TimeSpan _lease;
+    private readonly string[] _roles;
     private AkkaPort _held;
 
     /// <summary>Reserves the Akka.Remote port.</summary>
@@ -39,6 +40,7 @@ internal sealed class MembershipSystem : IDisposable
     {
         _node = node;
         _lease = settings.Authority.Lease;
+        _roles = settings.RunsWorker ? [MemberRoles.Leases, MemberRoles.Activity] : [MemberRoles.Leases];
         _tls = settings.Security is { AsksForProof: true } security ? new FleetTls(security.Accepted(SecretKind.Fleet)) : null;
         _config = ConfigurationFactory.ParseString($"akka.loglevel = {node.Settings.LogLevel}")
             .WithFallback(akka)
@@ -99,7 +101,7 @@ internal sealed class MembershipSystem : IDisposable
         var setup = new MemberSetup(
             ConfigurationFactory.ParseString(FormattableString.Invariant($"{Tcp}.port = {Port}")).WithFallback(_config),
             workload is null ? defaults : workload.Defaults.WithFallback(AkkaClusterConfig.HostDefaults(_lease)).WithFallback(defaults),
-            workload is null ? [MemberRoles.Leases] : [MemberRoles.Leases, MemberRoles.Host, .. workload.Roles],
+            workload is null ? [.. _roles] : [.. _roles, MemberRoles.Host, .. workload.Roles],
             _tls is null ? [lease] : [lease, _tls]);
         try
         {

@@ -5,6 +5,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Core.Logs;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;
+using ClusterActors.Protocol.Activity;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Handshake;
@@ -82,7 +83,8 @@ internal sealed class AccessPolicy(Func<SecuritySettings> security, IReadOnlyLis
     {
         AllocateRequest { Explain: false } or Reply => AccessScope.Anonymous,
 
-        RoomsRequest rooms => rooms.RevealsRooms ? AccessScope.Operator : Security.AnonymousView ? AccessScope.Anonymous : AccessScope.Viewer,
+        RoomsRequest { RevealsRooms: true } or ActivityRequest { WithDetails: true } => AccessScope.Operator,
+        RoomsRequest or ActivityRequest => Security.AnonymousView ? AccessScope.Anonymous : AccessScope.Viewer,
 
         // Events reveal the sender and source address of commands.
         ViewRequest { Events: > 0 } => AccessScope.Viewer,
@@ -225,7 +227,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
     {
         _ when IsOrder(message) && !context.IsClusterPort => "commands are not accepted on a client port; send them to the cluster port of a manager",
         _ when IsOrder(message) && _isCshBBrain => "an existing CshBBrain server may send reports and receive commands, but may not send commands",
-        ClusterQuery or InventoryRequest.Stopping or RoomsRequest or JobsRequest or ProjectionsRequest when !context.IsClusterPort =>
+        ClusterQuery or InventoryRequest.Stopping or RoomsRequest or JobsRequest or ProjectionsRequest or ActivityRequest when !context.IsClusterPort =>
             "send this query to the cluster port of a server",
         RegisterRequest when !context.IsClusterPort || _isCshBBrain => NoRegisters,
         ExchangeRequest when !context.IsClusterPort => "handler data is exchanged only over the cluster port",

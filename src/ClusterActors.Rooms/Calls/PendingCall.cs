@@ -274,17 +274,19 @@ internal abstract class PendingCall : IRoomReplyTarget
 
     private void Throw(RoomError error, string problem, bool mayHaveHappened, string? exceptionType)
     {
-        // No caller waits for a start, and version 0.8 refuses it.
-        if (_body is not StartRequest)
-            Runtime.Monitor?.CallFailed(Room.Type, error);
         var outcome = mayHaveHappened ? "It may have taken effect."
             : _mayHaveEffects ? "It has saved nothing, but an earlier run of it or one of its calls to other rooms may have taken effect."
             : "It has saved nothing.";
-        SetException(new RoomException(error, $"The call {_body.Name} to {Room} failed. {problem}{(problem.EndsWith('.') ? "" : ".")} {outcome}")
+        var failure = new RoomException(error, $"The call {_body.Name} to {Room} failed. {problem}{(problem.EndsWith('.') ? "" : ".")} {outcome}")
         {
             MayHaveHappened = mayHaveHappened || _mayHaveEffects,
             ExceptionType = exceptionType,
-        });
+        };
+
+        // No caller waits for a start, and version 0.8 refuses it.
+        if (_body is not StartRequest)
+            Runtime.Monitor?.CallFailed(Room.Type, Room.Id, failure);
+        SetException(failure);
     }
 }
 

@@ -286,7 +286,8 @@ internal sealed class RoomRef : IRoomRef
 
     private RoomException Failure(RoomError error, string message)
     {
-        _runtime.Monitor?.CallFailed(_type.Name, error);
-        return new RoomException(error, message);
+        var failure = new RoomException(error, message);
+        _runtime.Monitor?.CallFailed(_type.Name, Id, failure);
+        return failure;
     }
 }

@@ -113,8 +113,9 @@ internal class HistoryReader(RoomRuntime runtime, RoomKey room, CheckedReader? r
     /// <summary>Reports an entry that is missing from the store. If this returns, the entry counts as erased.</summary>
     protected virtual void OnLost(string problem)
     {
-        runtime.Monitor?.CallFailed(room.Type, RoomError.UnreadableState);
-        throw new RoomException(RoomError.UnreadableState, $"Cannot read the history of {room}. {problem}");
+        var failure = new RoomException(RoomError.UnreadableState, $"Cannot read the history of {room}. {problem}");
+        runtime.Monitor?.CallFailed(room.Type, room.Id, failure);
+        throw failure;
     }
 
     protected virtual Task<TResult> RetryAsync<TResult>(Func<CancellationToken, Task<TResult>> read, CancellationToken cancellation) =>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Akka.Event;
 using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Json;
@@ -65,6 +66,9 @@ internal sealed class RoomMonitor : IDisposable
             runtime.Counts().Select(counts => new Measurement<long>(value(counts), Tag(TypeTag, counts.Type)));
     }
 
+    /// <summary>The latest failures, for the dashboard.</summary>
+    public ErrorLog Errors { get; } = new();
+
     /// <summary>Receives the arguments of <see cref="Failed"/>, so that a user's test sees a failure that no caller does.</summary>
     public Action<RoomKey, string, object>? OnFailure { get; set; }
 
@@ -104,8 +108,7 @@ internal sealed class RoomMonitor : IDisposable
     /// <param name="started">The <see cref="Stopwatch"/> timestamp of its start.</param>
     public void CallEnded(RoomType type, long started)
     {
-        var duration = Stopwatch.GetElapsedTime(started);
-        type.CountCall(duration);
+        var duration = type.CountCall(started);
         if (_duration.Enabled)
             _duration.Record(duration.TotalSeconds, Tag(TypeTag, type.Name));
     }
@@ -113,7 +116,18 @@ internal sealed class RoomMonitor : IDisposable
     public void Appended(RoomType type, int entries) => _appended.Add(entries, Tag(TypeTag, type.Name));
 
     /// <summary>Counts an exception that a caller gets.</summary>
-    public void CallFailed(string type, RoomError error) => _callErrors.Add(1, Tag(TypeTag, type), Tag("error.type", error.ToString()));
+    /// <param name="type">The room type.</param>
+    /// <param name="id">The room's id; null if the call concerns several rooms.</param>
+    /// <param name="failure">The exception.</param>
+    public void CallFailed(string type, string? id, RoomException failure)
+    {
+        var error = failure.Error.ToString();
+        _callErrors.Add(1, Tag(TypeTag, type), Tag("error.type", error));
+
+        // A room that has thrown has reported that itself.
+        if (failure.ExceptionType is null)
+            Errors.Add(Stopwatch.GetTimestamp(), new ErrorKind("caller", type, "call", error), failure.Message, id);
+    }
 
     /// <summary>Counts and logs a failure in a room.</summary>
     /// <param name="type">The room type.</param>
@@ -204,7 +218,9 @@ internal sealed class RoomMonitor : IDisposable
 
     private void Report(RoomType type, string id, string operation, object problem, LogThrottle throttle, string kind)
     {
+        var shown = (problem as RefusedException)?.Message ?? problem;
         type.CountFailure();
+        Errors.Add(Stopwatch.GetTimestamp(), new ErrorKind("room", type.Name, operation, (shown as Exception)?.GetType().Name), shown, id);
         OnFailure?.Invoke(new RoomKey(type.Name, id), operation, problem);
         _failures.Add(1, Tag(TypeTag, type.Name), Tag("clusteractors.room.operation", operation));
         throttle.Log(
@@ -212,7 +228,7 @@ internal sealed class RoomMonitor : IDisposable
             operation is "read" or "deliver" or "finish" ? LogLevel.ErrorLevel : LogLevel.WarningLevel,
             kind,
             "Room {RoomType}/{RoomId}: {Operation} failed: {Problem}",
-            type.Name, id, operation, (problem as RefusedException)?.Message ?? problem);
+            type.Name, id, operation, shown);
     }
 
     private void LogHosting(HostingState before, HostingState after)

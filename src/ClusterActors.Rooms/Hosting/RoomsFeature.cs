@@ -10,10 +10,12 @@ using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Membership.Hosting;
+using ClusterActors.Protocol.Activity;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Sharding;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
@@ -55,6 +57,9 @@ internal sealed class RoomsFeature : INodeFeature
         }
     }
 
+    /// <summary>Returns what describes the hubs and rooms of a worker whose handler has been created.</summary>
+    public static ActivityReports ActivityOf(NodeContext node) => new(node.Settings.Node, node.Metrics.Hubs, Find(node));
+
     public void Start(StartStage stage, NodeContext node)
     {
         if (stage == StartStage.Prepare)
@@ -62,15 +67,20 @@ internal sealed class RoomsFeature : INodeFeature
         if (stage != StartStage.Services)
             return;
         var membership = node.Find<FleetMembership>();
+        var runtime = Find(node);
+        var activity = ActivityOf(node);
         membership?.SystemCreated += system =>
         {
+            if (node.Settings.RunsWorker)
+                system.ActorOf(RoomReportActor.Props(runtime, activity, node.Settings.Node), RoomReportActor.Name);
             _surveys = system.ActorOf(RoomSurveysActor.Props(), "room-surveys");
             system.RegisterOnTermination(() => _surveys = null);
         };
         node.Get<RequestRoutes>().Add<RoomsRequest>((request, _) => RouteOf(request));
         node.Get<RequestRoutes>().Add<JobsRequest>((request, _) => RouteOf(request));
         node.Get<RequestRoutes>().Add<ProjectionsRequest>((request, _) => RouteOf(request));
-        if (Find(node) is { } runtime)
+        node.Get<RequestRoutes>().Add<ActivityRequest>((request, _) => RouteOf(request));
+        if (runtime is not null)
             Run(node, runtime, membership);
     }
 
@@ -169,7 +179,7 @@ internal sealed class RoomsFeature : INodeFeature
 
     private static ShardedRooms StartShards(NodeContext node, RoomRuntime runtime, FleetMembership membership)
     {
-        var rooms = new ShardedRooms(runtime, node.Settings.Node);
+        var rooms = new ShardedRooms(runtime);
         membership.Host(rooms.Workload, () => ReportReadiness(node.System, runtime));
         node.System.OnStop(StopStage.HandOver, "hand-over-rooms", async () =>
         {

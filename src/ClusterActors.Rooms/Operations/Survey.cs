@@ -1,9 +1,10 @@
+using ClusterActors.Protocol.Activity;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
 
 namespace ClusterActors.Rooms.Operations;
 
-/// <summary>A member of the cluster that has rooms.</summary>
+/// <summary>A member of the cluster that a survey asks.</summary>
 /// <param name="Node">Its node id.</param>
 /// <param name="IsReachable">Whether the cluster can reach it.</param>
 /// <param name="KnowsJobs">Whether it understands a <see cref="JobsRequest"/>. Version 0.9 does not.</param>
@@ -26,12 +27,13 @@ internal abstract record Survey
 
     public abstract TimeSpan Timeout { get; }
 
-    /// <param name="request">A <see cref="RoomsRequest"/>, a <see cref="JobsRequest"/> or a <see cref="ProjectionsRequest"/>.</param>
+    /// <param name="request">A request about rooms, jobs, projections or activity.</param>
     /// <param name="workers">The workers, beginning with the oldest.</param>
     public static Survey Of(Message request, IReadOnlyList<SurveyedWorker> workers) => request switch
     {
         JobsRequest jobs => new JobsSurvey(jobs, workers),
         ProjectionsRequest projections => new ProjectionsSurvey(projections, workers),
+        ActivityRequest => new ActivitySurvey(workers),
         _ => new RoomsSurvey((RoomsRequest)request, workers),
     };
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Akka.Actor;
 using ClusterActors.Membership.Leases;
+using ClusterActors.Protocol.Activity;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Hosting;
@@ -9,10 +10,10 @@ using ClusterActors.Rooms.Operations;
 
 namespace ClusterActors.Rooms.Sharding;
 
-/// <summary>Reports this worker's rooms to a <see cref="RoomSurveyActor"/> on any member. It has no children and no state.</summary>
+/// <summary>Reports this worker's rooms and activity to a <see cref="RoomSurveyActor"/> on any member. It has no children and no state.</summary>
 /// <remarks>
 /// Managers have no serializer for rooms, so both directions use byte arrays. A query is one byte that asks for the stored
-/// state, followed by action 80, 81 or 82. The report is JSON in parts of <see cref="PartBytes"/>, of which the last is shorter.
+/// state, followed by an action from 80 to 83. The report is JSON in parts of <see cref="PartBytes"/>, of which the last is shorter.
 /// </remarks>
 internal sealed class RoomReportActor : UntypedActor
 {
@@ -24,16 +25,19 @@ internal sealed class RoomReportActor : UntypedActor
     /// <summary>Fits into a frame of Akka.Remote.</summary>
     public const int PartBytes = 100_000;
 
-    private readonly RoomRuntime _runtime;
+    private readonly RoomRuntime? _runtime;
+    private readonly ActivityReports _activity;
     private readonly string _node;
 
-    public RoomReportActor(RoomRuntime runtime, string node)
+    public RoomReportActor(RoomRuntime? runtime, ActivityReports activity, string node)
     {
         _runtime = runtime;
+        _activity = activity;
         _node = node;
     }
 
-    public static Props Props(RoomRuntime runtime, string node) => Akka.Actor.Props.Create(() => new RoomReportActor(runtime, node));
+    public static Props Props(RoomRuntime? runtime, ActivityReports activity, string node) =>
+        Akka.Actor.Props.Create(() => new RoomReportActor(runtime, activity, node));
 
     /// <summary>Encodes a query.</summary>
     public static byte[] Query(Message request, bool readsStore)
@@ -49,7 +53,10 @@ internal sealed class RoomReportActor : UntypedActor
         switch (message)
         {
             case byte[] { Length: > 1 } query when MessageReader.TryRead(query.AsSpan(1), out var read, out _):
-                Report(read, readsStore: query[0] == 1, Sender);
+                if (read is ActivityRequest activity)
+                    Self.Tell(new Ready(Sender, _activity.Create(activity).ToJson()));
+                else if (_runtime is not null)
+                    Report(_runtime, read, readsStore: query[0] == 1, Sender);
                 break;
             case Ready ready:
                 var json = Encoding.UTF8.GetBytes(ready.Json);
@@ -62,22 +69,22 @@ internal sealed class RoomReportActor : UntypedActor
         }
     }
 
-    private void Report(Message? request, bool readsStore, IActorRef survey)
+    private void Report(RoomRuntime runtime, Message? request, bool readsStore, IActorRef survey)
     {
         var hasLease = MemberLease.Of(Context.System).IsHeld;
         switch (request)
         {
             case RoomsRequest rooms:
-                RoomReports.OfAsync(_runtime, _node, hasLease, rooms, readsStore).PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
+                RoomReports.OfAsync(runtime, _node, hasLease, rooms, readsStore).PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
                 break;
             case JobsRequest when !hasLease:
                 Self.Tell(new Ready(survey, JobsView.Failed(FailureCode.Unreachable, $"The worker {_node} has no lease from the leader. Try again.").ToJson()));
                 break;
             case JobsRequest jobs:
-                JobOperations.RunAsync(_runtime, jobs).PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
+                JobOperations.RunAsync(runtime, jobs).PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
                 break;
             case ProjectionsRequest projections:
-                ProjectionOperations.RunAsync(_runtime, projections).PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
+                ProjectionOperations.RunAsync(runtime, projections).PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
                 break;
             default:
                 Unhandled(request);

@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Cluster;
 using ClusterActors.Membership;
+using ClusterActors.Protocol.Activity;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Operations;
@@ -11,7 +12,7 @@ using Cluster = Akka.Cluster.Cluster;
 namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>
-/// Answers one request of an operator by sending the queries of its <see cref="Survey"/> to the workers that have rooms. It runs in
+/// Answers one request of an operator by sending the queries of its <see cref="Survey"/> to the workers that it concerns. It runs in
 /// the membership system, and stops when no query is open or after a timeout. It has no children.
 /// </summary>
 internal sealed class RoomSurveyActor : UntypedActor, IWithTimers
@@ -30,8 +31,9 @@ internal sealed class RoomSurveyActor : UntypedActor, IWithTimers
     public RoomSurveyActor(Message request, IActorRef replyTo)
     {
         var state = _cluster.State;
+        var role = request is ActivityRequest ? MemberRoles.Activity : ShardedRooms.Role;
         var hosts = state.Members
-            .Where(member => member.HasRole(ShardedRooms.Role) && member.Status is not (MemberStatus.Exiting or MemberStatus.Down))
+            .Where(member => member.HasRole(role) && member.Status is not (MemberStatus.Exiting or MemberStatus.Down))
             .Order(Member.AgeOrdering)
             .DistinctBy(member => member.Address)
             .ToList();
@@ -118,7 +120,7 @@ internal sealed class RoomSurveysActor : UntypedActor
 
     protected override void OnReceive(object message)
     {
-        if (message is not Message request || request is not (RoomsRequest or JobsRequest or ProjectionsRequest))
+        if (message is not Message request || request is not (RoomsRequest or JobsRequest or ProjectionsRequest or ActivityRequest))
             Unhandled(message);
         else if (Cluster.Get(Context.System).State.Members.Count == 0)
             Sender.Tell(NotAMember);

@@ -17,7 +17,7 @@ namespace ClusterActors.Rooms.Sharding;
 /// Runs a worker's rooms in one Akka.Cluster.Sharding region. It outlives the membership systems: it starts the region in each
 /// new one, and tells callers to retry while there is none.
 /// </summary>
-internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRouter
+internal sealed class ShardedRooms(RoomRuntime runtime) : IRoomRouter
 {
     private sealed record Running(
         IActorRef Link, MemberLease Lease, IActorRef Region, IActorRef Departure, Func<RoomHosts> Hosts, Akka.Cluster.Cluster Cluster);
@@ -112,7 +112,6 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
     {
         var lease = MemberLease.Of(system);
         var link = system.ActorOf(RoomLinkActor.Props(runtime.Replies, runtime.TryDeliver, OnWorkerLost), RoomLinkActor.Name);
-        system.ActorOf(RoomReportActor.Props(runtime, node), RoomReportActor.Name);
         var stopping = new StoppingHosts();
         var cluster = Akka.Cluster.Cluster.Get(system);
         var departure = system.ActorOf(RoomDepartureActor.Props(stopping), RoomDepartureActor.Name);

@@ -58,8 +58,9 @@ internal static class StoreReads
 
         RoomException Failure(RoomError error, string reason)
         {
-            runtime.Monitor?.CallFailed(type, error);
-            return new RoomException(error, $"Cannot {purpose}. {reason}");
+            var exception = new RoomException(error, $"Cannot {purpose}. {reason}");
+            runtime.Monitor?.CallFailed(type, id: null, exception);
+            return exception;
         }
     }
 }

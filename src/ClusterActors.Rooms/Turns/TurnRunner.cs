@@ -66,6 +66,8 @@ internal sealed class TurnRunner(RoomRuntime runtime, RoomInstance instance, Liv
             return;
         }
 
+        if (turn.Kind == TurnKind.Call)
+            live.CountCall();
         if (_visits is not null)
             _visits.Note(turn);
         else if (turn.Kind is not (TurnKind.Timer or TurnKind.View))

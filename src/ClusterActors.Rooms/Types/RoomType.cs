@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
+using System.Diagnostics;
 using System.Reflection;
 using Akka.Actor;
 using ClusterActors.Actors.Rooms;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Subscribers;
@@ -25,6 +27,9 @@ internal sealed class LiveRoom(IActorRef actor)
     private long _lastUsed = Environment.TickCount64;
     private long _nextDue = long.MaxValue;
 
+    // A torn read only distorts one estimate.
+    private RecentRate _calls;
+
     public IActorRef Actor => actor;
 
     /// <summary>The time since the last call or alarm.</summary>
@@ -43,6 +48,11 @@ internal sealed class LiveRoom(IActorRef actor)
     /// <summary>Whether it has been used since its load. Only its actor reads this.</summary>
     public bool WasUsed { get; private set; }
 
+    /// <summary>Returns the recent rate of its calls at a value of <see cref="Environment.TickCount64"/>.</summary>
+    public double CallsPerSecond(long now) => _calls.PerSecond(now);
+
+    public void CountCall() => _calls = _calls.Add(Environment.TickCount64);
+
     public void NoteUse()
     {
         WasUsed = true;
@@ -54,8 +64,6 @@ internal sealed class LiveRoom(IActorRef actor)
 internal sealed class RoomType
 {
     private readonly ObjectFactory? _factory;
-    private long _calls;
-    private long _failures;
     private long _ticks;
 
     public RoomType(RoomClass room, RoomJson json)
@@ -109,16 +117,23 @@ internal sealed class RoomType
     /// <summary>The live rooms by id.</summary>
     public ConcurrentDictionary<string, LiveRoom> Live { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Counts each call that has run as a success, and each failure apart from the calls.</summary>
+    public CallWindow Calls { get; } = new();
+
     public RoomTypeCounts Counts =>
-        new(Name, Live.Count, Volatile.Read(ref _calls), Volatile.Read(ref _failures), TimeSpan.FromTicks(Volatile.Read(ref _ticks)));
+        new(Name, Live.Count, Calls.Total(CallResult.Success), Calls.Total(CallResult.Error), TimeSpan.FromTicks(Volatile.Read(ref _ticks)));
 
     public Room Create(IServiceProvider services) => (Room)_factory!(services, null);
 
-    public void CountCall(TimeSpan duration)
+    /// <summary>Counts a call that has begun at a <see cref="Stopwatch"/> timestamp, and returns its duration.</summary>
+    public TimeSpan CountCall(long started)
     {
-        Interlocked.Increment(ref _calls);
+        var now = Stopwatch.GetTimestamp();
+        var duration = Stopwatch.GetElapsedTime(started, now);
+        Calls.Add(now, CallResult.Success, duration);
         Interlocked.Add(ref _ticks, duration.Ticks);
+        return duration;
     }
 
-    public void CountFailure() => Interlocked.Increment(ref _failures);
+    public void CountFailure() => Calls.AddError(Stopwatch.GetTimestamp());
 }

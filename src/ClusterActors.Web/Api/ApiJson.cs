@@ -33,7 +33,7 @@ internal static class ApiJson
 [JsonSerializable(typeof(SetAsideCallsBody)), JsonSerializable(typeof(ResolvedCallsJson))]
 [JsonSerializable(typeof(JobListJson)), JsonSerializable(typeof(JobsBody)), JsonSerializable(typeof(ChangedJobsJson))]
 [JsonSerializable(typeof(ScheduleListJson)), JsonSerializable(typeof(ScheduleBody))]
-[JsonSerializable(typeof(ProjectionListJson)), JsonSerializable(typeof(RebuildProjectionsBody))]
+[JsonSerializable(typeof(ProjectionListJson)), JsonSerializable(typeof(RebuildProjectionsBody)), JsonSerializable(typeof(ActivityJson))]
 [JsonSerializable(typeof(Dictionary<string, string>)), JsonSerializable(typeof(WireArrays))]
 [JsonSerializable(typeof(PushBody)), JsonSerializable(typeof(PushDisconnectBody)), JsonSerializable(typeof(PushResult)), JsonSerializable(typeof(Presence))]
 internal sealed partial class ApiJsonContext : JsonSerializerContext;

@@ -1,18 +1,15 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Operations;
-using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace ClusterActors.Web.Api;
 
 /// <summary>Lets operators list and change the fleet's jobs and schedules.</summary>
-internal sealed class JobEndpoints(ManagerPool managers, NodeContext? node)
+internal sealed class JobEndpoints(RoomRequests requests)
 {
     private static readonly QueryParameter
         State = new("state", $"Selects the jobs that are {JobsRequest.States}."),
@@ -65,20 +62,12 @@ internal sealed class JobEndpoints(ManagerPool managers, NodeContext? node)
     private async Task<T?> AskAsync<T>(HttpContext context, JobsRequest request, Func<JobsView, T> respond)
         where T : class
     {
-        if (request.WhyNot() is { } wrong)
-            throw new ArgumentException($"The request is invalid: {wrong}.");
-        var view = await SendAsync(request, context.RequestAborted);
-        if (view.Failure is not { } failure)
-            return respond(view);
-        await Problem.Of(failure.Code, failure.Problem).WriteAsync(context);
-        return null;
-    }
-
-    private async Task<JobsView> SendAsync(JobsRequest request, CancellationToken cancellation)
-    {
-        if (node is not { Settings.JoinsAkkaCluster: false })
-            return await managers.AskAsync(client => client.JobsAsync(request, cancellation), cancellation);
-        return RoomsFeature.Find(node) is { } rooms ? await JobOperations.RunAsync(rooms, request) : JobsView.WithoutRooms(request);
+        var view = await requests.SendAsync(
+            request.WhyNot(),
+            client => client.JobsAsync(request, context.RequestAborted),
+            rooms => rooms is null ? Task.FromResult(JobsView.WithoutRooms(request)) : JobOperations.RunAsync(rooms, request),
+            context.RequestAborted);
+        return await RoomRequests.RespondAsync(context, view.Failure, () => respond(view));
     }
 }
 

@@ -17,7 +17,8 @@ namespace ClusterActors.Web.Api;
 /// <param name="time">The clock for timeouts.</param>
 internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientSettings settings, TimeProvider time) : IAsyncDisposable
 {
-    private const int MaxClients = 4;
+    // A worker that has just failed delays each of the dashboard's surveys, and the view of the fleet must not wait behind them.
+    private const int MaxClients = 8;
     private const int MaxManagers = 16;
 
     private readonly SemaphoreSlim _free = new(MaxClients);

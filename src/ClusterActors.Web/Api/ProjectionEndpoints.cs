@@ -1,16 +1,13 @@
 using System.ComponentModel;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Operations;
-using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace ClusterActors.Web.Api;
 
 /// <summary>Lets operators watch and rebuild the fleet's projections.</summary>
-internal sealed class ProjectionEndpoints(ManagerPool managers, NodeContext? node)
+internal sealed class ProjectionEndpoints(RoomRequests requests)
 {
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -27,20 +24,12 @@ internal sealed class ProjectionEndpoints(ManagerPool managers, NodeContext? nod
     /// <returns>The response; <see langword="null"/> after it has written an error.</returns>
     private async Task<ProjectionListJson?> AskAsync(HttpContext context, ProjectionsRequest request)
     {
-        if (request.WhyNot() is { } wrong)
-            throw new ArgumentException($"The request is invalid: {wrong}.");
-        var view = await SendAsync(request, context.RequestAborted);
-        if (view.Failure is not { } failure)
-            return new ProjectionListJson(view.Projections, view.Silent ?? []);
-        await Problem.Of(failure.Code, failure.Problem).WriteAsync(context);
-        return null;
-    }
-
-    private async Task<ProjectionsView> SendAsync(ProjectionsRequest request, CancellationToken cancellation)
-    {
-        if (node is not { Settings.JoinsAkkaCluster: false })
-            return await managers.AskAsync(client => client.ProjectionsAsync(request, cancellation), cancellation);
-        return RoomsFeature.Find(node) is { } rooms ? await ProjectionOperations.RunAsync(rooms, request) : ProjectionsView.None(request);
+        var view = await requests.SendAsync(
+            request.WhyNot(),
+            client => client.ProjectionsAsync(request, context.RequestAborted),
+            rooms => rooms is null ? Task.FromResult(ProjectionsView.None(request)) : ProjectionOperations.RunAsync(rooms, request),
+            context.RequestAborted);
+        return await RoomRequests.RespondAsync(context, view.Failure, () => new ProjectionListJson(view.Projections, view.Silent ?? []));
     }
 }
 

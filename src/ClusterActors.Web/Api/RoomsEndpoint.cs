@@ -1,11 +1,9 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Text;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Sharding;
 using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Http;
@@ -22,12 +20,12 @@ internal static class RoomsEndpoint
         Prefix = new("prefix", "Selects the rooms whose id begins with this text."),
         After = new("after", "For the next page: the value of next in the previous page.");
 
-    public static void MapRooms(this IEndpointRouteBuilder routes, ManagerPool managers, NodeContext? node)
+    public static void MapRooms(this IEndpointRouteBuilder routes, RoomRequests requests, string? node)
     {
         routes.MapQuery<RoomsJson>(
             "/api/v1/rooms",
             new("getRooms", "Counts the rooms and their calls by worker and type, and lists the schedules."),
-            async context => RoomsJson.Of(await AskAsync(managers, node, new RoomsRequest(), context.RequestAborted)));
+            async context => RoomsJson.Of(await AskAsync(requests, node, new RoomsRequest(), context.RequestAborted)));
         routes.MapQuery<RoomListJson>(
             "/api/v1/rooms/list",
             new("listRooms", "Lists the saved and the running rooms of a type. Requires operator access.", Type, Prefix, After),
@@ -59,7 +57,7 @@ internal static class RoomsEndpoint
             };
             if (request.Key is null != body.All.IsSet())
                 throw new ArgumentException("Name either one call with key, or all with \"all\": true.");
-            var resolved = (await AskAsync(managers, node, request, context.RequestAborted)).Resolved ?? ResolvedCalls.NotDone;
+            var resolved = (await AskAsync(requests, node, request, context.RequestAborted)).Resolved ?? ResolvedCalls.NotDone;
             if (resolved.Problem is null)
                 return new ResolvedCallsJson(resolved.Count);
             await Problem.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, FailureCode.Unreachable, resolved.Problem);
@@ -67,23 +65,18 @@ internal static class RoomsEndpoint
         }
 
         Task<RoomsView> AskForTypeAsync(HttpContext context, RoomsRequest request) =>
-            AskAsync(managers, node, request with { Type = Type.TextIn(context) ?? throw Input.Invalid(Type.Name, "a room type") }, context.RequestAborted);
+            AskAsync(requests, node, request with { Type = Type.TextIn(context) ?? throw Input.Invalid(Type.Name, "a room type") }, context.RequestAborted);
     }
 
-    private static async Task<RoomsView> AskAsync(ManagerPool managers, NodeContext? node, RoomsRequest request, CancellationToken cancellation)
+    private static async Task<RoomsView> AskAsync(RoomRequests requests, string? node, RoomsRequest request, CancellationToken cancellation)
     {
-        if (request.WhyNot() is { } wrong)
-            throw new ArgumentException($"The request is invalid: {wrong}.");
-        if (node is { Settings.JoinsAkkaCluster: false })
-        {
-            return RoomsFeature.Find(node) is { } rooms
-                ? await RoomReports.OfAsync(rooms, node.Settings.Node, hasLease: true, request, readsStore: true)
-                : RoomsView.Empty;
-        }
-
         try
         {
-            return await managers.AskAsync(client => client.RoomsAsync(request, cancellation), cancellation);
+            return await requests.SendAsync(
+                request.WhyNot(),
+                client => client.RoomsAsync(request, cancellation),
+                rooms => rooms is null ? Task.FromResult(RoomsView.Empty) : RoomReports.OfAsync(rooms, node!, hasLease: true, request, readsStore: true),
+                cancellation);
         }
         catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.UnknownAction)
         {

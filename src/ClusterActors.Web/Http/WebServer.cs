@@ -85,9 +85,11 @@ internal static class WebServer
         history.Map(routes);
         stream.Map(routes, stop);
         new DataEndpoint(managers).Map(routes, stop);
-        routes.MapRooms(managers, node);
-        new JobEndpoints(managers, node).Map(routes);
-        new ProjectionEndpoints(managers, node).Map(routes);
+        var rooms = new RoomRequests(managers, node);
+        routes.MapRooms(rooms, node?.Settings.Node);
+        new JobEndpoints(rooms).Map(routes);
+        new ProjectionEndpoints(rooms).Map(routes);
+        new ActivityEndpoint(managers, node).Map(routes);
     }
 
     private static void Configure(KestrelServerOptions kestrel, ClaimedListener listener, ConnectionSlots slots, PortTls? tls)

@@ -33,6 +33,7 @@ public sealed class OpenApiSpecs
             ("get", "/api/v1/fleet?events=100", null, 200, "voters"),
             ("get", "/api/v1/backups", null, 200, "origins"),
             ("get", "/api/v1/data", null, 200, "localStores"),
+            ("get", "/api/v1/activity", null, 200, "hubTimeline"),
             ("get", "/api/v1/rooms", null, 200, "hosts"),
             ("get", "/api/v1/rooms/list?type=cart", null, 200, "problem"),
             ("get", "/api/v1/rooms/show?type=cart&id=a", null, 200, "alarms"),
