@@ -42,9 +42,11 @@ internal sealed class ManagerFeature : INodeFeature
 
     private static void Start(NodeContext node, LeadershipGate gate, IActorRef gateway)
     {
+        var settings = ToManager(node.Settings) with { IsOnDatabase = node.Find<ILeaseDatabase>() is not null };
+
         // A worker also becomes a manager when leadership is handed over to it, which it can be only after the gateway listens.
         var manager = node.Add(new ManagerOnDemand(() => node.System.ActorOf(
-            ManagerActor.Props(ToManager(node.Settings), node.Time, Random.Shared, gate, node.GetActor<LeadershipActor>()), "manager")));
+            ManagerActor.Props(settings, node.Time, Random.Shared, gate, node.GetActor<LeadershipActor>()), "manager")));
         var links = new ManagerLinks(manager, gate, node.Settings.ClustersSwitch ? StartLeadership(node, manager, gate, gateway) : null);
         node.Add<IManagerLinks>(links);
         node.Add(new ManagerRoutes(links, node.Get<GatewaySettings>(), gateway)).AddTo(node.Get<RequestRoutes>());

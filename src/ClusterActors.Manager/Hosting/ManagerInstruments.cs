@@ -24,6 +24,9 @@ internal static class ManagerInstruments
     {
         meter.CreateObservableUpDownCounter<long>(
             "clusteractors.fleet.server.count", () => Servers(manager), "{server}", "Nodes in this manager's registry, by state.");
+        meter.CreateObservableGauge<long>(
+            "clusteractors.fleet.server.crash_streak",
+            () => IfAny(manager.CrashStreak), "{server}", "Instances on PostgreSQL that were lost one after another in the last 30 minutes.");
         meter.CreateObservableUpDownCounter<long>(
             "clusteractors.fleet.client.count", () => IfAny(manager.ClientCount), "{client}", "Clients of all workers that report to this manager.");
         meter.CreateObservableUpDownCounter<long>(

@@ -37,6 +37,7 @@ internal sealed record FleetEvents
         ManagerNotice.StateChanged { From: null } added =>
             new FleetEvent(time, FleetEventKind.Came, added.Node, $"{added.Node} reports to this manager: {added.Reason}"),
         ManagerNotice.StateChanged changed => new FleetEvent(time, KindOf(changed.State), changed.Node, Sentence(changed)),
+        ManagerNotice.InstanceLost lost => new FleetEvent(time, FleetEventKind.Gone, lost.Node, $"{lost.Node} is gone without a shutdown: {lost.Cause}"),
         ManagerNotice.EventOccurred happened => new FleetEvent(time, happened.Kind, happened.Node, happened.Text) { By = happened.By },
         _ => null,
     };

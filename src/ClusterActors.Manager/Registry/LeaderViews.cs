@@ -81,17 +81,21 @@ internal static class FleetViews
     public static FleetView Of(ManagerState state, TimeSpan now, LeadershipGate gate)
     {
         var (authority, epoch, holder) = LeaderViews.Of(gate);
-        return new FleetView(
-            state.Settings.Node,
-            authority,
-            epoch,
-            [
-                .. state.ExpireLeases(now).Registry.Servers
-                    .Select(server => View(server, state.Settings, now, gate))
-                    .Concat(SilentServers.Views(state, now))
-                    .OrderBy(server => server.Node, StringComparer.Ordinal),
-            ],
-            holder);
+        var servers = state.ExpireLeases(now).Registry.Servers
+            .Select(server => View(server, state.Settings, now, gate))
+            .Concat(SilentServers.Views(state, now))
+            .OrderBy(server => server.Node, StringComparer.Ordinal);
+        return new FleetView(state.Settings.Node, authority, epoch, WithCrashes([.. servers], state), holder);
+    }
+
+    /// <summary>Adds the warning about crashes to the manager's own row, because the instances that it is about have none.</summary>
+    private static ImmutableArray<ServerView> WithCrashes(ImmutableArray<ServerView> servers, ManagerState state)
+    {
+        if (state.Lost.Note is not { } note)
+            return servers;
+        var witness = servers.FirstOrDefault(server => server.Node == state.Settings.Node)
+            ?? servers.FirstOrDefault(server => server.State != ServerState.Gone);
+        return witness is null ? servers : servers.Replace(witness, witness with { Notes = [.. witness.Notes, note] });
     }
 
     private static ServerView View(ServerEntry server, ManagerSettings settings, TimeSpan now, LeadershipGate gate) => new(

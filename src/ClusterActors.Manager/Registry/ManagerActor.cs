@@ -278,7 +278,7 @@ internal static class Housekeeping
     public static ManagerState Tick(ManagerState state, TimeSpan now)
     {
         var next = state.ExpireLeases(now);
-        next = next with { Claims = next.Claims.Forget(now) };
+        next = next with { Claims = next.Claims.Forget(now), Lost = next.Lost.Expire(now) };
         foreach (var server in next.Registry.Servers)
         {
             next = IsGone(server, state.Settings, now) && now - server.GoneSince(state.Settings) > state.Settings.KeepGone

@@ -51,6 +51,9 @@ internal static class ManagerLog
             case ManagerNotice.Dropped dropped:
                 log.Info("server {Node}, last on link {Link}, is gone and no longer listed", dropped.Node, dropped.Link);
                 break;
+            case ManagerNotice.InstanceLost lost:
+                log.Info("server {Node} on link {Link} is gone without a shutdown, and no longer listed: {Reason}", lost.Node, lost.Link, lost.Cause);
+                break;
             case ManagerNotice.RegistryFull full:
                 log.Warning("server {Node} on link {Link} is refused: the registry is full", full.Node, full.Link);
                 break;
@@ -143,6 +146,9 @@ internal abstract record ManagerNotice
 
     /// <summary>A gone server was removed from the registry.</summary>
     public sealed record Dropped(string Node, LinkId Link) : ManagerNotice;
+
+    /// <summary>One of the <see cref="LostInstances"/> was removed from the registry.</summary>
+    public sealed record InstanceLost(string Node, LinkId Link, string Cause) : ManagerNotice;
 
     /// <summary>A server was rejected because the registry is full.</summary>
     public sealed record RegistryFull(string Node, LinkId Link) : ManagerNotice;

@@ -40,6 +40,8 @@ internal sealed record ManagerState
 
     public FleetEvents Events { get; init; } = FleetEvents.Empty;
 
+    public LostInstances Lost { get; init; } = LostInstances.None;
+
     /// <summary>The leader at the last check, or null before the first leader.</summary>
     public SeenLeader? Leader { get; init; }
 
@@ -53,9 +55,15 @@ internal sealed record ManagerState
     /// <summary>Adds the pending notices to the fleet events, with a wall-clock time.</summary>
     public ManagerState Remember(DateTimeOffset at) => Notices.IsEmpty ? this : this with { Events = Events.Add(Notices, at) };
 
-    /// <summary>Evaluates and stores an entry, and adds a notice if its state changed.</summary>
+    /// <summary>Evaluates and stores an entry, and adds a notice if its state changed. It removes one of the <see cref="LostInstances"/>.</summary>
     public ManagerState Put(ServerEntry entry, TimeSpan now)
     {
+        if (LostInstances.IsLost(entry, Settings, now))
+        {
+            return (this with { Registry = Registry.Remove(entry), Lost = Lost.With(entry) })
+                .Note(new ManagerNotice.InstanceLost(entry.Node, entry.Server.Link, EligibilityReason.OfAbsence(entry)));
+        }
+
         var standing = entry.Judge(Settings, now);
         var judged = standing == entry.Eligibility && standing != Eligibility.Gone ? entry : entry with
         {
@@ -63,7 +71,7 @@ internal sealed record ManagerState
             Leases = standing == Eligibility.Gone ? [] : entry.Leases,
         };
         var before = Registry.Find(entry.Node)?.Eligibility;
-        var next = this with { Registry = Registry.Put(judged) };
+        var next = this with { Registry = Registry.Put(judged), Lost = before is null ? Lost.Without(entry) : Lost };
         return before?.ToName() == standing.ToName()
             ? next
             : next.Note(new ManagerNotice.StateChanged(
@@ -73,7 +81,7 @@ internal sealed record ManagerState
 
     /// <summary>Updates an entry if elapsed time has changed its standing.</summary>
     public ManagerState Refresh(ServerEntry entry, TimeSpan now) =>
-        entry.Judge(Settings, now) == entry.Eligibility ? this : Put(entry, now);
+        entry.Judge(Settings, now) == entry.Eligibility && !LostInstances.IsLost(entry, Settings, now) ? this : Put(entry, now);
 
     /// <summary>Removes a server that is gone.</summary>
     public ManagerState Drop(ServerEntry entry) =>
@@ -143,6 +151,9 @@ public sealed record ManagerSettings
 
     /// <summary>Whether the leader rebalances clients without a command. <c>allocation.rebalance</c>.</summary>
     internal bool RebalancesSlowly { get; init; }
+
+    /// <summary>Whether the fleet runs on PostgreSQL, so that its nodes hold no data.</summary>
+    internal bool IsOnDatabase { get; init; }
 
     /// <summary>The longest silence at which a server of that kind is not yet late.</summary>
     /// <param name="kind">The kind of server.</param>

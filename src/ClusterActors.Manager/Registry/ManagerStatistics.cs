@@ -27,6 +27,9 @@ internal sealed class ManagerStatistics
     /// <summary>Listed servers that stopped reporting without leaving gracefully. Null unless this node is a manager.</summary>
     public long? LostServers => Sum(server => server.Eligibility >= Eligibility.Late && server.Presence != Presence.Left, (_, _) => 1);
 
+    /// <summary>The <see cref="LostInstances.Streak"/>. Null unless this node is a manager on PostgreSQL.</summary>
+    public long? CrashStreak => Volatile.Read(ref _state) is { Settings.IsOnDatabase: true } state ? state.Lost.Streak : null;
+
     /// <summary>Allocation requests that were granted.</summary>
     public long Granted => Volatile.Read(ref _granted);
 
