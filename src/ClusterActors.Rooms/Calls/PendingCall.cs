@@ -3,6 +3,7 @@ using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Calls;
 
@@ -11,7 +12,7 @@ internal readonly record struct OutgoingCall(RoomKey Room, RequestBody Body, lon
 {
     public RoomKey[] Callers { get; init; } = [];
 
-    public string? TraceParent { get; init; }
+    public TraceOrigin? Trace { get; init; }
 
     public bool IsResend { get; init; }
 
@@ -86,7 +87,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         _request = new RoomRequest(call.Room, call.Body, id, call.SentAt, call.Deadline)
         {
             Callers = call.Callers,
-            TraceParent = call.TraceParent,
+            Trace = call.Trace,
             IsResend = call.IsResend,
             ReplyTo = this,
         };

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using ClusterActors.Actors.Worker;
@@ -249,7 +248,7 @@ internal sealed class RoomRef : IRoomRef
         if (key is not null)
             envelope = (envelope ?? new Envelope(Caller.None, IsRequired: true)) with { IsRequired = true, Key = key };
         var now = RoomRuntime.RealNow;
-        var call = new OutgoingCall(Key, body.In(envelope), now, _runtime.DeadlineAfter(now)) { TraceParent = Activity.Current?.Id };
+        var call = new OutgoingCall(Key, body.In(envelope), now, _runtime.DeadlineAfter(now)) { Trace = RoomTraces.Current };
         if (RoomTurn.Current is not { IsOver: false } turn)
             return _runtime.Caller.Start<TReply>(call, cancellation);
 

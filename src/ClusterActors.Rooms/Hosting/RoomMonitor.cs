@@ -7,18 +7,16 @@ using ClusterActors.Protocol;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Operations;
-using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Hosting;
 
-/// <summary>The metrics, traces and log of a worker's rooms. Thread-safe.</summary>
+/// <summary>The metrics and the log of a worker's rooms. Thread-safe.</summary>
 internal sealed class RoomMonitor : IDisposable
 {
     public const string TypeTag = "clusteractors.room.type";
 
-    private static readonly ActivitySource Activities = new("ClusterActors.Rooms");
     private static readonly double[] Buckets = [0.0001, 0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30];
 
     private readonly ILoggingAdapter _log;
@@ -73,35 +71,6 @@ internal sealed class RoomMonitor : IDisposable
     public Action<RoomKey, string, object>? OnFailure { get; set; }
 
     public static KeyValuePair<string, object?> Tag(string name, string value) => new(name, value);
-
-    /// <summary>Starts the span of a call, if anything listens.</summary>
-    public static Activity? StartActivity(RoomRequest request) => Activities.HasListeners()
-        ? Activities.StartActivity($"{request.Room.Type} {request.Body.Name}", ActivityKind.Server, request.TraceParent)?.SetTag(
-            "clusteractors.room.id", request.Room.Id)
-        : null;
-
-    /// <summary>Starts the span of a job's attempt under the call that has started the job, if anything listens.</summary>
-    public static Activity? StartActivity(string type, RoomJobContext job, string? parent) => Activities
-        .StartActivity($"{type} job", ActivityKind.Consumer, parent)
-        ?.SetTag("clusteractors.room.id", job.Room.Id)
-        .SetTag("clusteractors.job.name", job.Name)
-        .SetTag("clusteractors.job.attempt", job.Attempt);
-
-    /// <summary>Records a write that has ended as a span under each call that shares it.</summary>
-    /// <param name="type">The room type.</param>
-    /// <param name="calls">The spans of the calls.</param>
-    /// <param name="started">The <see cref="Stopwatch"/> timestamp of the write's start.</param>
-    /// <param name="problem">Why the write was not committed; null if it was.</param>
-    public static void TraceSave(string type, List<ActivityContext> calls, long started, string? problem)
-    {
-        var start = TimeProvider.System.GetUtcNow() - Stopwatch.GetElapsedTime(started);
-        foreach (var call in calls)
-        {
-            using var save = Activities.StartActivity($"{type} save", ActivityKind.Internal, call, startTime: start);
-            if (problem is not null)
-                save?.SetStatus(ActivityStatusCode.Error, problem);
-        }
-    }
 
     /// <summary>Counts a call that has run.</summary>
     /// <param name="type">The room type.</param>

@@ -218,10 +218,14 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public Task SendAsync(RoomKey room, RequestBody body, CancellationToken cancellation = default) => AskAsync<NoReply>(room, body, cancellation);
 
     /// <summary>Sends a request for which no room waits, and returns its result.</summary>
-    public Task<TReply> AskAsync<TReply>(RoomKey room, RequestBody body, CancellationToken cancellation)
+    public Task<TReply> AskAsync<TReply>(RoomKey room, RequestBody body, CancellationToken cancellation) =>
+        AskAsync<TReply>(room, body, trace: null, cancellation);
+
+    /// <inheritdoc cref="AskAsync{TReply}(RoomKey, RequestBody, CancellationToken)"/>
+    public Task<TReply> AskAsync<TReply>(RoomKey room, RequestBody body, TraceOrigin? trace, CancellationToken cancellation)
     {
         var now = RealNow;
-        return Caller.Start<TReply>(new OutgoingCall(room, body, now, DeadlineAfter(now)), cancellation);
+        return Caller.Start<TReply>(new OutgoingCall(room, body, now, DeadlineAfter(now)) { Trace = trace }, cancellation);
     }
 
     /// <summary>Counts a room for <see cref="IsBusy"/>.</summary>

@@ -69,6 +69,13 @@ internal sealed record Job(string Type, [property: JsonConverter(typeof(RawJson)
     /// <summary>The W3C <c>traceparent</c> of the call that has started it.</summary>
     public string? TraceParent { get; init; }
 
+    /// <summary>The <see cref="TraceOrigin.Hops"/> of that call.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int TraceHops { get; init; }
+
+    [JsonIgnore]
+    public TraceOrigin? Trace => TraceParent is null ? null : new TraceOrigin(TraceParent, TraceHops);
+
     /// <summary>When the room has started it; 0 if that is not known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long StartedAt { get; init; }

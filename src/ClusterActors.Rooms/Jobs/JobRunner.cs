@@ -216,19 +216,23 @@ internal sealed class JobRunner
         var room = new RoomRef(_runtime, execution.Type, execution.Room.Id) { Attempt = new JobAttempt(job.Run, execution.Number) };
         var context = new RoomJobContext(room, execution.Name, execution.Number);
         using var asServer = JobScope.Enter();
-        using var activity = RoomMonitor.StartActivity(execution.Type.Name, context, job.TraceParent);
+        using var activity = RoomTraces.StartJob(execution.Room, execution.Name, execution.Number, job.Trace);
         try
         {
             var scope = _runtime.Services.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))
                 await known.Class.RunAsync(scope.ServiceProvider, known.Carrier.Read(job.Input, out _), context, execution.Token).ConfigureAwait(false);
+            if (execution.Reason == CancelReason.TimedOut)
+                activity?.Fail(JobFailures.TimedOut(known.Policy.Timeout, cause: null));
             return null;
         }
         catch (Exception thrown)
         {
             var failure = JobFailures.Of(thrown);
-            if (!execution.IsOrphaned)
-                activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
+            if (execution.Reason == CancelReason.TimedOut)
+                activity?.Fail(JobFailures.TimedOut(known.Policy.Timeout, failure));
+            else if (execution.Reason == CancelReason.None)
+                activity?.Fail(failure);
             return failure;
         }
     }
@@ -276,7 +280,7 @@ internal sealed class JobRunner
         {
             try
             {
-                return await _runtime.AskAsync<TReply>(execution.Room, body, cancel).ConfigureAwait(false);
+                return await _runtime.AskAsync<TReply>(execution.Room, body, execution.Job.Trace, cancel).ConfigureAwait(false);
             }
             catch (RoomException failure) when (failure.Code == Job.EndedCode || execution.IsOrphaned)
             {

@@ -50,7 +50,7 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
         var renewing = RenewAsync(claim, askedAt, cancel, ended.Token);
         try
         {
-            var code = InvokeAsync(due, cancel.Token);
+            var code = InvokeAsync(due, cancel.Token, stop);
             await runtime.Jobs.WaitForCodeAsync(code, ScheduleRoom.RunName, Warn, cancel.Token).ConfigureAwait(false);
             var failure = code.IsCompleted ? await code.ConfigureAwait(false) : null;
             if (timeout.IsCancellationRequested)
@@ -69,11 +69,12 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
     }
 
     /// <summary>Runs the user's code, and returns what it has thrown.</summary>
-    private async Task<Exception?> InvokeAsync(DateTimeOffset due, CancellationToken cancel)
+    private async Task<Exception?> InvokeAsync(DateTimeOffset due, CancellationToken cancel, CancellationToken stop)
     {
         // The code may block before its first await.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         using var asServer = JobScope.Enter();
+        using var activity = RoomTraces.StartJob(new RoomKey(ScheduleRoom.TypeName, schedule.Name), ScheduleRoom.RunName, attempt: null, origin: null);
         try
         {
             cancel.ThrowIfCancellationRequested();
@@ -84,7 +85,10 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
         }
         catch (Exception thrown)
         {
-            return JobFailures.Of(thrown);
+            var failure = JobFailures.Of(thrown);
+            if (!stop.IsCancellationRequested)
+                activity?.Fail(failure);
+            return failure;
         }
     }
 

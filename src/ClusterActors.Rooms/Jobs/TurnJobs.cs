@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Turns;
 
@@ -15,7 +14,13 @@ internal sealed class TurnJobs(RoomRuntime runtime, RoomTurn turn) : IRoomJobs
         ArgumentNullException.ThrowIfNull(name);
         ArgumentNullException.ThrowIfNull(input);
         var (type, json) = runtime.Jobs.Serialize(input);
-        var job = new Job(type, json, Random.Shared.NextInt64(1, long.MaxValue)) { TraceParent = Activity.Current?.Id, StartedAt = runtime.Node.Now };
+        var trace = RoomTraces.Current;
+        var job = new Job(type, json, Random.Shared.NextInt64(1, long.MaxValue))
+        {
+            TraceParent = trace?.Parent,
+            TraceHops = trace?.Hops ?? 0,
+            StartedAt = runtime.Node.Now,
+        };
         turn.Jobs = turn.With(Without(name), name, job, WhenFull);
     }
 

@@ -188,6 +188,8 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         var changesRelations = !ReferenceEquals(relations, Relations);
         if (changesRelations)
             Relations = relations;
+        if (turn.Activity is { IsAllDataRequested: true } span && (turn.Deletes || turn.State is not null))
+            Projected?.NoteChange(span);
         if (turn.Deletes)
         {
             Delete();
@@ -232,11 +234,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         }
 
         if (turn.Kind == TurnKind.Alarm)
-        {
-            var failures = Math.Min(_record.Alarms[turn.Name].Failures, 16);
-            var retry = new Alarm(runtime.Node.Now + RoomRecord.RetryDelay(failures), failures + 1);
-            _record = _record with { Alarms = _record.Alarms.SetItem(turn.Name, retry) };
-        }
+            _record = _record with { Alarms = _record.Alarms.SetItem(turn.Name, _record.Alarms[turn.Name].AfterFailure(runtime.Node.Now)) };
 
         // A periodic timer that hangs would leave no time for calls.
         if (wasLate && turn.Kind == TurnKind.Timer && _timers.TryGetValue(turn.Name, out var timer))
@@ -318,7 +316,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             if (projected is not null)
                 Projected!.End(projected, isWritten);
             if (batch.Traces is { } calls)
-                RoomMonitor.TraceSave(key.Type, calls, started, batch.Problem);
+                RoomTraces.RecordSave(key.Type, calls, started, batch.Problem);
             if (!isWritten)
                 return;
         }

@@ -125,9 +125,10 @@ internal sealed class DeliveryQueue(long gather)
 
         if (copy.Version > item.Copy.Version)
         {
-            if (_bytes + copy.Bytes - item.Copy.Bytes > MaxBytes)
+            var merged = copy.After(item.Copy);
+            if (_bytes + merged.Bytes - item.Copy.Bytes > MaxBytes)
                 return false;
-            Replace(item, copy);
+            Replace(item, merged);
         }
 
         item.FirstVersion = Math.Min(item.FirstVersion, copy.Version);
@@ -139,7 +140,7 @@ internal sealed class DeliveryQueue(long gather)
     public void Refresh(RoomCopy failed, RoomCopy stored)
     {
         if (_items.TryGetValue(failed.Id, out var item) && ReferenceEquals(item.Copy, failed))
-            Replace(item, stored with { Version = Math.Max(stored.Version, failed.Version) });
+            Replace(item, stored.After(failed) with { Version = Math.Max(stored.Version, failed.Version) });
     }
 
     /// <summary>Begins the next batch; <see langword="null"/> if none is due.</summary>
@@ -217,6 +218,7 @@ internal sealed class DeliveryQueue(long gather)
             return;
         }
 
+        Replace(item, item.Copy.Without(delivered));
         item.FirstVersion = delivered.Version + 1;
         item.Since = startedAt;
         Enqueue(item, Lane.Fresh);

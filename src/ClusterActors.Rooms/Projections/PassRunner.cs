@@ -95,7 +95,9 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
             after = rooms.Current.Key;
             if (RoomCopy.Read(after, rooms.Current.Value, pass.Version) is not { } copy)
                 continue;
-            copies.Add(copy);
+
+            // The requests that have saved the rooms have not caused the pass.
+            copies.Add(copy with { Traces = [] });
             bytes += copy.Bytes;
         }
 

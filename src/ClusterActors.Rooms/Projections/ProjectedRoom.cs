@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Projections;
@@ -9,7 +11,8 @@ internal sealed class ProjectedRoom(string id, Projection[] projections)
     /// <param name="Record">The record with its new version.</param>
     /// <param name="Markers">The marker for each projection.</param>
     /// <param name="Added">Those of them that must be stored before the record.</param>
-    public sealed record Save(RoomRecord Record, Marker[] Markers, List<AlarmEntry>? Added)
+    /// <param name="Traces">The <see cref="RoomCopy.Traces"/>.</param>
+    public sealed record Save(RoomRecord Record, Marker[] Markers, List<AlarmEntry>? Added, TraceOrigin[] Traces)
     {
         public Task AddMarkersAsync(IRoomStore store, CancellationToken cancellation) =>
             Task.WhenAll(Added!.Select(entry => store.AddAlarmAsync(entry, cancellation)));
@@ -17,6 +20,14 @@ internal sealed class ProjectedRoom(string id, Projection[] projections)
 
     private Marker?[] _markers = new Marker?[projections.Length];
     private bool _mustDeliver;
+    private TraceOrigin[] _traces = [];
+
+    /// <summary>Notes the span of a turn that has changed the state.</summary>
+    public void NoteChange(Activity turn)
+    {
+        if (RoomTraces.OriginOf(turn) is { } origin)
+            _traces = [.. _traces.TakeLast(RoomCopy.MaxTraces - 1), origin];
+    }
 
     /// <summary>Whether this instance saves under a marker, and its worker will remove that.</summary>
     public bool Holds(long token) => Array.Exists(_markers, marker => marker is { Phase: MarkerPhase.Open } && marker.Entry.Token == token);
@@ -33,6 +44,8 @@ internal sealed class ProjectedRoom(string id, Projection[] projections)
     /// <returns><see langword="null"/> if the write does not concern the projections.</returns>
     public Save? Begin(RoomRecord record, RoomRecord committed)
     {
+        var traces = _traces;
+        _traces = [];
         if (!_mustDeliver && ReferenceEquals(record.State, committed.State))
             return null;
         _mustDeliver = false;
@@ -48,13 +61,13 @@ internal sealed class ProjectedRoom(string id, Projection[] projections)
         }
 
         _markers = markers;
-        return new Save(record with { Version = ProjectionPass.VersionAfter(version) }, markers, added);
+        return new Save(record with { Version = ProjectionPass.VersionAfter(version), Trace = traces.LastOrDefault() }, markers, added, traces);
     }
 
     /// <summary>Ends a write. Called on any thread.</summary>
     public void End(Save save, bool isWritten)
     {
-        var copy = isWritten ? RoomCopy.Of(id, save.Record) : null;
+        var copy = isWritten ? RoomCopy.Of(id, save.Record, save.Traces) : null;
         for (var index = 0; index < projections.Length; index++)
             projections[index].EndSave(save.Markers[index], copy);
     }

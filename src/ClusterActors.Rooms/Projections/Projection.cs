@@ -218,7 +218,7 @@ internal sealed class Projection : IDisposable
     {
         Dictionary<string, string> unreadable = [];
         var rooms = ReadStates(delivery, unreadable);
-        var error = rooms.Count == 0 ? null : await TryApplyAsync(rooms, delivery.Timeout).ConfigureAwait(false);
+        var error = rooms.Count == 0 ? null : await TryApplyAsync(delivery, rooms).ConfigureAwait(false);
         if (delivery.Lane == Lane.Failing)
             await Task.WhenAll(delivery.Rooms.Where(copy => error is not null || unreadable.ContainsKey(copy.Id)).Select(RefreshAsync)).ConfigureAwait(false);
         With((queue, ledger) =>
@@ -254,15 +254,18 @@ internal sealed class Projection : IDisposable
     }
 
     /// <returns>Why it has failed, or <see langword="null"/>.</returns>
-    private async Task<string?> TryApplyAsync(List<(RoomCopy Copy, object? State)> rooms, TimeSpan timeout)
+    private async Task<string?> TryApplyAsync(Delivery delivery, List<(RoomCopy Copy, object? State)> rooms)
     {
+        using var activity = RoomTraces.StartBatch(Class, delivery.Rooms, isRetry: delivery.Lane != Lane.Fresh);
         try
         {
-            await RunAsync((scope, cancel) => Class.ApplyAsync(scope, rooms, cancel), timeout).ConfigureAwait(false);
+            await RunAsync((scope, cancel) => Class.ApplyAsync(scope, rooms, cancel), delivery.Timeout).ConfigureAwait(false);
             return null;
         }
         catch (Exception failure)
         {
+            if (!Stopped.IsCancellationRequested)
+                activity?.Fail(failure);
             Report(rooms.Count == 1 ? rooms[0].Copy.Id : "*", rooms.Count == 1 ? "write the room" : $"write a batch of {rooms.Count} rooms", failure);
             return Describe(failure);
         }

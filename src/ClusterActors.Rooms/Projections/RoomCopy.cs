@@ -12,12 +12,25 @@ namespace ClusterActors.Rooms.Projections;
 /// <param name="Naming">The <see cref="RoomRecord.Naming"/>.</param>
 internal sealed record RoomCopy(string Id, long Version, byte[]? State, int? StateVersion = null, string? Naming = null)
 {
+    /// <summary>How many of a room's changes a batch links to.</summary>
+    public const int MaxTraces = 16;
+
+    /// <summary>The last traced turns among those whose changes it delivers.</summary>
+    public TraceOrigin[] Traces { get; init; } = [];
+
     /// <summary>Why the record cannot be read.</summary>
     public string? Problem { get; private init; }
 
-    public int Bytes => State?.Length ?? 0;
+    public int Bytes => (State?.Length ?? 0) + (Traces.Length * TraceOrigin.Bytes);
 
-    public static RoomCopy Of(string id, RoomRecord record) => new(id, record.Version, record.State, record.StateVersion, record.Naming);
+    public static RoomCopy Of(string id, RoomRecord record, TraceOrigin[] traces) =>
+        new(id, record.Version, record.State, record.StateVersion, record.Naming) { Traces = traces };
+
+    /// <summary>Returns the copy that also delivers the changes of an earlier one.</summary>
+    public RoomCopy After(RoomCopy earlier) => earlier.Traces.Length == 0 ? this : this with { Traces = [.. earlier.Traces.Union(Traces).TakeLast(MaxTraces)] };
+
+    /// <summary>Returns the copy without the changes that an earlier one has delivered.</summary>
+    public RoomCopy Without(RoomCopy delivered) => delivered.Traces.Length == 0 ? this : this with { Traces = [.. Traces.Except(delivered.Traces)] };
 
     /// <summary>Reads a stored record.</summary>
     /// <param name="id">The room's id.</param>
@@ -35,7 +48,7 @@ internal sealed record RoomCopy(string Id, long Version, byte[]? State, int? Sta
 
             // Of a deletion on a worker without the projection, only the receipts remain.
             var hasChanged = record.State is not null || record.Version != 0 || (record.IsEmpty && (receipts.ForgottenUpTo > 0 || receipts.All.Any()));
-            return hasChanged ? Of(id, record) with { Version = Math.Max(record.Version, floor) } : null;
+            return hasChanged ? Of(id, record, record.Trace is { } trace ? [trace] : []) with { Version = Math.Max(record.Version, floor) } : null;
         }
         catch (JsonException failure)
         {

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Requests;
 
@@ -28,8 +29,8 @@ internal sealed record RoomRequest(RoomKey Room, RequestBody Body, RoomCallId Id
     /// <summary>The rooms that wait for this call, outermost first.</summary>
     public RoomKey[] Callers { get; init; } = [];
 
-    /// <summary>The W3C <c>traceparent</c> of the caller.</summary>
-    public string? TraceParent { get; init; }
+    /// <summary>The span of the caller.</summary>
+    public TraceOrigin? Trace { get; init; }
 
     /// <summary>Receives the reply in this process. It is not serialized. Without it, the reply goes to the message's sender.</summary>
     public IRoomReplyTarget? ReplyTo { get; init; }

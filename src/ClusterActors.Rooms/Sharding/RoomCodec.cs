@@ -5,6 +5,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Serialization;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Sharding;
 
@@ -108,6 +109,9 @@ internal static class RoomCodec
     private const byte IsResend = 1;
     private const byte WantsReply = 2;
 
+    // The upper half of the flags has the hops of the trace. Version 0.9 ignores it.
+    private const int HopsShift = 4;
+
     /// <summary>Appends a request.</summary>
     /// <param name="output">The batch.</param>
     /// <param name="request">The request.</param>
@@ -117,19 +121,19 @@ internal static class RoomCodec
     {
         var body = request.Body.Wire;
         var size = FixedBytes + body.Payload.Length + (body.Trailer?.Length ?? 0)
-            + SizeOf(request.Room) + SizeOf(body.Call) + SizeOf(request.TraceParent) + SizeOf(origin);
+            + SizeOf(request.Room) + SizeOf(body.Call) + SizeOf(request.Trace?.Parent) + SizeOf(origin);
         foreach (var caller in request.Callers)
             size += SizeOf(caller);
         var item = new Writer(output.GetSpan(size));
         item.Byte((byte)body.Kind);
-        item.Byte((byte)((request.IsResend ? IsResend : 0) | (wantsReply ? WantsReply : 0)));
+        item.Byte((byte)((request.IsResend ? IsResend : 0) | (wantsReply ? WantsReply : 0) | ((request.Trace?.Hops ?? 0) << HopsShift)));
         item.Key(request.Room);
         item.Text(body.Call);
         item.Id(request.Id);
         item.Bytes(body.Payload);
         item.Int64(request.SentAt);
         item.Int64(request.Deadline);
-        item.Text(request.TraceParent);
+        item.Text(request.Trace?.Parent);
         item.Text(origin);
         item.Byte((byte)request.Callers.Length);
         foreach (var caller in request.Callers)
@@ -204,7 +208,7 @@ internal static class RoomCodec
         var request = new RoomRequest(room, RequestBody.Decode(new WireBody(kind, call, payload, numbers) { Trailer = trailer }), id, sentAt, deadline)
         {
             IsResend = (flags & IsResend) != 0,
-            TraceParent = trace,
+            Trace = trace is null ? null : new TraceOrigin(trace, flags >> HopsShift),
             Callers = callers,
         };
         return new RoutedRequest(request, (flags & WantsReply) != 0 ? sender : null);

@@ -31,6 +31,10 @@ internal sealed record OneWayCall(string Type, string Id, string Call, byte[] Js
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsSetAside { get; init; }
 
+    /// <summary>The turn that has sent it, if that was traced. Version 0.9 drops it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public TraceOrigin? Trace { get; init; }
+
     [JsonIgnore]
     public RoomKey Target => new(Type, Id);
 
@@ -43,7 +47,7 @@ internal sealed record OneWayCall(string Type, string Id, string Call, byte[] Js
 
     /// <summary>About how many bytes it takes in the record.</summary>
     [JsonIgnore]
-    public int Bytes => 90 + Type.Length + Id.Length + Call.Length + (Json.Length * 4 / 3) + (Problem?.Length ?? 0);
+    public int Bytes => 90 + Type.Length + Id.Length + Call.Length + (Json.Length * 4 / 3) + (Problem?.Length ?? 0) + (Trace is null ? 0 : TraceOrigin.Bytes);
 
     /// <summary>Returns the call with the time of its next attempt.</summary>
     /// <param name="now">The current time.</param>

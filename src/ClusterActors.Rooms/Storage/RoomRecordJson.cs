@@ -12,15 +12,15 @@ namespace ClusterActors.Rooms.Storage;
 /// <summary>Reads and writes the stored form of a room.</summary>
 /// <remarks>
 /// <code>
-/// { "format": 1, "state": ..., "stateVersion": 1, "naming": sample, "version": number, "published": time,
-///   "alarms": { "name": [due, failures] }, "indexed": [due, token],
+/// { "format": 1, "state": ..., "stateVersion": 1, "naming": sample, "version": number, "trace": origin, "published": time,
+///   "alarms": { "name": [due, failures, origin] }, "indexed": [due, token],
 ///   "relations": { "outgoing": [...], "incoming": [...], "forgottenUpTo": time, "subscriptions": [...], "removed": [...] },
 ///   "history": { "id": ..., "recent": [...], ... }, "jobs": { "name": { ... } }, "marker": [due, token], "unfinished": { ... },
 ///   "keys": { "required": true, "lifetime": ms, "recent": base64, "segments": [...] }, "forgotten": [sentAt, resentAt],
 ///   "calls": [[caller, slot, sequence, sentAt, resentAt, 0, reply], [..., status, error, errorType, mayHaveEffects]],
 ///   "dropped": { "forgotten": [sentAt, resentAt], "calls": [[caller, slot, sequence, sentAt, resentAt]] } }
 /// </code>
-/// All properties but the first are optional. Times are Unix milliseconds.
+/// All properties but the first are optional, and so is an alarm's <see cref="TraceOrigin"/>. Times are Unix milliseconds.
 /// <para>
 /// Version 0.7 drops the properties that it does not know. A record with a migrated state or with relations in use therefore has
 /// format 2, which it refuses. The outer <c>forgotten</c> also covers the calls in <c>dropped</c>, so that it never runs one of them again.
@@ -59,13 +59,14 @@ internal static class RoomRecordJson
                 json.WriteString("naming"u8, naming);
             if (record.Version != 0)
                 json.WriteNumber("version"u8, record.Version);
+            WriteUnless(json, "trace", record.Trace, none: null);
             if (record.PublishedAt != 0)
                 json.WriteNumber("published"u8, record.PublishedAt);
             if (!record.Alarms.IsEmpty)
             {
                 json.WriteStartObject("alarms"u8);
                 foreach (var (name, alarm) in record.Alarms)
-                    WritePair(json, name, alarm.Due, alarm.Failures);
+                    WriteAlarm(json, name, alarm);
                 json.WriteEndObject();
             }
 
@@ -105,6 +106,8 @@ internal static class RoomRecordJson
                 record = record with { Naming = naming.GetString() };
             if (root.TryGetProperty(part = "version", out var saved))
                 record = record with { Version = saved.GetInt64() };
+            if (root.TryGetProperty(part = "trace", out var trace))
+                record = record with { Trace = Read<TraceOrigin>(trace) };
             if (root.TryGetProperty(part = "published", out var published))
                 record = record with { PublishedAt = Time(published) };
             if (root.TryGetProperty(part = "alarms", out var alarms))
@@ -160,6 +163,16 @@ internal static class RoomRecordJson
         json.WriteStartArray(name);
         json.WriteNumberValue(first);
         json.WriteNumberValue(second);
+        json.WriteEndArray();
+    }
+
+    private static void WriteAlarm(Utf8JsonWriter json, string name, Alarm alarm)
+    {
+        json.WriteStartArray(name);
+        json.WriteNumberValue(alarm.Due);
+        json.WriteNumberValue(alarm.Failures);
+        if (alarm.Trace is { } trace)
+            JsonSerializer.Serialize(json, trace, RoomRelations.Format);
         json.WriteEndArray();
     }
 
@@ -252,8 +265,11 @@ internal static class RoomRecordJson
         return new Receipt(reply, Time(call[3]), Time(call[4]));
     }
 
-    private static KeyValuePair<string, Alarm> ReadAlarm(JsonProperty alarm) =>
-        KeyValuePair.Create(alarm.Name, new Alarm(Time(alarm.Value[0]), alarm.Value[1].GetUInt16()));
+    private static KeyValuePair<string, Alarm> ReadAlarm(JsonProperty alarm)
+    {
+        var items = alarm.Value;
+        return new(alarm.Name, new Alarm(Time(items[0]), items[1].GetUInt16(), items.GetArrayLength() > 2 ? Read<TraceOrigin>(items[2]) : null));
+    }
 
     private static long Time(JsonElement number) =>
         number.GetInt64() is >= 0 and var time && time <= MaxTime ? time : throw new FormatException($"{number} is not a time.");

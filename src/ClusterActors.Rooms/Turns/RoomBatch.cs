@@ -41,7 +41,7 @@ internal sealed class RoomBatch : INoSerializationVerificationNeeded, IDeadLette
 
     public List<Publication> Publications { get; } = [];
 
-    /// <summary>The spans of the traced calls that have changed the record; null if there are none.</summary>
+    /// <summary>The spans of the traced turns that have changed the record; null if there are none.</summary>
     public List<ActivityContext>? Traces { get; set; }
 
     /// <summary>Whether the record must be written. Otherwise the batch only waits for the one before it.</summary>

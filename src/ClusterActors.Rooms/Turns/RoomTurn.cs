@@ -162,7 +162,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     /// <summary>The <see cref="Failure"/>, if it is a refusal that has a recipient.</summary>
     public RoomException? Refusal => Body is { CanBeRefused: true } && Failure is RoomException { Error: RoomError.Refused } refusal ? refusal : null;
 
-    /// <summary>The span of the call, if anything listens.</summary>
+    /// <summary>The span of the call or alarm, if anything listens.</summary>
     public Activity? Activity { get; private set; }
 
     public bool IsOver => _isOver;
@@ -262,7 +262,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         CheckMayChange();
         var target = runtime.TypeOf(room);
         var (callName, json) = new RoomRef(runtime, target, id).Serialize(call);
-        var added = new OneWayCall(target.Name, id, callName, json);
+        var added = new OneWayCall(target.Name, id, callName, json) { Trace = RoomTraces.Current };
         if (Record.Relations.WhyFull(Sent ?? [], added) is { } problem)
             throw new RoomException(RoomError.Overloaded, $"The room {key} {problem}");
         (Sent ??= []).Add(added);
@@ -344,7 +344,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     private async Task RunAsync()
     {
         Running.Value = this;
-        using (Activity = Request is null ? null : RoomMonitor.StartActivity(Request))
+        using (Activity = StartActivity())
         {
             try
             {
@@ -368,7 +368,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
             {
                 Failure = failure;
                 if (Refusal is null)
-                    Activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
+                    Activity?.Fail(failure);
                 Restore();
             }
         }
@@ -383,6 +383,10 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         else
             _actor!.Tell(this, ActorRefs.NoSender);
     }
+
+    private Activity? StartActivity() => Request is { } request ? RoomTraces.StartCall(request)
+        : kind == TurnKind.Alarm ? RoomTraces.StartAlarm(key, name, Record.Alarms[name])
+        : null;
 
     private TopicValue ComputeTopic(string topic) => Access?.Compute(topic) ?? type.View!.Compute(runtime, type, this, topic);
 
@@ -425,7 +429,15 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         ? throw new ArgumentOutOfRangeException(nameof(delay), "The delay must not be infinite. Cancel the alarm or stop the timer instead.")
         : Math.Min(runtime.Node.NowTicks + Math.Clamp(delay.Ticks, 0, MaxTicks), MaxTicks);
 
-    private void SetAlarm(string alarm, long due) => Alarms = With(Alarms, alarm, new Alarm(due), $"alarms. {KeepTimes}");
+    private void SetAlarm(string alarm, long due)
+    {
+        // An alarm that repeats begins a trace each time. One that stays as it is keeps its trace, and so needs no write.
+        var repeats = (kind == TurnKind.Alarm && alarm == name) || type.Class == typeof(ScheduleRoom);
+        var trace = alarm is not null && Alarms.TryGetValue(alarm, out var before) && before.Due == due ? before.Trace
+            : repeats ? RoomTraces.Current?.AsLink()
+            : RoomTraces.Current;
+        Alarms = With(Alarms, alarm!, new Alarm(due, Trace: trace), $"alarms. {KeepTimes}");
+    }
 
     private void CheckSizes()
     {

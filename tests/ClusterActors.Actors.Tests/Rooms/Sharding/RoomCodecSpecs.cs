@@ -17,7 +17,7 @@ public class RoomCodecSpecs
     {
         IsResend = true,
         Callers = [new RoomKey("a", "1"), new RoomKey("b", "2")],
-        TraceParent = "00-trace",
+        Trace = new("00-trace", Hops: 15),
     };
 
     private static readonly RoomReply Reply = new(Request.Id, RoomStatus.Failed, [3]) { IsRecorded = true, Error = "é", ErrorType = "" };
@@ -29,9 +29,9 @@ public class RoomCodecSpecs
         RoomCodec.Write(batch, Request, wantsReply: true);
         batch.Write<byte>([99, 2, 0, 0, 0, 7, 7]);
         RoomCodec.Write(batch, 127, Reply);
-        RoomCodec.Write(batch, Request with { TraceParent = null, Callers = [] }, wantsReply: false);
+        RoomCodec.Write(batch, Request with { Trace = null, Callers = [] }, wantsReply: false);
 
-        object[] expected = [new RoutedRequest(Request, Peer), new RoomCodec.ShardReply(127, Reply), new RoutedRequest(Request with { TraceParent = null, Callers = [] }, null)];
+        object[] expected = [new RoutedRequest(Request, Peer), new RoomCodec.ShardReply(127, Reply), new RoutedRequest(Request with { Trace = null, Callers = [] }, null)];
         Assert.Equal(expected.Select(Describe), RoomCodec.Read(batch.WrittenSpan, Peer).Select(Describe));
     }
 
@@ -87,7 +87,7 @@ public class RoomCodecSpecs
     private static string Describe(object item) => item switch
     {
         RoutedRequest(var request, _) =>
-            $"{item} {request.Body.Wire} {Convert.ToHexString(request.Body.Wire.Payload)} {string.Join(',', request.Callers)} {request.TraceParent is null}",
+            $"{item} {request.Body.Wire} {Convert.ToHexString(request.Body.Wire.Payload)} {string.Join(',', request.Callers)} {request.Trace is null}",
         RoomCodec.ShardReply(_, var reply) => $"{item} {Convert.ToHexString(reply.Json)} {reply.ErrorType is null}",
         _ => throw new ArgumentException($"{item} is not an item", nameof(item)),
     };
