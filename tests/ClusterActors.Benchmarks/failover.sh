@@ -34,12 +34,18 @@ failover_rows() { # DETAIL LEASE
     *)
       failover_pauses "$1" its $(($2 + 1))
       failover_pauses "$1" other 0.3
+      record_without_goal failover "$1: rooms that pause; $(value ran_there "$line") ran on that instance" \
+        "$(value paused "$line") of $(value rooms "$line")" 0
       ;;
   esac
 }
 
-failover_pauses() { # DETAIL its|other LIMIT : on PostgreSQL no key belongs to an instance
-  local rooms keys
-  rooms=$(value "$2_rooms" "$line") keys=$(value "$2_keys" "$line")
-  record failover "$1: $2 rooms, keys" "$rooms s, $keys s" "<= $3 s" "$(verdict "$(printf '%s\n' "$rooms" "${keys/#-/0}" | sort -g | tail -n 1)" "$3" 0)"
+failover_pauses() { # DETAIL its|other LIMIT : on PostgreSQL no record or key belongs to an instance
+  local part pause kinds='' pauses='' longest
+  for part in rooms records keys; do
+    pause=$(value "$2_$part" "$line")
+    [[ $pause == [0-9]* ]] && kinds+="$part, " pauses+="$pause s, "
+  done
+  longest=$(tr -d ' s' <<<"$pauses" | tr , '\n' | sort -g | tail -n 1)
+  record failover "$1: $2 ${kinds%, }" "${pauses%, }" "<= $3 s" "$(verdict "$longest" "$3" 0)"
 }

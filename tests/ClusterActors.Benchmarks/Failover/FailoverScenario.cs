@@ -9,7 +9,18 @@ namespace ClusterActors.Benchmarks.Failover;
 /// <summary>Measures how long rooms and keys pause when one of three instances of a web application is lost or stops.</summary>
 internal sealed class FailoverScenario(FailoverOptions options, ProbingFleet fleet, string name)
 {
+    /// <summary>Where the rooms and partitions are.</summary>
+    /// <param name="Homes">The object of each room.</param>
+    /// <param name="Primaries">The primary of each partition; empty on PostgreSQL.</param>
+    private sealed record Layout(RoomHome?[] Homes, string?[] Primaries)
+    {
+        public string? PrimaryOf(string key) => Primaries.Length == 0 ? null : Primaries[FleetPartitions.Of(Encoding.UTF8.GetBytes(key), Primaries.Length)];
+    }
+
     private const int BusyProcesses = 8;
+
+    // A room that needs the lost instance waits for about one lease, and the others for a small part of one.
+    private const double PausedAfterLeases = 0.5;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500);
@@ -52,45 +63,43 @@ internal sealed class FailoverScenario(FailoverOptions options, ProbingFleet fle
         var leader = await fleet.StartAsync();
         var victim = name == "large" || name.EndsWith("-other", StringComparison.Ordinal) ? (leader + 1) % 3 : leader;
         _caller = (leader + 2) % 3;
-        var (homes, primaries) = await SettleAsync();
-        var (process, at) = (fleet.Instances[victim].Id, Stopwatch.GetTimestamp());
+        var layout = await SettleAsync();
+        var at = Stopwatch.GetTimestamp();
         var result = name switch
         {
-            "busy" => await BesideBusyProcessesAsync(homes),
+            "busy" => await BesideBusyProcessesAsync(layout.Homes),
             "large" => await CatchUpAsync(victim),
-            _ => await InterruptAsync(process, homes, primaries, ProbingFleet.NameOf(victim)),
+            _ => await InterruptAsync(victim, layout),
         };
         if (options.ShowsTimeline)
             ShowLog(at);
         return result;
     }
 
-    /// <summary>Waits until every instance has rooms and partitions, and none has moved for two seconds. Returns where each room and key is.</summary>
-    private async Task<(RoomHome?[] Homes, string?[] Primaries)> SettleAsync()
+    /// <summary>Waits until every instance has rooms and partitions, and none has moved for two seconds.</summary>
+    private async Task<Layout> SettleAsync()
     {
-        var (homes, primaries) = (Array.Empty<RoomHome?>(), Array.Empty<string?>());
+        var layout = new Layout([], []);
         for (var (started, calm) = (Stopwatch.StartNew(), 0); calm < 4; await Task.Delay(Poll))
         {
             if (started.Elapsed > Timeout)
                 throw new TimeoutException("The rooms and partitions did not settle.");
-            var (report, partitions) = (await fleet.ReportAsync(_caller, Interval), (await fleet.DataAsync()).Partitions);
-            string?[] placed =
-            [
-                .. report.Homes.Select((_, index) => Encoding.UTF8.GetBytes(ProbingApplication.KeyOf(index)))
-                    .Select(key => partitions.Count == 0 ? null : partitions[FleetPartitions.Of(key, partitions.Count)].Primary),
-            ];
+            var report = await fleet.ReportAsync(_caller, Interval);
+            var partitions = (await fleet.DataAsync()).Partitions;
+            var next = new Layout(report.Homes, [.. partitions.Select(partition => partition.Primary)]);
             var isSpread = !report.Homes.Contains(null) && report.Homes.DistinctBy(home => home!.Process).Count() == 3
                 && (options.PostgreSql is not null || (partitions.Count > 0 && partitions.All(one => one.Move is null && one.Holders.Count() == 3)));
-            calm = isSpread && report.Homes.SequenceEqual(homes) && placed.SequenceEqual(primaries) ? calm + 1 : 0;
-            (homes, primaries) = (report.Homes, placed);
+            calm = isSpread && next.Homes.SequenceEqual(layout.Homes) && next.Primaries.SequenceEqual(layout.Primaries) ? calm + 1 : 0;
+            layout = next;
         }
 
         await fleet.ReportAsync(_caller, Interval);
-        return (homes, primaries);
+        return layout;
     }
 
-    private async Task<string> InterruptAsync(int process, RoomHome?[] homes, string?[] primaries, string node)
+    private async Task<string> InterruptAsync(int victim, Layout before)
     {
+        var process = fleet.Instances[victim].Id;
         NodeUnderTest.Send(process, name.Split('-')[0] switch { "kill" => Signal.Kill, "freeze" => Signal.Stop, _ => Signal.Terminate });
         List<ProbeReport> reports = [];
         for (var (started, calm) = (Stopwatch.StartNew(), 0); calm < 3;)
@@ -102,12 +111,21 @@ internal sealed class FailoverScenario(FailoverOptions options, ProbingFleet fle
             calm = reports[^1].Waiting < Poll.TotalSeconds && reports[^1].Homes.All(home => home!.Process != process) ? calm + 1 : 0;
         }
 
-        var restarted = homes.Where((home, index) => home!.Process != process && home != reports[^1].Homes[index]).Count();
-        return $"its_rooms={Longest(reports, report => report.RoomPauses, index => homes[index]!.Process == process)} "
-            + $"its_keys={Longest(reports, report => report.KeyPauses, index => primaries[index] == node)} "
-            + $"other_rooms={Longest(reports, report => report.RoomPauses, index => homes[index]!.Process != process)} "
-            + $"other_keys={Longest(reports, report => report.KeyPauses, index => primaries[index] != node)} "
-            + Invariant($"other_rooms_restarted={restarted}");
+        var rooms = Enumerable.Range(0, ProbingApplication.Count).ToList();
+        var paused = rooms.Count(room => reports.Exists(report => report.RoomPauses[room] >= options.Lease * PausedAfterLeases));
+        var restarted = rooms.Count(room => !RanThere(room) && before.Homes[room] != reports[^1].Homes[room]);
+        return $"its_rooms={Longest(reports, report => report.RoomPauses, RanThere)} "
+            + $"its_records={Longest(reports, report => report.RoomPauses, room => !RanThere(room) && SavedThere(room))} "
+            + $"its_keys={Longest(reports, report => report.KeyPauses, KeyWasThere)} "
+            + $"other_rooms={Longest(reports, report => report.RoomPauses, room => !RanThere(room) && !SavedThere(room))} "
+            + $"other_keys={Longest(reports, report => report.KeyPauses, key => !KeyWasThere(key))} "
+            + Invariant($"rooms={rooms.Count} ran_there={rooms.Count(RanThere)} paused={paused} other_rooms_restarted={restarted}");
+
+        bool RanThere(int room) => before.Homes[room]!.Process == process;
+
+        bool SavedThere(int room) => before.PrimaryOf(ProbeRoom.RecordKeyOf(ProbingApplication.KeyOf(room))) == ProbingFleet.NameOf(victim);
+
+        bool KeyWasThere(int key) => before.PrimaryOf(ProbingApplication.KeyOf(key)) == ProbingFleet.NameOf(victim);
     }
 
     /// <summary>Returns the longest put before an instance is killed, while it is away, and after its restart.</summary>

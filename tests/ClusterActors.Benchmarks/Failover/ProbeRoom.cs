@@ -2,23 +2,32 @@ using ClusterActors.Rooms;
 
 namespace ClusterActors.Benchmarks.Failover;
 
-/// <summary>Asks a room where it runs. The call saves nothing, so it does not wait for a partition of another instance.</summary>
-internal sealed record Locate : IRoomCall<RoomHome>;
+/// <summary>Counts a visit and returns where the room runs. The call saves, so it also needs the partition of the room's record.</summary>
+internal sealed record Visit : IRoomCall<RoomHome>;
 
 /// <summary>Identifies the object of a room.</summary>
 /// <param name="Process">The id of its process.</param>
 /// <param name="Activation">Changes when the room is loaded again.</param>
 internal sealed record RoomHome(int Process, Guid Activation);
 
-internal sealed record ProbeState;
+internal sealed record ProbeState(long Visits);
 
-/// <summary>A room that only tells where it runs.</summary>
-[Room("probe")]
-internal sealed class ProbeRoom : Room<ProbeState>, IHandle<Locate, RoomHome>
+/// <summary>A room that counts its visits.</summary>
+[Room(Type)]
+internal sealed class ProbeRoom : Room<ProbeState>, IHandle<Visit, RoomHome>
 {
+    private const string Type = "probe";
+
     private readonly RoomHome _home = new(Environment.ProcessId, Guid.NewGuid());
 
-    public ValueTask<RoomHome> HandleAsync(Locate call, CancellationToken cancel) => new(_home);
+    /// <summary>Returns the key of a room's record in the embedded store.</summary>
+    public static string RecordKeyOf(string id) => $"$rooms/state/{Type}/{id}";
 
-    protected override ProbeState Initial() => new();
+    public ValueTask<RoomHome> HandleAsync(Visit call, CancellationToken cancel)
+    {
+        Save(new ProbeState(State.Visits + 1));
+        return new(_home);
+    }
+
+    protected override ProbeState Initial() => new(0);
 }

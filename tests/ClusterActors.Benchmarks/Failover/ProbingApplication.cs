@@ -89,7 +89,7 @@ internal static class ProbingApplication
         var interval = int.Parse((await ReadAsync())!, CultureInfo.InvariantCulture);
         foreach (var index in Enumerable.Range(0, Count))
         {
-            _ = calls[index].RunAsync(async () => homes[index] = await rooms.Get<ProbeRoom>(KeyOf(index)).CallAsync(new Locate()), interval);
+            _ = calls[index].RunAsync(async () => homes[index] = await rooms.Get<ProbeRoom>(KeyOf(index)).CallAsync(new Visit()), interval);
             _ = puts[index].RunAsync(() => store.PutAsync(KeyOf(index), value, lifetime: null), interval);
         }
 
