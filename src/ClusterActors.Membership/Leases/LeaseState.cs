@@ -58,8 +58,8 @@ internal sealed record LeaseState
     /// <summary>The time of the newest request that each member has confirmed.</summary>
     private ImmutableDictionary<string, TimeSpan> Confirmed { get; init; } = ImmutableDictionary<string, TimeSpan>.Empty;
 
-    /// <summary>The time of the newest request, and the voters that replied to it that there is no leader.</summary>
-    private (TimeSpan SentAt, ImmutableHashSet<string> Voters) Leaderless { get; init; } = (TimeSpan.MinValue, []);
+    /// <summary>The replies that there is no leader, to the requests that can still extend the lease.</summary>
+    private LeaderlessReplies Leaderless { get; init; } = LeaderlessReplies.None;
 
     /// <summary>Records a host that has joined.</summary>
     public LeaseState HostJoined(string host) => this with { Witnesses = Witnesses?.Add(host) };
@@ -93,11 +93,17 @@ internal sealed record LeaseState
         var next = this with { Confirmed = Confirmed.SetItem(from, reply.SentAt) };
         if (Witnesses is null && reply.Kind == LeaseReplyKind.LeasedMember)
             next = next with { Witnesses = hosts, Duration = duration };
-        if (reply.Quorum > 0 && reply.SentAt >= Leaderless.SentAt)
-            next = next with { Leaderless = (reply.SentAt, (reply.SentAt == Leaderless.SentAt ? Leaderless.Voters : []).Add(from)) };
+        if (reply.Quorum == 0)
+        {
+            next = next with { Leaderless = Leaderless.Without(from) };
+        }
+        else if (MayBridge(reply.SentAt))
+        {
+            next = next with { Leaderless = Leaderless.With(from, reply.SentAt, oldest: Until - (Duration * TrustedShare)) };
+            if (next.Leaderless.CountFor(reply.SentAt) >= reply.Quorum)
+                return next.RenewedAt(reply.SentAt);
+        }
 
-        if (MayBridge(reply.SentAt) && reply.Quorum > 0 && next.Leaderless.SentAt == reply.SentAt && next.Leaderless.Voters.Count >= reply.Quorum)
-            return next.RenewedAt(reply.SentAt);
         return next.Witnesses switch
         {
             null => next,

@@ -112,6 +112,33 @@ public class LeaseStateSpecs
         Assert.Equal(until, Until);
     }
 
+    [Fact]
+    public void A_voter_whose_replies_arrive_after_the_next_request_still_bridges_the_election()
+    {
+        Reply("leader", 10, LeaseReplyKind.Granted);
+
+        Reply("own voter", 13, quorum: 2);
+        Reply("own voter", 13.25, quorum: 2);
+        Reply("own voter", 13.5, quorum: 2);
+        Reply("slow voter", 13, quorum: 2);
+        Assert.Equal(17, Until);
+
+        Reply("slow voter", 13.25, quorum: 2);
+        Assert.Equal(17.25, Until);
+    }
+
+    [Fact]
+    public void A_voter_that_supports_a_leader_again_no_longer_counts_towards_a_majority_without_one()
+    {
+        Reply("leader", 10, LeaseReplyKind.Granted);
+
+        Reply("own voter", 13, quorum: 2);
+        Reply("own voter", 13.25);
+        Reply("slow voter", 13, quorum: 2);
+
+        Assert.Equal(14, Until);
+    }
+
     [Theory]
     [InlineData(11, 14)]
     [InlineData(9, 17)] // another leader has granted it a lease since
