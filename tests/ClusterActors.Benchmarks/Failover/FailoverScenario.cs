@@ -113,17 +113,19 @@ internal sealed class FailoverScenario(FailoverOptions options, ProbingFleet fle
 
         var rooms = Enumerable.Range(0, ProbingApplication.Count).ToList();
         var paused = rooms.Count(room => reports.Exists(report => report.RoomPauses[room] >= options.Lease * PausedAfterLeases));
-        var restarted = rooms.Count(room => !RanThere(room) && before.Homes[room] != reports[^1].Homes[room]);
+        var restarted = rooms.Count(room => IsUnaffected(room) && before.Homes[room] != reports[^1].Homes[room]);
         return $"its_rooms={Longest(reports, report => report.RoomPauses, RanThere)} "
             + $"its_records={Longest(reports, report => report.RoomPauses, room => !RanThere(room) && SavedThere(room))} "
             + $"its_keys={Longest(reports, report => report.KeyPauses, KeyWasThere)} "
-            + $"other_rooms={Longest(reports, report => report.RoomPauses, room => !RanThere(room) && !SavedThere(room))} "
+            + $"other_rooms={Longest(reports, report => report.RoomPauses, IsUnaffected)} "
             + $"other_keys={Longest(reports, report => report.KeyPauses, key => !KeyWasThere(key))} "
             + Invariant($"rooms={rooms.Count} ran_there={rooms.Count(RanThere)} paused={paused} other_rooms_restarted={restarted}");
 
         bool RanThere(int room) => before.Homes[room]!.Process == process;
 
         bool SavedThere(int room) => before.PrimaryOf(ProbeRoom.RecordKeyOf(ProbingApplication.KeyOf(room))) == ProbingFleet.NameOf(victim);
+
+        bool IsUnaffected(int room) => !RanThere(room) && !SavedThere(room);
 
         bool KeyWasThere(int key) => before.PrimaryOf(ProbingApplication.KeyOf(key)) == ProbingFleet.NameOf(victim);
     }
