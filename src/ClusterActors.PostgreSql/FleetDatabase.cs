@@ -22,17 +22,18 @@ internal sealed class FleetDatabase : IDisposable
     {
         hosts ??= new DatabaseHosts(ConnectionDefaults.Parse(settings.ConnectionString)
             ?? throw new StartupException($"postgreSql.connectionString: {ConnectionDefaults.InvalidConnectionString}"));
-        (_name, Schema) = (settings.Schema, $"\"{settings.Schema.Replace("\"", "\"\"", StringComparison.Ordinal)}\"");
+        _name = settings.Schema;
+        Schema = $"\"{settings.Schema.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
         Data = new ConnectionPool(hosts, settings.MaxConnections - 1);
         Control = new ConnectionPool(hosts, 1) { Sibling = Data };
         Data.Sibling = Control;
     }
 
-    /// <summary>The script that creates the fleet's tables, including those of the rooms.</summary>
-    public static SchemaScript Script { get; } = new(typeof(FleetDatabase).Assembly);
-
     /// <summary>The fleet's schema, quoted as an identifier.</summary>
     public string Schema { get; }
+
+    /// <summary>The number of the schema's last migration, as <see cref="OpenAsync"/> has left it; 0 before that.</summary>
+    public int Revision { get; private set; }
 
     /// <summary>The pool of the fleet store and the rooms.</summary>
     public ConnectionPool Data { get; }
@@ -49,7 +50,7 @@ internal sealed class FleetDatabase : IDisposable
     /// </summary>
     public PooledCommand CreateRepeated(ConnectionPool pool, string sql) => new(pool, sql, setsIsolation: !IsReadCommitted);
 
-    /// <summary>Waits until the schema and its tables exist, and creates what is missing. After a failure, the next call tries again.</summary>
+    /// <summary>Waits until the schema and its tables exist, and creates or migrates them. After a failure, the next call tries again.</summary>
     /// <exception cref="NpgsqlException">The database cannot be reached.</exception>
     /// <exception cref="InvalidOperationException">The role may not create what is missing.</exception>
     public Task OpenAsync(CancellationToken cancellation)
@@ -71,11 +72,6 @@ internal sealed class FleetDatabase : IDisposable
         await StoreFunction.BindAsync(Data, _name).ConfigureAwait(false);
         Data.Hosts.LeaveTraces();
         await using var connection = await Data.OpenConnectionAsync().ConfigureAwait(false);
-        await Script.CreateMissingAsync(connection, Schema, ExplainDenial).ConfigureAwait(false);
-        await StoreFunction.UpgradeAsync(connection, Schema).ConfigureAwait(false);
+        Revision = await FleetSchema.MigrateAsync(connection, Schema).ConfigureAwait(false);
     }
-
-    private string ExplainDenial(string? missing) =>
-        $"The schema {Schema} {(missing is null ? "does not exist" : $"lacks {missing}")}, and this role may not create that. "
-        + "Run schema.sql from the package ClusterActors.PostgreSql as its first lines describe.";
 }

@@ -14,7 +14,7 @@ public static class PostgreSqlServices
     private const string RegisteredSource = "Host=(the registered NpgsqlDataSource)";
 
     /// <summary>The SQL that creates the tables in the current schema, for your migrations. The package has it as <c>schema.sql</c> too.</summary>
-    public static string SchemaSql => FleetDatabase.Script.Text;
+    public static string SchemaSql => FleetSchema.Script.Text;
 
     /// <summary>
     /// Keeps the fleet's membership, leadership, store and rooms in a PostgreSQL database. The schema (<c>postgreSql.schema</c>) and its

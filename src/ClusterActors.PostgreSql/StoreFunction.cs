@@ -1,14 +1,13 @@
-using System.Text.RegularExpressions;
 using ClusterActors.Rooms.PostgreSql;
 using Npgsql;
 
 namespace ClusterActors.PostgreSql;
 
 /// <summary>
-/// Keeps the function that writes the fleet store up to date, and on the tables of its own schema. It stores the name of that schema, so
-/// after a rename it would write to whichever schema has the old name.
+/// Keeps the function that writes the fleet store on the tables of its own schema. It stores the name of that schema, so after a rename it
+/// would write to whichever schema has the old name.
 /// </summary>
-internal static partial class StoreFunction
+internal static class StoreFunction
 {
     // CASE fixes the order: the stored path is set for this statement only, and then resolves a table as the function would.
     private const string FindStray = """
@@ -19,23 +18,6 @@ internal static partial class StoreFunction
             WHEN set_config('search_path', substr(setting, 13), true) IS NOT NULL THEN pg_namespace.oid IS DISTINCT FROM
                 (SELECT relnamespace FROM pg_class WHERE pg_class.oid = to_regclass(replace(proname, '_write', '_clock'))) END
         """;
-
-    // Version 0.8 gave the function no comment. Only its owner may replace it, and it keeps working otherwise.
-    private const string FindOutdated = """
-        SELECT FROM pg_proc JOIN pg_namespace ON pg_namespace.oid = pronamespace
-        WHERE nspname = (parse_ident($1))[1] AND proname = 'clusteractors_store_write' AND obj_description(pg_proc.oid, 'pg_proc') IS NULL
-            AND pg_has_role(proowner, 'USAGE') AND has_schema_privilege(pronamespace, 'CREATE')
-        """;
-
-    /// <summary>Replaces the function of version 0.8. The rest of the script would lock the tables of a running fleet.</summary>
-    /// <param name="connection">An open connection.</param>
-    /// <param name="schema">The schema, quoted as an identifier.</param>
-    public static async Task UpgradeAsync(NpgsqlConnection connection, string schema)
-    {
-        await using var find = new NpgsqlCommand($"SELECT EXISTS ({FindOutdated})", connection) { Parameters = { new() { Value = schema } } };
-        if (await find.ExecuteScalarAsync().ConfigureAwait(false) is true)
-            await SchemaScript.ChangeAsync(connection, schema, Definition().Match(FleetDatabase.Script.Text).Value).ConfigureAwait(false);
-    }
 
     /// <summary>Points the function at its own schema, unless it leads there already.</summary>
     /// <param name="source">The database.</param>
@@ -61,7 +43,4 @@ internal static partial class StoreFunction
                 failure);
         }
     }
-
-    [GeneratedRegex("UPDATE clusteractors_store_clock SET watched_until .+COMMENT ON FUNCTION [^;]+;", RegexOptions.Singleline)]
-    private static partial Regex Definition();
 }

@@ -30,11 +30,11 @@ internal sealed partial class SchemaScript
     /// <summary>The SQL that creates the tables in the current schema.</summary>
     public string Text { get; }
 
-    /// <summary>Runs a part of a script in a schema (quoted as an identifier), while no other instance changes it.</summary>
-    public static async Task ChangeAsync(NpgsqlConnection connection, string schema, string sql)
+    /// <summary>Runs the script in a schema (quoted as an identifier), while no other instance changes it.</summary>
+    public async Task RunAsync(NpgsqlConnection connection, string schema)
     {
         await using var transaction = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted).ConfigureAwait(false);
-        await RunAsync(connection, $"{TimedLock}; SET LOCAL search_path = {schema}; {sql}").ConfigureAwait(false);
+        await ExecuteAsync(connection, $"{TimedLock}; SET LOCAL search_path = {schema}; {Text}").ConfigureAwait(false);
         await transaction.CommitAsync().ConfigureAwait(false);
     }
 
@@ -48,12 +48,12 @@ internal sealed partial class SchemaScript
         if (await FindMissingAsync(connection, schema).ConfigureAwait(false) is (_, null))
             return;
         await using var transaction = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted).ConfigureAwait(false);
-        await RunAsync(connection, TimedLock).ConfigureAwait(false);
+        await ExecuteAsync(connection, TimedLock).ConfigureAwait(false);
         if (await FindMissingAsync(connection, schema).ConfigureAwait(false) is not (var hasSchema, { } missing))
             return;
         try
         {
-            await RunAsync(connection, $"{(hasSchema ? "" : $"CREATE SCHEMA {schema};")} SET LOCAL search_path = {schema}; {Text}").ConfigureAwait(false);
+            await ExecuteAsync(connection, $"{(hasSchema ? "" : $"CREATE SCHEMA {schema};")} SET LOCAL search_path = {schema}; {Text}").ConfigureAwait(false);
         }
         catch (PostgresException failure) when (failure.SqlState is PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.InvalidSchemaName)
         {
@@ -63,7 +63,7 @@ internal sealed partial class SchemaScript
         await transaction.CommitAsync().ConfigureAwait(false);
     }
 
-    private static async Task RunAsync(NpgsqlConnection connection, string sql)
+    private static async Task ExecuteAsync(NpgsqlConnection connection, string sql)
     {
         await using var command = new NpgsqlCommand(sql, connection);
         await command.ExecuteNonQueryAsync().ConfigureAwait(false);
@@ -78,6 +78,6 @@ internal sealed partial class SchemaScript
         return (reader.GetBoolean(0), reader.GetValue(1) as string);
     }
 
-    [GeneratedRegex(@"^CREATE [A-Z ]+ (?:IF NOT EXISTS|FUNCTION) (\w+)", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^ *CREATE [A-Z ]+ (?:IF NOT EXISTS|FUNCTION) (\w+)", RegexOptions.Multiline)]
     private static partial Regex Created();
 }

@@ -10,8 +10,6 @@ CREATE TABLE IF NOT EXISTS clusteractors_rooms (
     expires_at timestamptz,
     PRIMARY KEY (type, id));
 
-CREATE INDEX IF NOT EXISTS clusteractors_rooms_expiry ON clusteractors_rooms (expires_at) WHERE expires_at IS NOT NULL;
-
 CREATE TABLE IF NOT EXISTS clusteractors_room_alarms (
     shard integer NOT NULL,
     due bigint NOT NULL,
@@ -20,5 +18,14 @@ CREATE TABLE IF NOT EXISTS clusteractors_room_alarms (
     id text NOT NULL,
     PRIMARY KEY (shard, due, token));
 
--- Workers read this comment. It keeps a fleet whose search path begins with another schema out of these tables.
-COMMENT ON TABLE clusteractors_rooms IS 'ClusterActors rooms of this schema only';
+-- These statements lock their table even if they have nothing to do, so they run only if they are needed.
+DO $$ BEGIN
+    IF to_regclass(format('%I.clusteractors_rooms_expiry', current_schema())) IS NULL THEN
+        CREATE INDEX IF NOT EXISTS clusteractors_rooms_expiry ON clusteractors_rooms (expires_at) WHERE expires_at IS NOT NULL;
+    END IF;
+
+    -- Workers read this comment. It keeps a fleet whose search path begins with another schema out of these tables.
+    IF obj_description('clusteractors_rooms'::regclass, 'pg_class') IS DISTINCT FROM 'ClusterActors rooms of this schema only' THEN
+        COMMENT ON TABLE clusteractors_rooms IS 'ClusterActors rooms of this schema only';
+    END IF;
+END $$;

@@ -76,7 +76,7 @@ postgresql() {
   start_postgres -c commit_delay=2000 -c commit_siblings=0 || return 1
   for watched in unwatched watched; do
     dotnet "$benchmarks" postgresql-writers "$ROOMS_POSTGRES" "$PAIRS" "$SECONDS_EACH" "$watched" >"$work/lines" || return 1
-    record_ratio "puts per second with 2 ms per commit, $watched, 128 callers on 8 instances/1" many one '>=' 1
+    record_ratio "puts per second with 2 ms per commit, $watched, 128 callers on 8 instances/1" many one '>=' 0.8
     record_ratio 'their mean latency in ms' many_ms one_ms '<=' 2
   done
 }

@@ -1,59 +1,23 @@
 using System.Globalization;
 using ClusterActors.PostgreSql;
-using ClusterActors.TestSupport;
 using Npgsql;
 using static ClusterActors.Rooms.Tests.PostgreSqlServer;
+using static ClusterActors.Rooms.Tests.StoreSql;
 
 namespace ClusterActors.Rooms.Tests;
 
-/// <summary>The locks of <c>clusteractors_store_write</c>. An open transaction stands for a batch that waits for its commit.</summary>
+/// <summary>The order and the log of <c>clusteractors_store_write</c>. An open transaction stands for a batch that waits for its commit.</summary>
 [Trait("Category", "Slow")]
 public sealed class ConcurrentBatchSpecs(PostgreSqlServer server) : IClassFixture<PostgreSqlServer>, IAsyncLifetime
 {
     private const string Watch = "UPDATE clusteractors_store_clock SET watched_until = now() + interval '15 s'";
+    private const string Log = "SELECT string_agg(kind, ',' ORDER BY version) FROM clusteractors_store_changes";
 
     private string _schema = "";
 
-    // A clock that is ahead never has to be moved, which would make that batch exclusive.
-    public async Task InitializeAsync() => await ExecuteAsync(
-        _schema = await server.CreateSchemaAsync(),
-        $"{PostgreSqlServices.SchemaSql}; UPDATE clusteractors_store_clock SET version = extract(epoch FROM now() + interval '1 day') * 1000000");
+    public async Task InitializeAsync() => await ExecuteAsync(_schema = await server.CreateSchemaAsync(), PostgreSqlServices.SchemaSql);
 
     public Task DisposeAsync() => Task.CompletedTask;
-
-    [Fact]
-    public async Task A_batch_does_not_wait_for_the_commit_of_one_with_other_keys()
-    {
-        await using var first = await BeginAsync(Create("a"));
-
-        Assert.Equal("done", await ExecuteAsync(_schema, Create("b")));
-    }
-
-    [Fact]
-    public async Task Eight_concurrent_batches_and_one_that_waits_for_them_use_different_versions()
-    {
-        var running = new List<OpenTransaction>();
-        try
-        {
-            for (var batch = 0; batch < 8; batch++)
-            {
-                running.Add(await BeginAsync(
-                    $"SELECT clusteractors_store_write('{{put,put}}', '{{a{batch},b{batch}}}', '{{1,1}}', '{{0,0}}', '{{0,0}}', '{{0,0}}')"));
-            }
-
-            var ninth = await BlockedAsync(Create("c"));
-
-            await Task.WhenAll(running.Select(batch => batch.CommitAsync()));
-
-            Assert.Equal("done", await ninth);
-            Assert.Equal(17L, await ExecuteAsync(_schema, "SELECT count(DISTINCT version) FROM clusteractors_store"));
-        }
-        finally
-        {
-            foreach (var batch in running)
-                await batch.DisposeAsync();
-        }
-    }
 
     [Fact]
     public async Task A_batch_waits_for_one_with_the_same_key_and_sees_its_write()
@@ -66,35 +30,62 @@ public sealed class ConcurrentBatchSpecs(PostgreSqlServer server) : IClassFixtur
         Assert.Equal("conflict", await second);
     }
 
-    [Fact]
-    public async Task A_new_watcher_waits_for_the_running_batches_and_a_batch_behind_it_is_rolled_back()
-    {
-        await using var first = await BeginAsync(Create("a"));
-        var watch = await BlockedAsync(Watch);
-        var late = await BlockedAsync(Create("b"), waiting: 2);
-
-        await first.CommitAsync();
-
-        await watch;
-        Assert.Equal(PostgresErrorCodes.SerializationFailure, (await Assert.ThrowsAsync<PostgresException>(() => late)).SqlState);
-        Assert.Equal("done", await ExecuteAsync(_schema, Create("b")));
-        Assert.Equal("gap,put", await ExecuteAsync(_schema, "SELECT string_agg(kind, ',' ORDER BY version) FROM clusteractors_store_changes"));
-    }
-
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Batches_commit_in_order_while_an_instance_watches_and_after_an_upgrade(bool isUpgrade)
+    [InlineData(false, "gap,gap")]
+    [InlineData(true, "put,put")]
+    public async Task Batches_with_different_keys_commit_in_the_order_of_their_versions(bool isWatched, string log)
     {
-        const string CreatedLongAgo = "UPDATE clusteractors_store_clock SET watched_until = now() - interval '1 day'";
-        await ExecuteAsync(_schema, isUpgrade ? $"{CreatedLongAgo}; {PostgreSqlServices.SchemaSql}" : Watch);
+        if (isWatched)
+            await ExecuteAsync(_schema, Watch);
         await using var first = await BeginAsync(Create("a"));
         var second = await BlockedAsync(Create("b"));
 
         await first.CommitAsync();
 
         Assert.Equal("done", await second);
+        Assert.Equal("a,b", await ExecuteAsync(_schema, "SELECT string_agg(encode(key, 'escape'), ',' ORDER BY version) FROM clusteractors_store"));
+        Assert.Equal(log, await ExecuteAsync(_schema, Log));
+    }
+
+    [Fact]
+    public async Task A_new_watcher_waits_for_the_running_batch_and_the_next_change_follows_that_batch()
+    {
+        await using var first = await BeginAsync(Create("a"));
+        var watch = await BlockedAsync(Watch);
+
+        await first.CommitAsync();
+        await watch;
+        await ExecuteAsync(_schema, Create("b"));
+
+        Assert.Equal("gap,put", await ExecuteAsync(_schema, Log));
         Assert.Equal(true, await ExecuteAsync(_schema, "SELECT max(previous) = min(version) FROM clusteractors_store_changes"));
+    }
+
+    [Fact]
+    public async Task A_sweep_that_empties_the_log_leaves_the_last_version_in_the_clock()
+    {
+        await ExecuteAsync(_schema, "INSERT INTO clusteractors_store_changes VALUES (7, 0, 'put', 'a', '1')");
+
+        await ExecuteAsync(_schema, "SELECT clusteractors_store_write('{}', '{}', '{}', '{}', '{}', '{}')");
+
+        Assert.Equal(DBNull.Value, await ExecuteAsync(_schema, Log));
+        Assert.Equal(7L, await ExecuteAsync(_schema, "SELECT version FROM clusteractors_store_clock"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Without_space_for_the_log_a_put_fails_and_a_removal_moves_the_clock(bool isWatched)
+    {
+        await ExecuteAsync(_schema, $"{(isWatched ? Watch : "")}; {Create("a")}");
+        await IncidentDatabase.OnWriteAsync(_schema, "clusteractors_store_changes", "RAISE disk_full");
+
+        var failure = await Assert.ThrowsAsync<PostgresException>(() => ExecuteAsync(_schema, Create("b")));
+        var removal = await ExecuteAsync(_schema, "SELECT entry_version FROM clusteractors_store_write('{remove}', '{a}', '{1}', '{NULL}', '{0}', '{0}')");
+
+        Assert.Equal(PostgresErrorCodes.DiskFull, failure.SqlState);
+        Assert.Equal(removal, await ExecuteAsync(_schema, "SELECT version FROM clusteractors_store_clock"));
+        Assert.Equal(0L, await ExecuteAsync(_schema, "SELECT count(*) FROM clusteractors_store"));
     }
 
     [Fact]
@@ -128,34 +119,7 @@ public sealed class ConcurrentBatchSpecs(PostgreSqlServer server) : IClassFixtur
         static byte[] Next(ReadOnlyMemory<byte> count) => System.Text.Encoding.UTF8.GetBytes($"{int.Parse(count.Span, CultureInfo.InvariantCulture) + 1}");
     }
 
-    private static string Create(string key) => $"SELECT outcome FROM clusteractors_store_write('{{put}}', '{{{key}}}', '{{1}}', '{{0}}', '{{0}}', '{{0}}')";
+    private Task<OpenTransaction> BeginAsync(string sql) => OpenTransaction.BeginAsync(_schema, sql);
 
-    private async Task<OpenTransaction> BeginAsync(string sql)
-    {
-        var transaction = new OpenTransaction(new NpgsqlConnection($"{_schema};Pooling=false"));
-        await transaction.Connection.OpenAsync();
-        await transaction.RunAsync($"BEGIN; {sql}");
-        return transaction;
-    }
-
-    /// <summary>Starts a statement, and returns when so many sessions wait for a lock.</summary>
-    private async Task<Task<object?>> BlockedAsync(string sql, int waiting = 1)
-    {
-        var result = ExecuteAsync(_schema, sql);
-        await HoldsAsync(_schema, $"count(DISTINCT pid) = {waiting} FROM pg_locks WHERE NOT granted");
-        return result.WaitAsync(Eventually.Limit);
-    }
-
-    private sealed record OpenTransaction(NpgsqlConnection Connection) : IAsyncDisposable
-    {
-        public async Task RunAsync(string sql)
-        {
-            await using var command = new NpgsqlCommand(sql, Connection);
-            await command.ExecuteNonQueryAsync();
-        }
-
-        public Task CommitAsync() => RunAsync("COMMIT");
-
-        public ValueTask DisposeAsync() => Connection.DisposeAsync();
-    }
+    private Task<Task<object?>> BlockedAsync(string sql) => OpenTransaction.BlockedAsync(_schema, sql);
 }

@@ -16,7 +16,7 @@ namespace ClusterActors.Rooms.Tests;
 [Trait("Category", "Slow")]
 public sealed class CrowdedDatabaseSpecs(IncidentDatabase database) : IClassFixture<IncidentDatabase>, IAsyncLifetime
 {
-    private const string Revision = "SELECT coalesce(obj_description('clusteractors_store_write'::regproc), 'none')";
+    private const string Report = "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM clusteractors_store";
 
     private string _schema = "";
 
@@ -26,25 +26,31 @@ public sealed class CrowdedDatabaseSpecs(IncidentDatabase database) : IClassFixt
 
     public Task DisposeAsync() => Task.CompletedTask;
 
-    [Fact]
-    public async Task A_long_transaction_does_not_make_a_batch_read_more_pages()
+    [Theory]
+    [InlineData("'{put}', ARRAY[uuid_send(gen_random_uuid())], '{1}', '{NULL}', '{1}', '{0}'")] // entries that expire at once
+    [InlineData("'{remove}', ARRAY[int8send(nextval('removed'))], '{1}', '{NULL}', '{0}', '{0}'")]
+    public async Task A_long_transaction_does_not_make_a_batch_read_more_pages(string arguments)
     {
-        await ExecuteAsync(_schema, PostgreSqlServices.SchemaSql);
-        await using var report = await BeginAsync("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM clusteractors_store");
+        await ExecuteAsync(_schema, $"""
+            {PostgreSqlServices.SchemaSql}; CREATE SEQUENCE removed;
+            INSERT INTO clusteractors_store SELECT int8send(n), '', n FROM generate_series(1, 4000) AS n
+            """);
+        await using var report = await BeginAsync(Report);
 
-        var (early, late) = (await PagesAfterAsync(100), await PagesAfterAsync(3000));
+        var early = await PagesAfterAsync(100);
+        var late = await PagesAfterAsync(3000);
 
-        Assert.InRange(late, 1, early + 20);
+        Assert.InRange(late, 1, early + 10);
 
-        // The entries expire at once, so the batches also leave removed rows behind. Only the last batch is measured.
+        // Only the last batches are measured.
         async Task<long> PagesAfterAsync(int batches)
         {
-            const string Batch = "clusteractors_store_write('{put}', ARRAY[uuid_send(gen_random_uuid())], '{1}', '{NULL}', '{1}', '{0}')";
+            var batch = $"clusteractors_store_write({arguments})";
             await using var connection = new NpgsqlConnection($"{_schema};Pooling=false;Command Timeout=120");
             await connection.OpenAsync();
-            await using var load = new NpgsqlCommand($"DO $$ BEGIN FOR n IN 1..{batches} LOOP PERFORM {Batch}; COMMIT; END LOOP; END $$", connection);
+            await using var load = new NpgsqlCommand($"DO $$ BEGIN FOR n IN 1..{batches} LOOP PERFORM {batch}; COMMIT; END LOOP; END $$", connection);
             await load.ExecuteNonQueryAsync();
-            await using var explain = new NpgsqlCommand($"EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) SELECT {Batch}", connection);
+            await using var explain = new NpgsqlCommand($"EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) SELECT {batch}", connection);
             var pages = new List<long>();
             while (pages.Count < 10)
                 pages.Add(JsonElement.Parse((string)(await explain.ExecuteScalarAsync())!)[0].GetProperty("Plan").GetProperty("Shared Hit Blocks").GetInt64());
@@ -53,26 +59,30 @@ public sealed class CrowdedDatabaseSpecs(IncidentDatabase database) : IClassFixt
     }
 
     [Fact]
-    public async Task The_owner_replaces_the_function_of_the_previous_version_and_another_role_keeps_it()
+    public async Task Batches_do_not_wait_for_an_analysis_in_an_open_transaction()
     {
-        await ExecuteAsync(_schema, $"{PostgreSqlServices.SchemaSql}; COMMENT ON FUNCTION clusteractors_store_write IS NULL");
-        await ExecuteAsync(_schema, $"CREATE ROLE {Name} LOGIN; GRANT USAGE ON SCHEMA {Name} TO {Name}");
+        await ExecuteAsync(_schema, $"{PostgreSqlServices.SchemaSql}; {StoreSql.Create("a")}");
 
-        await OpenAsync($"{_schema};Username={Name}");
-        Assert.Equal("none", await ExecuteAsync(_schema, Revision));
+        await using var analysis = await BeginAsync("ANALYZE clusteractors_store, clusteractors_store_clock, clusteractors_store_changes");
 
-        await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => OpenAsync(_schema)));
-        Assert.Equal("revision 2", await ExecuteAsync(_schema, Revision));
-
-        async Task OpenAsync(string connection)
-        {
-            using var fleet = new FleetDatabase(new PostgreSqlSettings(connection, Name, 10));
-            await fleet.OpenAsync(default);
-        }
+        Assert.Equal("done", await ExecuteAsync(_schema, StoreSql.Create("b")));
     }
 
     [Fact]
-    public async Task The_clock_has_the_last_version_while_an_instance_of_the_previous_version_watches()
+    public async Task Batches_do_not_wait_for_a_concurrent_reindex_that_waits_for_a_report()
+    {
+        await ExecuteAsync(_schema, $"{PostgreSqlServices.SchemaSql}; {StoreSql.Create("a")}");
+        await using var report = await BeginAsync(Report);
+
+        var reindex = await OpenTransaction.BlockedAsync(_schema, "REINDEX TABLE CONCURRENTLY clusteractors_store_clock");
+
+        Assert.Equal("done", await ExecuteAsync(_schema, StoreSql.Create("b")));
+        await report.CommitAsync();
+        await reindex;
+    }
+
+    [Fact]
+    public async Task The_clock_has_the_last_version_while_an_instance_of_version_0_8_watches()
     {
         await using var node = await DatabaseNode.StartAsync(_schema);
         await IncidentDatabase.WorksAsync(node, 1);
@@ -164,13 +174,5 @@ public sealed class CrowdedDatabaseSpecs(IncidentDatabase database) : IClassFixt
             await Task.Delay(50, limit.Token);
     }
 
-    /// <summary>Runs SQL in a transaction that lasts until the connection is closed.</summary>
-    private async Task<NpgsqlConnection> BeginAsync(string sql)
-    {
-        var connection = new NpgsqlConnection($"{_schema};Pooling=false");
-        await connection.OpenAsync();
-        await using var command = new NpgsqlCommand($"BEGIN; {sql}", connection);
-        await command.ExecuteNonQueryAsync();
-        return connection;
-    }
+    private Task<OpenTransaction> BeginAsync(string sql) => OpenTransaction.BeginAsync(_schema, sql);
 }

@@ -21,8 +21,8 @@ internal sealed class DatabaseStore : IDatabaseStore
     private const int MaxPageBytes = 1 << 20;
 
     private readonly WakeUpQueue<StoreResponse> _responses = new();
-    private readonly FleetDatabase _database;
     private readonly IActorRef _router;
+    private readonly StoreLock _lock;
     private readonly StoreWriter _writer;
     private readonly StatementQueue _reads;
     private readonly string _get;
@@ -30,11 +30,12 @@ internal sealed class DatabaseStore : IDatabaseStore
 
     public DatabaseStore(FleetDatabase database, IActorRef router, ILoggingAdapter log, ILogger roomLog)
     {
-        (_database, _router) = (database, router);
+        _router = router;
+        _lock = new StoreLock(database, log);
         Poller = new StorePoller(database, Respond, log);
         Rooms = new DatabaseRoomStore(database, Poller, roomLog);
         _reads = new StatementQueue(database.Data, connections: 2, writes: false);
-        _writer = new StoreWriter(database, Respond, log, isCommitted =>
+        _writer = new StoreWriter(database, _lock, Respond, isCommitted =>
         {
             if (isCommitted)
                 Poller.Announce();
@@ -67,9 +68,7 @@ internal sealed class DatabaseStore : IDatabaseStore
     {
         try
         {
-            await using var command = _database.Data.CreateCommand(
-                $"UPDATE {_database.Schema}.clusteractors_store_clock SET backed_up_at = now() WHERE id = 1");
-            await command.ExecuteScalarAsync().ConfigureAwait(false);
+            await _lock.ExecuteAsync(_lock.RecordBackup).ConfigureAwait(false);
             Poller.WakeUp();
             return null;
         }
@@ -170,7 +169,8 @@ internal sealed class DatabaseStore : IDatabaseStore
             _list,
             () => [Value(request.Key), Value(request.Value), Value(request.Operation == StoreOperation.ListEntries), Value(request.Number)],
             row => (EntryIn(row), row.GetBoolean(4)));
-        var (page, hasMore) = (new ArrayBufferWriter<byte>(), false);
+        var page = new ArrayBufferWriter<byte>();
+        var hasMore = false;
         foreach (var (entry, isFull) in (await _reads.ExecuteAsync(list, CancellationToken.None).ConfigureAwait(false)).Cast<(StoreResponse, bool)>())
         {
             StoreCodec.Write(page, entry);

@@ -42,6 +42,16 @@ internal sealed class DatabaseStoreFeature : INodeFeature
             PartLogger.Of(node.System, typeof(DatabaseStore)).Error("The disk of PostgreSQL is full, so writes fail. Free space on it or enlarge it");
     }
 
+    private static void WarnIfOutdated(NodeContext node, FleetDatabase database)
+    {
+        if (database.Revision >= FleetSchema.LatestRevision)
+            return;
+        PartLogger.Of(node.System, typeof(DatabaseStore)).Warning(
+            "The schema {Schema} has revision {Revision}, and this role may not migrate it to {Latest}. The fleet works, but without the newer fixes. "
+                + "Run schema.sql from the package ClusterActors.PostgreSql as the owner of the schema",
+            database.Schema, database.Revision, FleetSchema.LatestRevision);
+    }
+
     private static void Open(NodeContext node, FleetDatabase database)
     {
         using var logs = new NodeLoggerProvider(node.System, typeof(DatabaseRoomStore));
@@ -57,7 +67,12 @@ internal sealed class DatabaseStoreFeature : INodeFeature
         _ = store.Poller.RunAsync(problem =>
         {
             if (readiness.StoreProblem is not null)
+            {
+                if (problem is null)
+                    WarnIfOutdated(node, database);
                 Report(problem);
+            }
+
             ReportDisk(node, database.Data.IsDiskFull || database.Control.IsDiskFull);
         });
 

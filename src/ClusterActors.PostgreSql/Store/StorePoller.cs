@@ -14,11 +14,12 @@ namespace ClusterActors.PostgreSql.Store;
 
 /// <summary>
 /// Runs the only statement that an idle instance repeats for its data. It shows that the database works, and finds the changes for the
-/// watches, the entries that have expired and the next alarms. Thread-safe.
+/// watches, the entries that have expired and the next alarms. P1 to P9 are the rules in <c>docs/contribute/postgresql-rules.md</c>.
+/// Thread-safe.
 /// </summary>
 /// <param name="database">The database.</param>
 /// <param name="respond">Receives the notifications and responses of watches.</param>
-/// <param name="log">Receives the beginning and the end of an outage.</param>
+/// <param name="log">Receives the beginning and the end of an outage, and the failures of sweeps.</param>
 internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> respond, ILoggingAdapter log) : IDisposable
 {
     /// <summary>A row of <c>clusteractors_store_changes</c>, with the size of its value in place of the value.</summary>
@@ -38,6 +39,15 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     private const int MaxChanges = 1000;
     private const int MaxChangeBytes = 8 << 20;
 
+    // P4: how long the function keeps changes, in microseconds.
+    private const long Retention = 60_000_000;
+
+    // P4: a watcher renews watched_until when less than this is left.
+    private const string RenewalLead = "interval '8 s'";
+
+    // P9: a second more than the function's max_watch_lead, so that the sweep surely moves the clock.
+    private const string LeadOfVersion08 = "interval '21 s'";
+
     // In microseconds. An entry can become visible after its expiry, if its commit is slow. The full search of each minute finds the slowest.
     private const long CommitMargin = 2_000_000;
 
@@ -54,14 +64,18 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
 
     private readonly Channel<bool> _wakeUps = Channel.CreateBounded<bool>(1);
     private readonly WatchedNames<byte[]> _watched = new();
+    private readonly StoreLock _lock = new(database, log);
+    private readonly UpkeepTask _sweep = new("remove expired entries", log);
+    private readonly UpkeepTask _renewal = new("keep the log of changes for watches", log);
 
     // The ids of the requests that the next poll answers. The router sends each subscription and probe once.
     private readonly ConcurrentQueue<long> _unconfirmed = new();
 
-    // The search for garbage starts at $2, behind the removed rows that a long transaction keeps. A sweep also moves the clock for version 0.8.
+    // The search for garbage starts at $2, behind the removed rows that a long transaction keeps (P6). Batches remove old changes, so these
+    // need a sweep only when they are twice as old.
     private readonly string _poll = $"""
-        SELECT latest, watched_until > now() + interval '8 s',
-            coalesce(expiry <= micros OR aging < micros - 60000000, false) OR (latest > clock.version AND watched_until > now() + interval '21 s'),
+        SELECT latest, watched_until > now() + {RenewalLead},
+            coalesce(expiry <= micros OR aging < micros - {Retention}, false) OR (latest > clock.version AND watched_until > now() + {LeadOfVersion08}),
             ARRAY(SELECT coalesce((SELECT min(due) FROM {database.Schema}.clusteractors_room_alarms WHERE shard = number), {long.MaxValue})
                 FROM generate_series(0, {AlarmIndex.Shards - 1}) AS number),
             current_setting('transaction_read_only')::boolean, changes.*, (SELECT count(*) FROM {database.Schema}.clusteractors_nodes), backed_up_at,
@@ -70,7 +84,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
             LATERAL (SELECT {LastVersion(database.Schema)} AS latest, (extract(epoch FROM now()) * 1000000)::bigint AS micros,
                 (SELECT (extract(epoch FROM min(expires_at)) * 1000000)::bigint FROM {database.Schema}.clusteractors_store
                     WHERE expires_at >= to_timestamp($2 / 1e6)) AS expiry,
-                (SELECT min(version) + 60000000 FROM {database.Schema}.clusteractors_store_changes WHERE version >= $2 - 60000000) AS aging
+                (SELECT min(version) + {Retention} FROM {database.Schema}.clusteractors_store_changes WHERE version >= $2 - {Retention}) AS aging
                 OFFSET 0) AS store,
             (SELECT array_agg(version), array_agg(previous), array_agg(key), array_agg(bytes) FROM
                 (SELECT version, previous, key, coalesce(length(value), 0) AS bytes FROM {database.Schema}.clusteractors_store_changes
@@ -148,7 +162,8 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     /// <param name="polled">Called after each poll, with <see cref="Problem"/>.</param>
     public async Task RunAsync(Action<string?> polled)
     {
-        var (pause, hasWarned) = (MaxPause, false);
+        var pause = MaxPause;
+        var hasWarned = false;
         while (!_isDisposed)
         {
             var ids = new List<long>();
@@ -163,7 +178,9 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
             }
             catch (Exception failure)
             {
-                (_problem, pause, database.IsReadCommitted) = (Describe(failure), RetryPause, false);
+                _problem = Describe(failure);
+                pause = RetryPause;
+                database.IsReadCommitted = false;
                 NoteQuestion();
                 if (failure is TimeoutException)
                     database.Data.Clear();
@@ -188,20 +205,6 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         WakeUp();
     }
 
-    /// <summary>Waits for a write of the poll's own. Returns false if the disk is full, because reads and removals still work then.</summary>
-    private static async Task<bool> TryWriteAsync(Task write)
-    {
-        try
-        {
-            await write.WaitAsync(2 * Limit).ConfigureAwait(false);
-            return true;
-        }
-        catch (PostgresException failure) when (failure.SqlState == PostgresErrorCodes.DiskFull)
-        {
-            return false;
-        }
-    }
-
     private Task HandleNoticeAsync()
     {
         WakeUp();
@@ -218,7 +221,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         await _wakeUps.Reader.ReadAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Returns whether anything has happened.</summary>
+    /// <summary>Returns whether the store has changed for the watches.</summary>
     private async Task<bool> PollAsync()
     {
         var isWatching = IsWatching;
@@ -226,25 +229,33 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         await database.OpenAsync(CancellationToken.None).WaitAsync(Limit).ConfigureAwait(false);
         _garbageFrom = _last is null ? 0 : _last.Oldest - CommitMargin;
         if (Stopwatch.GetElapsedTime(_searchedAllAt).TotalMinutes >= 1)
-            (_garbageFrom, _searchedAllAt) = (0, Stopwatch.GetTimestamp());
+        {
+            _garbageFrom = 0;
+            _searchedAllAt = Stopwatch.GetTimestamp();
+        }
+
         if (_last is not null)
             NoteQuestion();
         var polled = await ReadAsync(_position ?? long.MaxValue).WaitAsync(Limit).ConfigureAwait(false);
         Volatile.Write(ref _askedAt, 0);
         _last = polled;
         _idlePause = isWatching && PausePerNode * Math.Max(polled.Nodes, 2) is var shared && shared < MaxPause ? shared : MaxPause;
-        var hasSwept = polled.HasGarbage && await TryWriteAsync(StoreWriter.SweepAsync(database, polled.Oldest - CommitMargin)).ConfigureAwait(false);
+        if (polled.HasGarbage)
+            Sweep(polled.Oldest - CommitMargin);
         if (!isWatching)
-            return hasSwept;
+            return false;
 
-        // If a write gets in before this takes effect, the next poll finds a gap.
-        if (!polled.IsLogged)
-            await TryWriteAsync(KeepLoggingAsync()).ConfigureAwait(false);
-        if (_position is null && !polled.IsLogged)
+        // If a write gets in before the renewal takes effect, the next poll finds a gap. The first watch waits, so that it is not reset for that.
+        var renewal = polled.IsLogged ? null : _renewal.StartAsync(() => _lock.ExecuteAsync(_lock.KeepLogging));
+        if (_position is null && renewal is not null)
+        {
+            await renewal.WaitAsync(StoreLock.Timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             polled = await ReadAsync(long.MaxValue).WaitAsync(Limit).ConfigureAwait(false);
+        }
+
         var before = _position ??= polled.Version;
         if (before == polled.Version)
-            return hasSwept;
+            return false;
         if (await ReportAsync(before, polled.Changes).ConfigureAwait(false) is { } reported)
         {
             _position = reported;
@@ -256,10 +267,19 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         return true;
     }
 
+    // The next poll reports the entries that have expired, and finds what the sweep has left.
+    private void Sweep(long from) => _ = _sweep.StartAsync(async () =>
+    {
+        await _lock.ExecuteAsync(_lock.Write, StoreWriter.SweepFrom(from)).ConfigureAwait(false);
+        WakeUp();
+    });
+
     /// <summary>Reports the watched ones among the next changes. Returns the new position, or null if changes are missing.</summary>
     private async Task<long?> ReportAsync(long position, List<Change> changes)
     {
-        var (reached, wanted, bytes) = (position, new List<long>(), 0);
+        var reached = position;
+        var wanted = new List<long>();
+        var bytes = 0;
         foreach (var change in changes.TakeWhile(change => change.Previous == reached && bytes < MaxChangeBytes))
         {
             reached = change.Version;
@@ -288,7 +308,10 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
             throw command.ReadOnly();
         database.IsReadCommitted = row.GetBoolean(12);
 
-        var (versions, previous, keys, bytes) = (Column<long>(5), Column<long>(6), Column<byte[]>(7), Column<int>(8));
+        var versions = Column<long>(5);
+        var previous = Column<long>(6);
+        var keys = Column<byte[]>(7);
+        var bytes = Column<int>(8);
         var changes = versions.Select((version, index) => new Change(version, previous[index], keys[index], bytes[index]));
         return new Polled(
             row.GetInt64(0), row.GetBoolean(1), row.GetBoolean(2), row.GetInt64(11), Column<long>(3), [.. changes], row.GetInt64(9),
@@ -316,13 +339,5 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         }
 
         return notices;
-    }
-
-    // The function logs for another 105 s after this time. A later one would look like a watcher of version 0.8.
-    private async Task KeepLoggingAsync()
-    {
-        await using var command = database.Data.CreateCommand(
-            $"UPDATE {database.Schema}.clusteractors_store_clock SET watched_until = greatest(watched_until, now() + interval '15 s') WHERE id = 1");
-        await command.ExecuteScalarAsync().ConfigureAwait(false);
     }
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Threading.Channels;
-using Akka.Event;
 using ClusterActors.FleetStore.Routing;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Rooms.PostgreSql;
@@ -11,7 +10,8 @@ namespace ClusterActors.PostgreSql.Store;
 
 /// <summary>
 /// Applies the writes that are waiting with one call of <c>clusteractors_store_write</c>, so that they share a round trip and a sync.
-/// One batch is in flight at a time, which keeps the writes in order. Thread-safe.
+/// One batch is in flight at a time, which keeps the writes in order. P1 to P9 are the rules in
+/// <c>docs/contribute/postgresql-rules.md</c>. Thread-safe.
 /// </summary>
 internal sealed class StoreWriter : IDisposable
 {
@@ -20,14 +20,19 @@ internal sealed class StoreWriter : IDisposable
 
     private static readonly TimeSpan CheckAfter = TimeSpan.FromMilliseconds(20);
 
+    // P2: a batch of so few writes that takes this long has mostly waited, and the next one will wait too.
+    private const int FewWrites = 64;
+    private static readonly TimeSpan CrowdedAfter = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan GatherFor = TimeSpan.FromMilliseconds(1);
+
     // Beyond Npgsql's timeouts, unless the application has changed them.
     private static readonly TimeSpan AbandonAfter = TimeSpan.FromSeconds(30);
 
     private readonly Channel<StoreRequest> _waiting = Channel.CreateBounded<StoreRequest>(
         new BoundedChannelOptions(StoreRouter.MaxCalls) { SingleReader = true });
     private readonly FleetDatabase _database;
+    private readonly StoreLock _lock;
     private readonly Action<StoreResponse> _respond;
-    private readonly ILoggingAdapter _log;
     private readonly Action<bool> _ended;
     private long _committedAt;
 
@@ -35,25 +40,24 @@ internal sealed class StoreWriter : IDisposable
     private long _sentAt;
 
     /// <param name="database">The database.</param>
+    /// <param name="storeLock">The lock that each batch takes.</param>
     /// <param name="respond">Receives one response for each write.</param>
-    /// <param name="log">Receives a warning when the session of another instance was ended.</param>
     /// <param name="ended">Called after each batch, with whether it was committed.</param>
-    public StoreWriter(FleetDatabase database, Action<StoreResponse> respond, ILoggingAdapter log, Action<bool> ended)
+    public StoreWriter(FleetDatabase database, StoreLock storeLock, Action<StoreResponse> respond, Action<bool> ended)
     {
-        (_database, _respond, _log, _ended) = (database, respond, log, ended);
+        _database = database;
+        _lock = storeLock;
+        _respond = respond;
+        _ended = ended;
         _ = RunAsync();
     }
 
     /// <summary>Whether a batch has waited for seconds, for example for a lock or for the synchronous standby.</summary>
     public bool IsStalled => Volatile.Read(ref _sentAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) > DatabaseHosts.SlowAfter;
 
-    /// <summary>Removes expired entries and old changes, from a time in Unix microseconds on.</summary>
-    public static async Task SweepAsync(FleetDatabase database, long since)
-    {
-        await using var command = database.Data.CreateCommand(StatementOf(database));
-        command.Parameters.AddRange(ParametersOf([new StoreRequest(0, StoreOperation.Remove, 0, new byte[] { 0xFF }) { Number = since }]));
-        await command.ExecuteScalarAsync().ConfigureAwait(false);
-    }
+    /// <summary>Returns the arguments of a sweep (P6), which removes expired entries and old changes from a time in Unix microseconds on.</summary>
+    public static NpgsqlParameter[] SweepFrom(long time) =>
+        ParametersOf([new StoreRequest(0, StoreOperation.Remove, 0, new byte[] { 0xFF }) { Number = time }]);
 
     public void Add(StoreRequest write)
     {
@@ -62,8 +66,6 @@ internal sealed class StoreWriter : IDisposable
     }
 
     public void Dispose() => _waiting.Writer.TryComplete();
-
-    private static string StatementOf(FleetDatabase database) => $"SELECT * FROM {database.Schema}.clusteractors_store_write($1, $2, $3, $4, $5, $6)";
 
     private static NpgsqlParameter[] ParametersOf(List<StoreRequest> batch) =>
     [
@@ -95,20 +97,26 @@ internal sealed class StoreWriter : IDisposable
             var batch = new List<StoreRequest>();
             try
             {
-                Volatile.Write(ref _sentAt, Stopwatch.GetTimestamp());
+                var started = Stopwatch.GetTimestamp();
+                Volatile.Write(ref _sentAt, started);
                 var responses = await CommitAsync(batch).ConfigureAwait(false);
                 Volatile.Write(ref _sentAt, 0);
+                var callers = batch.Count + _waiting.Reader.Count;
                 responses.ForEach(_respond);
                 _committedAt = Stopwatch.GetTimestamp();
                 _ended(true);
+
+                // P2: the next writes of these callers would otherwise miss the next batch, and wait for two turns.
+                if (callers is > 1 and <= FewWrites && Stopwatch.GetElapsedTime(started) > CrowdedAfter)
+                    await Task.Delay(GatherFor).ConfigureAwait(false);
             }
             catch (Exception failure)
             {
                 Volatile.Write(ref _sentAt, 0);
                 Fail(batch, failure);
                 _ended(false);
-                if (failure is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable })
-                    await EndStalledAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (StoreLock.IsTimeout(failure))
+                    await _lock.EndStalledAsync().ConfigureAwait(false);
             }
         }
     }
@@ -116,9 +124,10 @@ internal sealed class StoreWriter : IDisposable
     /// <summary>Fails a batch. The writes behind it go back to the router too, which knows their deadlines.</summary>
     private void Fail(List<StoreRequest> batch, Exception failure)
     {
-        var (reason, status) = (Describe(failure), PooledCommand.IsRollback(failure) ? StoreStatus.Retry : StoreStatus.Unknown);
+        var reason = Describe(failure);
+        var status = PooledCommand.IsRollback(failure) ? StoreStatus.Retry : StoreStatus.Unknown;
 
-        // A full disk lasts, so waiting does not help. A removal may succeed without the other writes.
+        // A full disk lasts, so waiting does not help. A removal may succeed without the other writes (P7).
         var isFull = status == StoreStatus.Retry && failure is PostgresException { SqlState: PostgresErrorCodes.DiskFull };
         foreach (var write in batch)
         {
@@ -131,17 +140,11 @@ internal sealed class StoreWriter : IDisposable
             _respond(StoreResponse.Failed(write.Id, StoreStatus.Retry, reason));
     }
 
-    private async Task EndStalledAsync()
-    {
-        if (await _database.Data.EndStalledAsync(StatementOf(_database)).ConfigureAwait(false) > 0)
-            _log.Warning("Ended the PostgreSQL session of an instance that stopped in the middle of a batch and kept the fleet store locked");
-    }
-
     /// <summary>Fills a batch with the waiting writes, and applies it. The batch is still empty if nothing was sent.</summary>
     private async Task<List<StoreResponse>> CommitAsync(List<StoreRequest> batch)
     {
         await _database.OpenAsync(CancellationToken.None).ConfigureAwait(false);
-        await using var command = _database.Data.CreateCommand(StatementOf(_database));
+        await using var command = _database.Data.CreateCommand(_lock.Write);
 
         // A batch that is sent on a dead connection has an unknown outcome, so the connection is checked after a pause.
         await command.ConnectAsync(checks: Stopwatch.GetElapsedTime(_committedAt) >= CheckAfter).ConfigureAwait(false);

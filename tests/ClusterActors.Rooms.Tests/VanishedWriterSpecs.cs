@@ -1,0 +1,85 @@
+using System.Text;
+using ClusterActors.TestSupport;
+using Npgsql;
+using static ClusterActors.Rooms.Tests.PostgreSqlServer;
+
+namespace ClusterActors.Rooms.Tests;
+
+/// <summary>A machine vanishes while its session has the lock of the fleet store, and no other instance has a write to make.</summary>
+[Trait("Category", "Slow")]
+public sealed class VanishedWriterSpecs(IncidentDatabase database) : IClassFixture<IncidentDatabase>, IAsyncLifetime
+{
+    private const string Stalled = "FROM pg_stat_activity WHERE application_name = 'vanishing' AND backend_xid IS NOT NULL AND wait_event = 'ClientRead'";
+    private const int SyncMessageBytes = 5;
+
+    private string _schema = "";
+
+    private string Name => new NpgsqlConnectionStringBuilder(_schema).SearchPath!;
+
+    public async Task InitializeAsync() => _schema = await database.Server.CreateSchemaAsync();
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    [Fact]
+    public async Task A_sweep_ends_the_session_of_a_vanished_batch_and_calls_are_not_refused_meanwhile()
+    {
+        await using var node = await DatabaseNode.StartAsync(_schema);
+        await node.Store.PutAsync("a", "1");
+        using var cable = await VanishAsync(
+            $"SELECT * FROM \"{Name}\".clusteractors_store_write($1, $2, $3, $4, $5, $6)",
+            [One("put"), One("a"u8.ToArray()), One("2"u8.ToArray()), One<long?>(null), One(0L), One(0L)]);
+
+        await ExecuteAsync(_schema, "INSERT INTO clusteractors_store VALUES ('expired', '', 1, now())");
+
+        await HoldsAsync(_schema, "count(*) = 1 FROM clusteractors_store");
+        Assert.Equal("1", await node.Store.GetTextAsync("a"));
+        await AssertHealedAsync(node);
+
+        static NpgsqlParameter One<T>(T value) => new NpgsqlParameter<T[]> { TypedValue = [value] };
+    }
+
+    [Fact]
+    public async Task A_new_watch_ends_the_session_of_a_vanished_watcher()
+    {
+        await using var node = await DatabaseNode.StartAsync(_schema);
+        await node.Store.PutAsync("a", "1");
+        using var cable = await VanishAsync(
+            $"UPDATE \"{Name}\".clusteractors_store_clock SET watched_until = greatest(watched_until, now() + interval '15 s') WHERE id = 1", []);
+
+        await using var changes = node.Store.WatchAsync("").GetAsyncEnumerator();
+        Assert.True(await changes.MoveNextAsync().AsTask().WaitAsync(Eventually.Limit));
+
+        await HoldsAsync(_schema, "watched_until > now() FROM clusteractors_store_clock");
+        await AssertHealedAsync(node);
+    }
+
+    private static async Task AssertHealedAsync(DatabaseNode node)
+    {
+        await Eventually.HoldsAsync(() => node.Log.Any(line => line.Contains("Ended the PostgreSQL session", StringComparison.Ordinal)), "it has warned");
+        Assert.DoesNotContain(node.Log, line => line.Contains("PostgreSQL is unavailable", StringComparison.Ordinal));
+        await node.Store.PutAsync("b", "1");
+    }
+
+    /// <summary>Sends a statement as version 0.9 words it, without the last message, which would commit it.</summary>
+    private async Task<BlackHole> VanishAsync(string sql, NpgsqlParameter[] parameters)
+    {
+        var cable = new BlackHole(database.Server.Port);
+        cable.OnRequest = bytes =>
+        {
+            if (bytes.AsSpan().IndexOf(Encoding.ASCII.GetBytes(sql)) < 0)
+                return bytes;
+            cable.Swallow();
+            return bytes[..^SyncMessageBytes];
+        };
+        _ = Record.ExceptionAsync(async () =>
+        {
+            await using var connection = new NpgsqlConnection($"{_schema};Port={cable.Port};Pooling=false;Application Name=vanishing;Command Timeout=0");
+            await connection.OpenAsync();
+            await using var command = new NpgsqlCommand(sql, connection);
+            command.Parameters.AddRange(parameters);
+            await command.ExecuteNonQueryAsync();
+        });
+        await HoldsAsync(_schema, $"count(*) > 0 {Stalled}");
+        return cable;
+    }
+}
