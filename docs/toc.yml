@@ -163,6 +163,8 @@
       href: contribute/leadership-rules.md
     - name: Replication rules
       href: contribute/replication-rules.md
+    - name: PostgreSQL rules
+      href: contribute/postgresql-rules.md
     - name: Tests
       href: contribute/guarantee-tests.md
     - name: Running the benchmarks
