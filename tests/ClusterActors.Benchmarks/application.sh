@@ -6,13 +6,13 @@ APPLICATION_PARTS=${APPLICATION_PARTS:-rate cpu crash weight}
 APPLICATION_SIDES=${APPLICATION_SIDES:-peer embedded postgresql} # a goal needs the peer's figure
 APPLICATION_PAGES=${APPLICATION_PAGES:-1000}
 APPLICATION_AUCTIONS=${APPLICATION_AUCTIONS:-100}
-APPLICATION_WARM=${APPLICATION_WARM:-40}      # seconds of load that do not count
+APPLICATION_WARM=${APPLICATION_WARM:-120}     # the most seconds to wait for the JIT compiler
 APPLICATION_RATE=${APPLICATION_RATE:-}        # bids a second in the part cpu; empty: half of the peer's highest rate
 APPLICATION_SETTLE=${APPLICATION_SETTLE:-20}  # seconds from the load to the first idle time in the part weight
 APPLICATION_REST=${APPLICATION_REST:-240}     # and to the second; 0: there is none
 APPLICATION_IDLE=${APPLICATION_IDLE:-15}      # the length of each
 
-readonly APPLICATION_FIRST_RATE=1000 APPLICATION_LIGHT_RATE=200 APPLICATION_P99_MS=100
+readonly APPLICATION_FIRST_RATE=1000 APPLICATION_WARM_RATE=500 APPLICATION_LIGHT_RATE=200 APPLICATION_P99_MS=100
 
 # By side: the ids and HTTP ports of its instances, and the ids of its other servers. By "figure side": a result and its details.
 declare -A site_pids=() site_ports=() site_redis=() site_database=() site_results=() site_details=()
@@ -21,7 +21,7 @@ declare -A site_pids=() site_ports=() site_redis=() site_database=() site_result
 
 site_instance() { # SIDE ARGUMENT...
   next_port
-  (cd "$work" && exec dotnet "$site_program" "--urls=http://127.0.0.1:$last_port" "${@:2}") >"$work/site-$last_port.log" 2>&1 &
+  (cd "$work" && exec dotnet "$site_program" "--contentRoot=${site_program%/*}" "--urls=http://127.0.0.1:$last_port" "${@:2}") >"$work/site-$last_port.log" 2>&1 &
   running+=("$!")
   site_pids[$1]+=" $!" site_ports[$1]+=" $last_port"
 }
@@ -102,6 +102,12 @@ site_cpu_each() { # SECONDS_BEFORE DIVISOR PID... : prints their CPU since then,
   awk -v before="$1" -v divisor="$2" -v now="$(site_cpu "${@:3}")" 'BEGIN { printf "%.2f", (now - before) / divisor }'
 }
 
+site_compiler_ms() { # SIDE : prints the CPU of the threads that optimize code. Each exits when it has been idle for 4 s.
+  local pid
+  for pid in ${site_pids[$1]}; do cat "/proc/$pid"/task/*/stat 2>/dev/null; done \
+    | awk -F ') ' -v ticks="$(getconf CLK_TCK)" '$1 ~ /NET Tiered/ { split($2, field, " "); sum += field[12] + field[13] } END { printf "%d", 1000 * sum / ticks }'
+}
+
 # ------------------------------------------------------------ pages
 
 site_pages() { # SIDE : becomes the load generator
@@ -115,10 +121,22 @@ site_load() { # COMMAND... : sets line to the reply of the pages
   [[ -n ${PAGES[1]:-} ]] && echo "$*" >&"${PAGES[1]}" && read -r line <&"${PAGES[0]}" && say "    $*: $line"
 }
 
+site_run_compiled() { # SIDE RATE : repeats a run until the JIT compiler has used less than 5 % of a core in it
+  local before used
+  while :; do
+    before=$(site_compiler_ms "$1")
+    site_load run "$2" "$SECONDS_EACH" || return 1
+    used=$(($(site_compiler_ms "$1") - before))
+    at_most $((used / 50)) "$SECONDS_EACH" && return 0
+    say "      $used ms in the JIT compiler"
+    ((SECONDS < warm_until)) || return 0
+  done
+}
+
 site_sustains() { # SIDE RATE : fails with 1 if two runs miss the limit, and with 2 after an error
   local try
   for try in 1 2; do
-    site_load run "$2" "$SECONDS_EACH" || return 2
+    site_run_compiled "$1" "$2" || return 2
     if [[ $(value unsent "$line") == 0 && $(value failures "$line") == 0 ]] && at_most "$(value p99_ms "$line")" "$APPLICATION_P99_MS"; then
       site_results[rate $1]=$2
       site_details[rate $1]="median $(value p50_ms "$line") ms, $(value messages_each "$line") messages a bid"
@@ -174,12 +192,15 @@ site_has_part() { [[ " $APPLICATION_PARTS " == *" $1 "* ]]; }
 site_measure() { # SIDE : the parts that run alone on the machine
   local warm_until status=0
   say "  $1"
-  site_start "$1" || return 1
+
+  # The runtime optimizes a method after 500 calls instead of 30, and counts from the start. The hot code is the same, and is ready sooner.
+  DOTNET_TC_CallCountThreshold=0x1f4 DOTNET_TC_CallCountingDelayMs=0 site_start "$1" || return 1
   coproc PAGES { site_pages "$1"; }
   local generator=$PAGES_PID
   running+=("$generator")
   read -r line <&"${PAGES[0]}" || return 1
-  for ((warm_until = SECONDS + APPLICATION_WARM; SECONDS < warm_until; )); do site_load run "$APPLICATION_FIRST_RATE" "$SECONDS_EACH" || return 1; done
+  warm_until=$((SECONDS + APPLICATION_WARM))
+  site_run_compiled "$1" "$APPLICATION_WARM_RATE" || return 1
   ! site_has_part rate || site_rate "$1" || status=1
   ! site_has_part cpu || site_cpu_per_bid "$1" || status=1
   ! site_has_part crash || site_crash "$1" || status=1
