@@ -73,6 +73,8 @@ internal sealed class RuntimeFeature : INodeFeature
             "io");
         if (HeapActor.IsAllowed)
             system.ActorOf(HeapActor.Props(), "heap");
+        if (NativeHeapActor.IsSupported)
+            system.ActorOf(NativeHeapActor.Props(), "native-heap");
         meter.CreateObservableUpDownCounter<long>(
             "clusteractors.output.usage", () => loops.HeldOutput, "By", "Total pending output for slow clients and links.");
         meter.CreateObservableUpDownCounter(
