@@ -31,6 +31,7 @@ internal sealed class ExchangeActor : PartActor
     private readonly ExchangeCommandRunner _orders;
     private readonly WorkerRoster _roster;
     private readonly WorkerLinks _links;
+    private LinkTicks _ticks = null!;
     private IActorRef _groups = ActorRefs.Nobody;
 
     public ExchangeActor(ExchangeSettings settings)
@@ -63,16 +64,18 @@ internal sealed class ExchangeActor : PartActor
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), new Tick(), WorkerLinks.TickInterval);
+    protected override void PreStart() => _ticks = new LinkTicks(Context.System.Scheduler, Self, new Tick());
 
     protected override void PostStop()
     {
+        _ticks.Dispose();
         _settings.Budget.Close();
         _links.Stop();
     }
 
     protected override void OnReceive(object message)
     {
+        _ticks.IsIdle = false;
         switch (message)
         {
             case ExchangeLinkEvents.RequestReceived received:
@@ -114,6 +117,7 @@ internal sealed class ExchangeActor : PartActor
                 break;
             case Tick:
                 _links.Tick();
+                _ticks.IsIdle = _links.IsIdle;
                 break;
             default:
                 if (!_links.Handle(message))

@@ -32,6 +32,9 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
     /// <summary>Raised when a worker has opened a new connection to this one.</summary>
     public event Action<WorkerLink>? PeerConnected;
 
+    /// <summary>Whether no request waits to be sent or answered.</summary>
+    public bool IsIdle => roster.All.All(link => link.Queue.IsEmpty);
+
     private WorkerDiscovery Discovery => roster.Discovery;
 
     private TimeSpan Now => options.Now();

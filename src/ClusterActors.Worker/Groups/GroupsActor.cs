@@ -32,6 +32,7 @@ internal sealed class GroupsActor : PartActor
     private readonly Dictionary<string, LocalGroup> _groups = new(StringComparer.Ordinal);
     private readonly Dictionary<string, List<(GroupCommands.Join Join, LaneMembers Members)>> _fetching = new(StringComparer.Ordinal);
     private WorkerLinks _links = null!;
+    private LinkTicks _ticks = null!;
     private GroupFleet _fleet = null!;
     private InterestPublisher _publisher = null!;
     private HistorySync _history = null!;
@@ -78,11 +79,12 @@ internal sealed class GroupsActor : PartActor
         _links.Disconnected += _ => _messageHistory.InvalidateAll();
         _links.PeerConnected += link => _publisher.Retry(_fleet.Find(link.To)!);
         _settings.Exchange.Tell(new ExchangeCommands.ServeGroups(Self));
-        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), WorkerLinks.TickInterval);
+        _ticks = new LinkTicks(Context.System.Scheduler, Self, new Tick());
     }
 
     protected override void PostStop()
     {
+        _ticks.Dispose();
         _settings.Budget.Close();
         _watches.Stop();
         _publisher.Stop();
@@ -91,6 +93,7 @@ internal sealed class GroupsActor : PartActor
 
     protected override void OnReceive(object message)
     {
+        _ticks.IsIdle = false;
         switch (message)
         {
             case GroupCommands.Send send:
@@ -164,6 +167,7 @@ internal sealed class GroupsActor : PartActor
                 _history.Tick();
                 _changes.Tick();
                 _watches.Check(hasLostLink: false);
+                _ticks.IsIdle = _links.IsIdle && _publisher.IsIdle && _history.IsIdle && _changes.IsIdle;
                 break;
             case GatewayEvents.WorkersAnswered:
                 _links.Handle(message);

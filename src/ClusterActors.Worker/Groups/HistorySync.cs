@@ -23,6 +23,9 @@ internal sealed class HistorySync(GroupsSettings settings, MessageHistory kept, 
     private TimeSpan? _unreportedSince;
     private TimeSpan _nextReportAt;
 
+    /// <summary>Whether no delay waits to be reported.</summary>
+    public bool IsIdle => _unreportedSince is null;
+
     /// <summary>Merges the other workers' history of a group into the one here. They must know that the group is wanted.</summary>
     /// <param name="group">The group.</param>
     /// <param name="done">Called afterwards, possibly during this call.</param>

@@ -59,6 +59,9 @@ internal sealed class InterestPublisher
     /// <summary>Raised when a worker stops answering.</summary>
     public event Action? PeerSilent;
 
+    /// <summary>Whether no join waits, and no worker has to be found or asked again.</summary>
+    public bool IsIdle => !IsOn || (_isFleetKnown && _waiters.Count == 0 && !_fleet.Peers.Any(peer => peer.IsSilent));
+
     private bool IsOn => _onSinceTick is not null;
 
     /// <summary>Starts publishing. A worker that has no users and uses no groups opens no links for them.</summary>

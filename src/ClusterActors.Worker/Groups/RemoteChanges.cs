@@ -20,6 +20,9 @@ internal sealed class RemoteChanges(GroupFleet fleet)
     private int _lastTicket;
     private long _ticks;
 
+    /// <summary>Whether no change waits for its confirmation.</summary>
+    public bool IsIdle => _pending.Count == 0;
+
     /// <summary>Sends a change to the worker that holds the connection.</summary>
     public void Send(GroupCommands.Change change, TimeSpan now)
     {
