@@ -8,6 +8,7 @@ using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core;
 using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Membership;
@@ -180,6 +181,7 @@ public static class NodeRegistration
         return builder
             .AddHocon(settings.Log.IsJson ? JsonLog : Config.Empty, HoconAddMode.Append)
             .AddHocon(AkkaReference.Read(), HoconAddMode.Append)
+            .AddHocon(SleepingDispatcher.Settings(settings.Authority.Lease), HoconAddMode.Append)
             .AddSetup(setup)
             .WithActors((system, _) => NodeFeatures.StartAsync(NodeContext.Of(system), handler))
             .AddHocon(ofNode, HoconAddMode.Prepend);

@@ -91,7 +91,7 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
         }
 
         _managers = listen.Managers;
-        _questions = Context.ActorOf(QuestionsActor.Props(_options.Time, QuestionsActor.RequestTimeout), "questions");
+        _questions = Context.ActorOf(QuestionsActor.Props(_options.Time, QuestionsActor.RequestTimeout).WithDispatcher(Context.Props.Dispatcher), "questions");
         var links = new RequestContext(_settings, _options.Routes, _options.Links, IsClusterPort: true, _options.Time);
         if (_settings.ClusterEndpoint is { } own)
             Listen(own, links, ClusterPort);
@@ -305,7 +305,7 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
     }
 
     private void StartLink(HostAndPort address, Props link) =>
-        _dials[address] = Context.Watch(Context.ActorOf(link, $"{ManagerPrefix}{_dialCount++}"));
+        _dials[address] = Context.Watch(Context.ActorOf(link.WithDispatcher(Context.Props.Dispatcher), $"{ManagerPrefix}{_dialCount++}"));
 
     private void HangUp(string name)
     {

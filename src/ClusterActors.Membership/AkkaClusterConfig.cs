@@ -5,6 +5,7 @@ using Akka.Configuration;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Core;
 using ClusterActors.Core.Configuration.Hocon;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Membership.Leases;
 using ClusterActors.Membership.Remote;
 
@@ -46,6 +47,12 @@ internal static class AkkaClusterConfig
 
             # Each connection checks twice per timeout for a system message to acknowledge. The sender repeats one after 2 s.
             system-message-ack-piggyback-timeout = 1s
+
+            # Members have heartbeats of their own. These only close a dead connection, after Akka's usual 124 s.
+            transport-failure-detector {
+              heartbeat-interval = 30s
+              acceptable-heartbeat-pause = 94s
+            }
 
             # Each member writes only to connections that it dialed. Akka.Remote stops reading its own connection once the
             # peer has dialed too, so replies on it are lost. A member that restarts while it is being dialed would never
@@ -192,6 +199,16 @@ internal static class AkkaClusterConfig
     /// <summary>The settings of every member.</summary>
     public static Config Defaults() => ConfigurationFactory.ParseString($"{Fixed}\n{Leases}");
 
+    /// <summary>
+    /// Takes Akka's own actors off the thread pool. With users' actors that is not possible, because they call the user's serializers and
+    /// message extractors.
+    /// </summary>
+    public static Config WithoutUsersCode() => ConfigurationFactory.ParseString($"""
+        akka.actor.default-dispatcher.type = "{typeof(ClusterDispatcher.Factory).FullName}, ClusterActors.Membership"
+        akka.actor.internal-dispatcher.type = "{SleepingDispatcher.Type}"
+        akka.remote.default-remote-dispatcher.type = "{SleepingDispatcher.Type}"
+        """);
+
     /// <summary>The faster timings of a member that runs rooms or users' actors. They cost more CPU when idle.</summary>
     public static Config HostDefaults(TimeSpan lease) =>
         ConfigurationFactory.ParseString(lease < ShortLease ? OfShortLeases : lease >= LongLease ? OfLongLeases : "")
@@ -207,6 +224,7 @@ internal static class AkkaClusterConfig
               hostname = "{{bind.Address}}"
               port = {{bind.Port}}
               public-hostname = "{{PublicHost(settings.ClustersHost)}}"
+              {{FleetTransport.EngineKey}} = {{RuntimeFeature.ToEngine(settings.Connection.Engine)}}
             }
             akka.cluster.roles = ["{{NodeRolePrefix}}{{settings.Node}}", "role:{{role}}"]
             """);

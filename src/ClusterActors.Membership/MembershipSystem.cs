@@ -1,11 +1,13 @@
 using System.Net;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Dispatch;
 using Akka.Event;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Core;
 using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
 using ClusterActors.Membership.Leases;
 using ClusterActors.Membership.Remote;
@@ -74,13 +76,15 @@ internal sealed class MembershipSystem : IDisposable
         var system = CreateSystem(lease, workload);
         try
         {
+            // Users' actors can register a callback for the loss of the lease.
+            var dispatcher = workload is { HasUsersActors: true } ? Dispatchers.DefaultDispatcherId : SleepingDispatcher.Name;
             var log = ((ExtendedActorSystem)system).SystemActorOf(LogRelayActor.Props(_node), "log-relay");
             system.EventStream.Subscribe(log, typeof(LogEvent));
-            system.ActorOf(LeaseActor.Props(lease, leader), LeaseActor.Name);
+            system.ActorOf(LeaseActor.Props(lease, leader).WithDispatcher(dispatcher), LeaseActor.Name);
             system.ActorOf(RemovedMembersActor.Props(checkFor: TimeSpan.FromSeconds(3)), "removed-members");
             if (workload is not null)
                 await workload.Start(system).ConfigureAwait(false);
-            system.ActorOf(membership(lease), "membership");
+            system.ActorOf(membership(lease).WithDispatcher(dispatcher), "membership");
 
             // TestFleet needs the system to end it without a goodbye.
             _node.EventStream.Publish(system);
@@ -95,9 +99,9 @@ internal sealed class MembershipSystem : IDisposable
 
     private ActorSystem CreateSystem(MemberLease lease, MemberWorkload? workload)
     {
-        var defaults = AkkaClusterConfig.Defaults().WithFallback(AkkaReference.Read());
+        var defaults = AkkaClusterConfig.Defaults().WithFallback(AkkaReference.Read()).WithFallback(SleepingDispatcher.Settings(_lease));
         if (workload is not { HasUsersActors: true })
-            defaults = RefusingSerializer.Settings().WithFallback(defaults);
+            defaults = RefusingSerializer.Settings().WithFallback(AkkaClusterConfig.WithoutUsersCode()).WithFallback(defaults);
         var setup = new MemberSetup(
             ConfigurationFactory.ParseString(FormattableString.Invariant($"{Tcp}.port = {Port}")).WithFallback(_config),
             workload is null ? defaults : workload.Defaults.WithFallback(AkkaClusterConfig.HostDefaults(_lease)).WithFallback(defaults),

@@ -12,6 +12,7 @@ namespace ClusterActors.Actors.Hosting;
 /// Runs an actor system's timers on a thread that sleeps until the next one is due. Akka's own scheduler wakes two threads at
 /// every tick, which is most of the work of an idle node. It is named in <c>reference-akka.hocon</c>.
 /// </summary>
+/// <remarks>The thread also runs the actors of a <see cref="SleepingDispatcher"/> that its timers wake.</remarks>
 internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvider, IDisposable
 {
     private sealed record Registration(Action Run, TimeSpan Interval, ICancelable? Cancelable)
@@ -63,6 +64,10 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
             Log.Warning("The timers have not stopped within {Timeout}", _shutdownTimeout);
     }
 
+    /// <summary>Runs work on the thread, as a timer that is due. Thread-safe.</summary>
+    /// <returns>False if the timers have stopped.</returns>
+    public bool TryRunNow(IRunnable run) => TryAdd(TimeSpan.Zero, new Registration(run.Run, TimeSpan.Zero, Cancelable: null));
+
     protected override void InternalScheduleTellOnce(TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
         Add(delay, new Registration(() => receiver.Tell(message, sender), TimeSpan.Zero, cancelable));
 
@@ -84,8 +89,14 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
 
     private void Add(TimeSpan delay, Registration timer)
     {
-        if (_isDisposed)
+        if (!TryAdd(delay, timer))
             throw new SchedulerException("the actor system has stopped, so it cannot start a timer");
+    }
+
+    private bool TryAdd(TimeSpan delay, Registration timer)
+    {
+        if (_isDisposed)
+            return false;
         var due = timer.Due = _grid.First(Elapsed, delay);
         _added.Enqueue(timer);
 
@@ -93,6 +104,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
         Interlocked.MemoryBarrier();
         if (due.Ticks < Volatile.Read(ref _sleepsUntil))
             _wakeUp.Set();
+        return true;
     }
 
     private void Loop()
@@ -127,6 +139,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
 
     private void RunDue(TimeSpan now)
     {
+        using var turn = InlineTurn.Begin();
         while (_timers.TryPeek(out var timer, out _) && (timer.Due <= now || timer.IsCancelled))
         {
             _timers.Dequeue();

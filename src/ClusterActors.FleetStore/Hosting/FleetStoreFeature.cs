@@ -152,13 +152,13 @@ internal sealed class FleetStoreFeature : INodeFeature
             Copies = settings.Backup.Copies,
             Time = node.Time,
         };
-        var inventory = node.System.ActorOf(InventoryActor.Props(options), "inventory");
+        var inventory = node.System.ActorOf(InventoryActor.Props(options).WithDispatcher(SleepingDispatcher.Name), "inventory");
         var (routes, leader) = (node.Get<RequestRoutes>(), node.Get<ManagerRoutes>());
         routes.Add<InventoryRequest>((request, _) => leader.OnManager(inventory, request, request));
         if (options.Database is not null)
             return;
         var rules = new PlannerRules(settings.Authority.Lease, settings.Backup.Copies) { Grows = settings.Backup.Grows };
-        var planner = node.System.ActorOf(PlannerActor.Props(rules, gate, leadership, board), "planner");
+        var planner = node.System.ActorOf(PlannerActor.Props(rules, gate, leadership, board).WithDispatcher(SleepingDispatcher.Name), "planner");
         routes.Add<PlacementRequest>((request, source) => source.IsClusterPort ? leader.To(planner, request, request) : null);
     }
 

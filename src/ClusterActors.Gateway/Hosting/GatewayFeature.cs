@@ -93,7 +93,7 @@ internal sealed class GatewayFeature : INodeFeature
         node.Live.Changed += (_, next) => (links.Limit, portalClients.Limit) = (next.Links.MaxCount, next.Worker.MaxClientCount);
         var options = new GatewayOptions(
             settings, node.GetActor<IoActor>(), node.Loops, links, portalClients, node.Add(new RequestRoutes()), node.Startup, node.Time, Random.Shared);
-        node.StartActor<GatewayActor>(GatewayActor.Props(options), "gateway");
+        node.StartActor<GatewayActor>(GatewayActor.Props(options).WithDispatcher(SleepingDispatcher.Name), "gateway");
     }
 
     private static Measurement<long> CountImpairments(Readiness readiness, bool isLocal) =>

@@ -46,7 +46,8 @@ internal sealed class ManagerFeature : INodeFeature
 
         // A worker also becomes a manager when leadership is handed over to it, which it can be only after the gateway listens.
         var manager = node.Add(new ManagerOnDemand(() => node.System.ActorOf(
-            ManagerActor.Props(settings, node.Time, Random.Shared, gate, node.GetActor<LeadershipActor>()), "manager")));
+            ManagerActor.Props(settings, node.Time, Random.Shared, gate, node.GetActor<LeadershipActor>()).WithDispatcher(SleepingDispatcher.Name),
+            "manager")));
         var links = new ManagerLinks(manager, gate, node.Settings.ClustersSwitch ? StartLeadership(node, manager, gate, gateway) : null);
         node.Add<IManagerLinks>(links);
         node.Add(new ManagerRoutes(links, node.Get<GatewaySettings>(), gateway)).AddTo(node.Get<RequestRoutes>());
@@ -59,10 +60,10 @@ internal sealed class ManagerFeature : INodeFeature
         var readiness = Readiness.Of(node.System);
         readiness.FleetProblem = FleetContact.NotJoined;
         var options = ToLeadership(node.Settings, manager, node.FindActor<WorkerContracts.ICommands>(), gate) with { Database = node.Find<ILeaseDatabase>() };
-        var leadership = node.StartActor<LeadershipActor>(LeadershipActor.Props(options), "authority");
+        var leadership = node.StartActor<LeadershipActor>(LeadershipActor.Props(options).WithDispatcher(SleepingDispatcher.Name), "authority");
         ManagerInstruments.RegisterManager(node.Metrics.Meter, ManagerStatistics.Of(node.System));
         ManagerInstruments.RegisterLeadership(node.Metrics.Meter, gate, readiness);
-        node.System.ActorOf(FleetContactActor.Props(isWorker: node.Handler is not null, gate, gateway), "fleet-contact");
+        node.System.ActorOf(FleetContactActor.Props(isWorker: node.Handler is not null, gate, gateway).WithDispatcher(SleepingDispatcher.Name), "fleet-contact");
         return leadership;
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Core;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
 using ClusterActors.Manager.Leadership.Database;
 using ClusterActors.Manager.Leadership.Files;
@@ -69,7 +70,7 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
         if (_options.Database is not null)
             return;
         _store = Context.ActorOf(LeadershipStoreActor.Props(_options.Ballots, _options.Fences), "store");
-        _registers = Context.ActorOf(RegistersActor.Props(_options), "registers");
+        _registers = Context.ActorOf(RegistersActor.Props(_options).WithDispatcher(Context.Props.Dispatcher), "registers");
         _voterChanges = Context.ActorOf(VoterChangeActor.Props(_options.Gate), "voters");
     }
 
@@ -282,6 +283,10 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
     private static async Task<LeadershipInput> AskDatabaseAsync(ILeaseDatabase database, DatabaseRequest request, TimeSpan limit)
     {
         using var timeout = new CancellationTokenSource(limit);
+
+        // The driver calls the application's loggers and password providers, which must not run on the thread of the timers.
+        if (InlineTurn.IsOpen)
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             return new LeadershipInput.DatabaseReplied(await database.ExchangeAsync(request, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false));

@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
-using System.Net.Sockets;
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Event;
@@ -34,19 +33,21 @@ internal sealed class FleetAssociation : AssociationHandle
     /// <summary>The time allowed for both sides to close after one has started.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly Socket _socket;
+    private readonly LoopStream _socket;
     private readonly SslStream _stream;
     private readonly int _maxBytes;
-    private readonly Channel<ByteString> _output = Channel.CreateBounded<ByteString>(new BoundedChannelOptions(MaxQueued) { SingleReader = true });
+    private readonly Channel<ByteString> _output = Channel.CreateBounded<ByteString>(
+        new BoundedChannelOptions(MaxQueued) { SingleReader = true, AllowSynchronousContinuations = true });
     private readonly TaskCompletionSource _leaving = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly LinkProofs _proofs;
     private readonly bool _canAnnounce;
     private byte[]? _announcement;
 
-    public FleetAssociation(Socket socket, SslStream stream, FleetIdentity identity, Address local, Address remote, int maxBytes)
+    public FleetAssociation(LoopStream socket, SslStream stream, FleetIdentity identity, Address local, Address remote, int maxBytes)
         : base(local, remote)
     {
         (_proofs, _canAnnounce) = identity.Track(stream);
+        socket.IsAuthenticated = true;
         _socket = socket;
         _stream = stream;
         _maxBytes = maxBytes;
@@ -103,7 +104,7 @@ internal sealed class FleetAssociation : AssociationHandle
     }
 
     private static bool IsEnd(Exception failure) =>
-        failure is IOException or SocketException or ObjectDisposedException or TimeoutException;
+        failure is IOException or ObjectDisposedException or TimeoutException;
 
     private static void WriteFrame(ArrayBufferWriter<byte> buffer, int length, ReadOnlySpan<byte> content)
     {
@@ -119,6 +120,8 @@ internal sealed class FleetAssociation : AssociationHandle
         {
             while (await _output.Reader.WaitToReadAsync().ConfigureAwait(false))
             {
+                // The messages that are queued until the loop's next round share a write.
+                await _socket.Loop;
                 buffer.ResetWrittenCount();
                 while (buffer.WrittenCount < MaxBatchBytes && _output.Reader.TryRead(out var message))
                 {
@@ -132,7 +135,7 @@ internal sealed class FleetAssociation : AssociationHandle
             }
 
             // Only half-close. After a full close, further data from the peer would reset the connection and lose data in flight.
-            _socket.Shutdown(SocketShutdown.Send);
+            _socket.ShutdownSend();
         }
         catch (Exception failure) when (IsEnd(failure))
         {

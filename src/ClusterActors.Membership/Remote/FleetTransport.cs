@@ -8,6 +8,8 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport;
 using ClusterActors.Transport.Dialing;
+using ClusterActors.Transport.Listening;
+using ClusterActors.Transport.Polling;
 using ClusterActors.Transport.Tls;
 
 namespace ClusterActors.Membership.Remote;
@@ -22,6 +24,9 @@ namespace ClusterActors.Membership.Remote;
 /// </remarks>
 internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposable
 {
+    /// <summary>The key of the <see cref="PollEngine"/> in the transport's section.</summary>
+    public const string EngineKey = "poll-engine";
+
     /// <summary>The maximum number of concurrent inbound handshakes. A further one evicts the oldest.</summary>
     private const int MaxHandshakes = 256;
 
@@ -34,13 +39,16 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+    private static readonly ListenSettings Options = new();
 
     private readonly ILoggingAdapter _log;
     private readonly FleetTls _tls;
     private readonly Refusals _refusals;
     private readonly TaskCompletionSource<IAssociationEventListener> _owner = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<FleetAssociation, Task> _open = new(ReferenceEqualityComparer.Instance);
-    private readonly Socket?[] _handshakes = new Socket?[MaxHandshakes];
+    private readonly LoopStream?[] _handshakes = new LoopStream?[MaxHandshakes];
+    private readonly Dialer _dialer = new(Options, TimeProvider.System);
+    private RemoteLoop? _loop;
     private Socket? _listening;
     private Address? _self;
 
@@ -72,6 +80,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
         var bound = (IPEndPoint)_listening.LocalEndPoint!;
         var (host, port) = (Config.GetString("public-hostname"), Config.GetInt("public-port"));
         _self = ToAddress(string.IsNullOrEmpty(host) ? bound.Address.ToString() : host, port > 0 ? port : bound.Port);
+        _loop = new RemoteLoop(Enum.Parse<PollEngine>(Config.GetString(EngineKey, nameof(PollEngine.Auto))));
         _ = AcceptAsync(_listening);
         return (_self, _owner);
     }
@@ -85,14 +94,18 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
     {
         using var limit = new CancellationTokenSource(HandshakeTimeout);
 
+        // The caller may be the thread of the timers, which must not do a handshake.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+
         // During a rotation, the member may know only one of the two secrets.
         foreach (var identity in _tls.Identities)
         {
-            Socket? socket = null;
+            LoopStream? socket = null;
             try
             {
-                socket = await AddressRace.ConnectAsync(remoteAddress.Host.Trim('[', ']'), remoteAddress.Port!.Value, limit.Token).ConfigureAwait(false);
-                var stream = StreamOn(socket);
+                var host = remoteAddress.Host.Trim('[', ']');
+                socket = new LoopStream(await _dialer.ConnectAsync(host, remoteAddress.Port!.Value, HandshakeTimeout, limit.Token).ConfigureAwait(false), _loop!);
+                var stream = new SslStream(socket);
                 await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsClientAsync(identity.Client, limit.Token)).ConfigureAwait(false);
                 return Open(socket, stream, identity, remoteAddress);
             }
@@ -100,7 +113,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
             {
                 if (socket is null)
                     throw new InvalidAssociationException($"{remoteAddress} cannot be connected to: {failure.Message}");
-                socket.Dispose();
+                await socket.DisposeAsync().ConfigureAwait(false);
             }
         }
 
@@ -113,7 +126,8 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
         Dispose();
         foreach (var association in _open.Keys)
             association.Disassociate("the actor system ends", _log);
-        await Task.WhenAll(_open.Values).ConfigureAwait(false);
+        using (_loop)
+            await Task.WhenAll(_open.Values).ConfigureAwait(false);
         return true;
     }
 
@@ -131,13 +145,6 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
         _ => (await Dns.GetHostAddressesAsync(host).ConfigureAwait(false))[0],
     };
 
-    private static SslStream StreamOn(Socket socket)
-    {
-        socket.NoDelay = true;
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        return new SslStream(new NetworkStream(socket, ownsSocket: true));
-    }
-
     /// <summary>
     /// Accepts connections until the port is closed. Handshakes run concurrently, so that idle unauthenticated peers cannot
     /// block members.
@@ -150,7 +157,6 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
             try
             {
                 var socket = await listening.AcceptAsync().ConfigureAwait(false);
-                Interlocked.Exchange(ref _handshakes[slot], socket)?.Dispose();
                 _ = AuthenticateAsync(socket, slot, owner);
             }
             catch (Exception failure) when (failure is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted })
@@ -167,16 +173,20 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
         }
     }
 
-    private async Task AuthenticateAsync(Socket socket, int slot, IAssociationEventListener owner)
+    private async Task AuthenticateAsync(Socket accepted, int slot, IAssociationEventListener owner)
     {
         IPEndPoint? from = null;
+        LoopStream? socket = null;
         using var limit = new CancellationTokenSource(HandshakeTimeout);
         try
         {
-            from = (IPEndPoint)socket.RemoteEndPoint!;
+            from = (IPEndPoint)accepted.RemoteEndPoint!;
             if (from.Address.IsIPv4MappedToIPv6)
                 from.Address = from.Address.MapToIPv4();
-            var stream = StreamOn(socket);
+            SocketOptions.Apply(accepted, Options.KeepAlive);
+            socket = new LoopStream(accepted, _loop!);
+            Interlocked.Exchange(ref _handshakes[slot], socket)?.Dispose();
+            var stream = new SslStream(socket);
             FleetIdentity? identity = null;
             await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsServerAsync(
                 (_, hello, _, _) => ValueTask.FromResult((identity = _tls.Find(hello.ServerName)).Server), state: null, limit.Token)).ConfigureAwait(false);
@@ -188,15 +198,15 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
         {
             // A failure caused by an unauthenticated peer must affect only its own connection.
             ReleaseSlot(slot, socket);
-            socket.Dispose();
+            (socket ?? (IDisposable)accepted).Dispose();
             if (from is not null)
                 _refusals.Add(from.Address, Unproven);
         }
     }
 
-    private bool ReleaseSlot(int slot, Socket socket) => Interlocked.CompareExchange(ref _handshakes[slot], null, socket) == socket;
+    private bool ReleaseSlot(int slot, LoopStream? socket) => Interlocked.CompareExchange(ref _handshakes[slot], null, socket) == socket;
 
-    private FleetAssociation Open(Socket socket, SslStream stream, FleetIdentity identity, Address remote)
+    private FleetAssociation Open(LoopStream socket, SslStream stream, FleetIdentity identity, Address remote)
     {
         var association = new FleetAssociation(socket, stream, identity, _self!, remote, (int)MaximumPayloadBytes + Envelope);
         var running = association.RunAsync();

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Transport.Loops;
 
 namespace ClusterActors.Replication.Hosting;

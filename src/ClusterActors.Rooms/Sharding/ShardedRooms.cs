@@ -2,6 +2,7 @@ using Akka;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Membership;
 using ClusterActors.Membership.Leases;
 using ClusterActors.Rooms.Calls;
@@ -115,7 +116,7 @@ internal sealed class ShardedRooms(RoomRuntime runtime) : IRoomRouter
         var stopping = new StoppingHosts();
         var cluster = Akka.Cluster.Cluster.Get(system);
         var departure = system.ActorOf(RoomDepartureActor.Props(stopping), RoomDepartureActor.Name);
-        system.ActorOf(StoreAgreementActor.Props(runtime.Hosting, stopping), StoreAgreementActor.Name);
+        system.ActorOf(StoreAgreementActor.Props(runtime.Hosting, stopping).WithDispatcher(SleepingDispatcher.Name), StoreAgreementActor.Name);
         var hosts = () => stopping.HostsOf(cluster);
         var busy = new BusyShards();
         system.ActorOf(BusyShardsActor.Props(runtime, busy), BusyShardsActor.Name);

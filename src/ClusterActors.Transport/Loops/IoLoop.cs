@@ -69,6 +69,9 @@ public sealed class IoLoop
     /// <summary>Number of the loop, from 0; never used again after the loop is removed.</summary>
     public int Number { get; }
 
+    /// <summary>Whether this is called on the thread of a loop.</summary>
+    internal static bool IsOnAnyLoop => _current is not null;
+
     /// <summary>Whether this is called on its thread.</summary>
     internal bool IsCurrent => _current == this;
 

@@ -113,7 +113,7 @@ internal sealed class WorkerFeature : INodeFeature
         var props = MetricsReporterActor.Props(
             new ReporterSettings(settings.Node, (int)settings.ClustersRole, settings.Report.Interval) { UrlsOf = PublicAddress.Of(settings) },
             MachineSampler.Create(node.Time), worker, node.GetActor<GatewayActor>(), commands, node.Get<LeadershipGate>(), node.Get<ManagerOnDemand>(),
-            [.. node.Get<WorkerAdditions>().Reports]);
+            [.. node.Get<WorkerAdditions>().Reports]).WithDispatcher(SleepingDispatcher.Name);
         SpreadShutdown.Register(node, worker, node.GetActor<ClientMoverActor>(), node.StartActor<MetricsReporterActor>(props, "metrics-reporter"));
     }
 

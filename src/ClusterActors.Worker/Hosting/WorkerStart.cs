@@ -9,6 +9,7 @@ using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
@@ -194,7 +195,8 @@ internal sealed class WorkerStart
             MessageTotal = () => _clients.Broadcaster.Total(ClientCount.MessagesReceived) + _node.Metrics.Hubs.HostedCalls,
             IsFull = () => clients.IdleProbe?.Start(clients, IdleConnectionProbe.BackgroundProbeInterval),
         };
-        return _node.Register<WorkerContracts.IWorker>(_node.StartActor<WorkerActor>(WorkerActor.Props(options, _threads, _node.Startup), "worker"));
+        var props = WorkerActor.Props(options, _threads, _node.Startup).WithDispatcher(SleepingDispatcher.Name);
+        return _node.Register<WorkerContracts.IWorker>(_node.StartActor<WorkerActor>(props, "worker"));
     }
 }
 

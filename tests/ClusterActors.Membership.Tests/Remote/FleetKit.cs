@@ -5,6 +5,7 @@ using Akka.Cluster;
 using Akka.Configuration;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Membership.Remote;
 using ClusterActors.Protocol.Access;
 using ClusterActors.TestHarness;
@@ -89,7 +90,8 @@ public abstract class FleetKit : TestKit
     {
         var settings = Loading.Sets($"node={node}", "akkaPort=0");
         settings = settings with { Security = settings.Security with { Secret = secret } };
-        var config = BootstrapSetup.Create().WithConfig(Quiet.WithFallback(AkkaClusterConfig.Of(settings)).WithFallback(DefaultConfig));
+        var dispatchers = AkkaClusterConfig.WithoutUsersCode().WithFallback(SleepingDispatcher.Settings(settings.Authority.Lease));
+        var config = BootstrapSetup.Create().WithConfig(Quiet.WithFallback(AkkaClusterConfig.Of(settings)).WithFallback(dispatchers).WithFallback(DefaultConfig));
         return secret is null ? ActorSystemSetup.Create(config) : config.And(new FleetTls(secret));
     }
 }

@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using Akka.Actor.Dsl;
 using ClusterActors.Core.Certificates;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Membership.Remote;
 using ClusterActors.TestHarness;
 
@@ -12,6 +13,11 @@ namespace ClusterActors.Membership.Tests.Remote;
 
 public static class FleetTransportSpecs
 {
+    private sealed class ThreadReporter : UntypedActor
+    {
+        protected override void OnReceive(object message) => Sender.Tell(Thread.CurrentThread.Name ?? "");
+    }
+
     public class A_peer_that_knows_the_secret : FleetKit
     {
         [Fact]
@@ -41,6 +47,18 @@ public static class FleetTransportSpecs
 
             foreach (var message in messages)
                 Assert.Equal(message, await ExpectMsgAsync<string>(Eventually.Limit));
+        }
+
+        [Fact]
+        public async Task A_message_from_a_member_reaches_a_sleeping_actor_without_the_thread_pool()
+        {
+            var other = Another(Secrets.Own);
+            other.System.ActorOf(Props.Create(() => new ThreadReporter()).WithDispatcher(SleepingDispatcher.Name), "thread");
+            var reporter = Sys.ActorSelection($"{other.SelfAddress}/user/thread");
+
+            // The pool opens the connection, and takes over when the loop is slow.
+            for (var tries = 0; await reporter.Ask<string>("where?", Eventually.Limit) != "io-remote"; tries++)
+                Assert.True(tries < 1000, "The actor never ran on the transport's loop.");
         }
 
         [Fact]

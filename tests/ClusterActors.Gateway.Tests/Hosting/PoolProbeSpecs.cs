@@ -1,6 +1,6 @@
-using ClusterActors.Replication.Hosting;
+using ClusterActors.Core.Hosting;
 
-namespace ClusterActors.Replication.Tests.Hosting;
+namespace ClusterActors.Gateway.Tests.Hosting;
 
 public class PoolProbeSpecs
 {

@@ -1,4 +1,4 @@
-namespace ClusterActors.Replication.Hosting;
+namespace ClusterActors.Core.Hosting;
 
 /// <summary>Finds out whether the thread pool is starved, by how long a work item waits. It costs nothing while the pool is idle.</summary>
 /// <param name="limit">How long the item may wait.</param>
@@ -8,7 +8,7 @@ internal sealed class PoolProbe(TimeSpan limit, TimeProvider clock, Func<IThread
 {
     private const int ProbesPerLimit = 5;
 
-    // Null while no item waits. Only the pool's thread competes with the one caller of TryDefer.
+    // Null while no item waits. Two threads may both queue one, which does no harm.
     private Action<TimeSpan>? _onRun;
     private long _queuedAt;
 
@@ -20,11 +20,14 @@ internal sealed class PoolProbe(TimeSpan limit, TimeProvider clock, Func<IThread
     /// <summary>Has an action called once the pool works again, if it is starved. Call it often, from one thread at a time.</summary>
     /// <param name="resume">Receives how long the item has waited.</param>
     /// <returns>False if the pool is not starved. The action is not called then.</returns>
-    public bool TryDefer(Action<TimeSpan> resume)
+    public bool TryDefer(Action<TimeSpan> resume) => IsStarved() && Interlocked.CompareExchange(ref _onRun, resume, Nothing) is not null;
+
+    /// <summary>Returns whether an item has waited for the limit. Call it often, because it also queues the items. Thread-safe.</summary>
+    public bool IsStarved()
     {
         var waited = clock.GetElapsedTime(_queuedAt);
         if (Volatile.Read(ref _onRun) is not null)
-            return waited >= limit && Interlocked.CompareExchange(ref _onRun, resume, Nothing) is not null;
+            return waited >= limit;
         if (waited >= limit / ProbesPerLimit)
         {
             _queuedAt = clock.GetTimestamp();
