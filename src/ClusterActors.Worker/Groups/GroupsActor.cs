@@ -196,6 +196,7 @@ internal sealed class GroupsActor : PartActor
             return;
         }
 
+        _publisher.UsedAt = now;
         if (message.Id.Length > 0)
             _messageHistory.Add(message with { Origin = send.Origin ?? _settings.Node }, now);
 

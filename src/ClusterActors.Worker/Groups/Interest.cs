@@ -17,6 +17,9 @@ internal sealed class Interest
     /// <summary>How many changes there have been.</summary>
     public long Version => _forgotten + _changes.Count;
 
+    /// <summary>Whether no group is wanted.</summary>
+    public bool IsEmpty => _wanted.Count == 0;
+
     /// <summary>All groups that are wanted.</summary>
     public ulong[] All => [.. _wanted.Keys];
 
@@ -65,6 +68,9 @@ internal sealed class Interest
 /// <param name="maxPerMessage">The maximum number of groups in one message.</param>
 internal sealed class InterestSender(Interest own, int maxPerMessage)
 {
+    /// <summary>The interval of the heartbeats while groups are not in use. It keeps the link open, so that a worker's goodbye arrives.</summary>
+    public static readonly TimeSpan RestingInterval = TimeSpan.FromSeconds(30);
+
     private ulong[]? _all;
     private int _fullListOffset;
     private long _version;
@@ -84,6 +90,14 @@ internal sealed class InterestSender(Interest own, int maxPerMessage)
 
     /// <summary>Whether there is something to send.</summary>
     public bool HasUpdates => _number == 0 || _all is not null || _version != own.Version;
+
+    /// <summary>
+    /// Returns how much later than usual the next heartbeat may be. An empty list need not stay fresh while no messages are sent: once it
+    /// has expired, the other worker sends all messages, and the first one ends the rest.
+    /// </summary>
+    /// <param name="unusedFor">The time since this worker has sent or received a group message.</param>
+    public TimeSpan HeartbeatDelay(TimeSpan unusedFor) =>
+        own.IsEmpty && !HasUpdates && unusedFor >= RestingInterval ? RestingInterval - GroupFleet.HeartbeatInterval : TimeSpan.Zero;
 
     /// <summary>Builds the next message. Without changes it serves as a heartbeat.</summary>
     public GroupContent.Interest Next()

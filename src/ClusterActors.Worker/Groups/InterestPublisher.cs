@@ -59,6 +59,9 @@ internal sealed class InterestPublisher
     /// <summary>Raised when a worker stops answering.</summary>
     public event Action? PeerSilent;
 
+    /// <summary>When this worker last sent or received a group message.</summary>
+    public TimeSpan UsedAt { get; set; }
+
     /// <summary>Whether no join waits, and no worker has to be found or asked again.</summary>
     public bool IsIdle => !IsOn || (_isFleetKnown && _waiters.Count == 0 && !_fleet.Peers.Any(peer => peer.IsSilent));
 
@@ -132,7 +135,7 @@ internal sealed class InterestPublisher
         var now = _options.Now();
         foreach (var peer in _fleet.Peers)
         {
-            if (now >= peer.HeartbeatAt)
+            if (now >= peer.HeartbeatAt + peer.InterestSender.HeartbeatDelay(now - UsedAt))
                 Update(peer);
         }
 

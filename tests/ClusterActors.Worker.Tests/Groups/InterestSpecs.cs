@@ -54,6 +54,32 @@ public class InterestSpecs
     }
 
     [Fact]
+    public void Heartbeats_are_rare_only_while_the_confirmed_list_is_empty_and_no_messages_flow()
+    {
+        var own = new Interest();
+        var sender = new InterestSender(own, maxPerMessage: 10);
+        var rest = InterestSender.RestingInterval;
+        Assert.Equal(TimeSpan.Zero, sender.HeartbeatDelay(rest));
+
+        Exchange(isAnswered: true);
+        Assert.Equal(rest, GroupFleet.HeartbeatInterval + sender.HeartbeatDelay(rest));
+        Assert.Equal(TimeSpan.Zero, sender.HeartbeatDelay(rest / 2));
+
+        Exchange(isAnswered: false);
+        Assert.Equal(TimeSpan.Zero, sender.HeartbeatDelay(rest));
+
+        own.Add("room");
+        Exchange(isAnswered: true);
+        Assert.Equal(TimeSpan.Zero, sender.HeartbeatDelay(rest));
+
+        void Exchange(bool isAnswered)
+        {
+            sender.Next();
+            sender.Answered(isAnswered);
+        }
+    }
+
+    [Fact]
     public void A_worker_gets_all_groups_until_its_interest_list_is_complete()
     {
         var interest = new Interest();
