@@ -1,12 +1,13 @@
-# Part of run.sh: the start, memory and idle CPU of tests/ClusterActors.Benchmarks.Weight, beside the same application with plain SignalR.
+# Part of run.sh: the start of tests/ClusterActors.Benchmarks.Weight beside the same application with plain SignalR, and how its idle CPU
+# grows with the fleet. application.sh compares memory and idle CPU with the peer.
 # shellcheck shell=bash disable=SC2034,SC2154
 
-WEIGHT_PARTS=${WEIGHT_PARTS:-start three many} # parts of weight
+WEIGHT_PARTS=${WEIGHT_PARTS:-start many}       # parts of weight
 WEIGHT_WITH=${WEIGHT_WITH:-rooms}              # what the application uses: hubs, or rooms too
 WEIGHT_TUNED=${WEIGHT_TUNED:-}                 # any value: publish the application precompiled, with the runtime options in its project
 WEIGHT_INSTANCES=${WEIGHT_INSTANCES:-20}       # instances in the part many
-WEIGHT_SETTLE=${WEIGHT_SETTLE:-20}             # seconds between the load and the idle time that counts
-WEIGHT_IDLE=${WEIGHT_IDLE:-15}                 # seconds of idle time that count
+WEIGHT_SETTLE=${WEIGHT_SETTLE:-120}            # seconds between the load and the idle time that counts, for the JIT compiler to finish
+WEIGHT_IDLE=${WEIGHT_IDLE:-30}                 # seconds of idle time that count
 
 launch() { # ARGUMENT... : starts an instance, and sets server_pid, http_port and begun
   next_port
@@ -42,17 +43,12 @@ cpu_seconds() { # PID... : their CPU time so far, together
   for pid in "$@"; do cat "/proc/$pid/stat"; done | awk -v ticks="$(getconf CLK_TCK)" '{ sum += $14 + $15 } END { print sum / ticks }'
 }
 
-megabytes() { # FIELD PID... : the mean of a field of their status
-  local pid
-  for pid in "${@:2}"; do cat "/proc/$pid/status"; done | awk -v field="$1:" '$1 == field { sum += $2; count++ } END { printf "%.0f", sum / count / 1024 }'
-}
-
 core_percent() { # CPU_SECONDS_BEFORE PID... : the mean share of a core that each has used in the idle time
   awk -v used="$(difference "$(cpu_seconds "${@:2}")" "$1")" -v seconds="$WEIGHT_IDLE" -v count=$(($# - 1)) 'BEGIN { printf "%.2f", 100 * used / seconds / count }'
 }
 
-use_instance() { # PORT WITH : 200 hub messages, and as many calls to rooms
-  curl -fsS "http://127.0.0.1:$1/say/[1-200]" >/dev/null && { [[ $2 != rooms ]] || curl -fsS "http://127.0.0.1:$1/add/[1-200]" >/dev/null; }
+use_instance() { # PORT : 200 hub messages, and as many calls to rooms
+  curl -fsS "http://127.0.0.1:$1/say/[1-200]" >/dev/null && { [[ $WEIGHT_WITH != rooms ]] || curl -fsS "http://127.0.0.1:$1/add/[1-200]" >/dev/null; }
 }
 
 record_start() { # WHAT GOAL PLAIN_SECONDS SECONDS...
@@ -75,48 +71,25 @@ weight_start() {
   record_start 'an instance that joins it' 1.5 "$(median "${plain[@]}")" "${joining[@]}"
 }
 
-record_idle() { # WHAT PLAIN_PID PLAIN_PERCENT PERCENT PID...
-  local all plain more
-  all=$(megabytes VmRSS "${@:5}") plain=$(megabytes VmRSS "$2")
-  more=$((all - plain))
-  record weight "$1, resident MB: $all ($(megabytes RssAnon "${@:5}") private); plain $plain ($(megabytes RssAnon "$2"))" \
-    "$more MB more" '<= 60 MB' "$(verdict "$more" 60 0)"
-  record weight "$1, idle CPU from $WEIGHT_SETTLE s after load; plain $3 %" "$4 % of a core" '<= 1 %' "$(verdict "$4" 1 0)"
-}
-
-weight_three() {
-  local index port plain managers
-  local -a ports=() cluster_ports=() embedded=() on_postgres=() before shares
-  for index in 0 1 2; do next_port && cluster_ports+=("$last_port"); done
-  managers=$(printf '127.0.0.1:%s,' "${cluster_ports[@]}")
-  for index in 0 1 2; do
-    launch "${in_fleet[@]}" --ClusterActors:{"node=n$index","clustersServer=${managers%,}","clustersPort=${cluster_ports[index]}",akkaPort=0,"dataDirectory=$work/three"}
-    embedded+=("$server_pid") ports+=("$http_port")
-  done
-  for port in "${ports[@]}"; do await_healthy "$port" || return 1; done
-  for index in 0 1 2; do postgres_instance three && on_postgres+=("$server_pid") ports+=("$http_port") || return 1; done
-  instance --with=plain && plain=$server_pid && use_instance "$http_port" plain || return 1
-  for port in "${ports[@]}"; do use_instance "$port" "$WEIGHT_WITH" || return 1; done
+idle_fleet() { # INSTANCES : grows the fleet to that size, and sets percent to the idle CPU of an instance and statements to the fleet's per second
+  local before
+  local -a sql=(psql -h 127.0.0.1 -p "$postgres_port" -U postgres -qAt -c)
+  while ((${#running[@]} < $1)); do postgres_instance many || return 1; done
+  use_instance "$http_port" || return 1
   sleep "$WEIGHT_SETTLE"
-  before=("$(cpu_seconds "$plain")" "$(cpu_seconds "${embedded[@]}")" "$(cpu_seconds "${on_postgres[@]}")")
+  "${sql[@]}" 'CREATE EXTENSION IF NOT EXISTS pg_stat_statements; SELECT pg_stat_statements_reset()' >/dev/null 2>&1 || return 1
+  before=$(cpu_seconds "${running[@]}")
   sleep "$WEIGHT_IDLE"
-  shares=("$(core_percent "${before[0]}" "$plain")" "$(core_percent "${before[1]}" "${embedded[@]}")" "$(core_percent "${before[2]}" "${on_postgres[@]}")")
-  record_idle 'one of three on the embedded store' "$plain" "${shares[0]}" "${shares[1]}" "${embedded[@]}"
-  record_idle 'one of three on PostgreSQL' "$plain" "${shares[0]}" "${shares[2]}" "${on_postgres[@]}"
+  percent=$(core_percent "$before" "${running[@]}")
+  statements=$("${sql[@]}" "SELECT round(sum(calls) / $WEIGHT_IDLE) FROM pg_stat_statements")
 }
 
 weight_many() {
-  local index before cores statements
-  local -a sql=(psql -h 127.0.0.1 -p "$postgres_port" -U postgres -qAt -c)
-  for ((index = 0; index < WEIGHT_INSTANCES; index++)); do postgres_instance many || return 1; done
-  use_instance "$http_port" "$WEIGHT_WITH" || return 1
-  sleep "$WEIGHT_SETTLE"
-  "${sql[@]}" 'CREATE EXTENSION IF NOT EXISTS pg_stat_statements; SELECT pg_stat_statements_reset()' >/dev/null || return 1
-  before=$(cpu_seconds "${running[@]}")
-  sleep "$WEIGHT_IDLE"
-  cores=$(quotient "$(difference "$(cpu_seconds "${running[@]}")" "$before")" "$WEIGHT_IDLE")
-  statements=$("${sql[@]}" "SELECT round(sum(calls) / $WEIGHT_IDLE) FROM pg_stat_statements")
-  record weight "$WEIGHT_INSTANCES idle instances on PostgreSQL, $(megabytes VmRSS "${running[@]}") MB each" "$cores cores" '<= 0.5 cores' "$(verdict "$cores" 0.5 0)"
+  local few percent statements ratio
+  idle_fleet 3 && few=$percent && idle_fleet "$WEIGHT_INSTANCES" || return 1
+  ratio=$(quotient "$percent" "$few")
+  record weight "idle CPU of one of $WEIGHT_INSTANCES instances on PostgreSQL, $percent %, against one of 3, $few %" \
+    "$(printf '%.2fx' "$ratio")" '<= 1.2x' "$(verdict "$ratio" 1.2 0)"
   record weight "their statements" "$statements a second" '<= 50' "$(verdict "$statements" 50 0)"
 }
 
