@@ -63,7 +63,8 @@ internal sealed class ManagerFeature : INodeFeature
         var leadership = node.StartActor<LeadershipActor>(LeadershipActor.Props(options).WithDispatcher(SleepingDispatcher.Name), "authority");
         ManagerInstruments.RegisterManager(node.Metrics.Meter, ManagerStatistics.Of(node.System));
         ManagerInstruments.RegisterLeadership(node.Metrics.Meter, gate, readiness);
-        node.System.ActorOf(FleetContactActor.Props(isWorker: node.Handler is not null, gate, gateway).WithDispatcher(SleepingDispatcher.Name), "fleet-contact");
+        var contact = FleetContactActor.Props(isWorker: node.Handler is not null, gate, gateway);
+        node.System.ActorOf(contact.WithDispatcher(SleepingDispatcher.Name), "fleet-contact");
         return leadership;
     }
 

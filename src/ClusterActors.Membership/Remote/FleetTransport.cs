@@ -103,8 +103,8 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
             LoopStream? socket = null;
             try
             {
-                var host = remoteAddress.Host.Trim('[', ']');
-                socket = new LoopStream(await _dialer.ConnectAsync(host, remoteAddress.Port!.Value, HandshakeTimeout, limit.Token).ConfigureAwait(false), _loop!);
+                var connecting = _dialer.ConnectAsync(remoteAddress.Host.Trim('[', ']'), remoteAddress.Port!.Value, HandshakeTimeout, limit.Token);
+                socket = new LoopStream(await connecting.ConfigureAwait(false), _loop!);
                 var stream = new SslStream(socket);
                 await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsClientAsync(identity.Client, limit.Token)).ConfigureAwait(false);
                 return Open(socket, stream, identity, remoteAddress);

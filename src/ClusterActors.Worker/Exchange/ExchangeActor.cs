@@ -68,7 +68,7 @@ internal sealed class ExchangeActor : PartActor
 
     protected override void PostStop()
     {
-        _ticks.Dispose();
+        _ticks.Stop();
         _settings.Budget.Close();
         _links.Stop();
     }

@@ -6,7 +6,7 @@ namespace ClusterActors.Worker.Exchange;
 /// Sends an actor a tick at every <see cref="WorkerLinks.TickInterval"/>, but only once a second while nothing waits for a timeout.
 /// Each tick wakes the thread pool.
 /// </summary>
-internal sealed class LinkTicks : IDisposable
+internal sealed class LinkTicks
 {
     private const int TicksPerSecond = 4;
 
@@ -31,5 +31,5 @@ internal sealed class LinkTicks : IDisposable
         set => _isIdle = value;
     }
 
-    public void Dispose() => _timer.Cancel();
+    public void Stop() => _timer.Cancel();
 }

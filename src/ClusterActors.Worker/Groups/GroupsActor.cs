@@ -84,7 +84,7 @@ internal sealed class GroupsActor : PartActor
 
     protected override void PostStop()
     {
-        _ticks.Dispose();
+        _ticks.Stop();
         _settings.Budget.Close();
         _watches.Stop();
         _publisher.Stop();

@@ -91,7 +91,8 @@ public abstract class FleetKit : TestKit
         var settings = Loading.Sets($"node={node}", "akkaPort=0");
         settings = settings with { Security = settings.Security with { Secret = secret } };
         var dispatchers = AkkaClusterConfig.WithoutUsersCode().WithFallback(SleepingDispatcher.Settings(settings.Authority.Lease));
-        var config = BootstrapSetup.Create().WithConfig(Quiet.WithFallback(AkkaClusterConfig.Of(settings)).WithFallback(dispatchers).WithFallback(DefaultConfig));
+        var config = BootstrapSetup.Create().WithConfig(Quiet.WithFallback(AkkaClusterConfig.Of(settings)).WithFallback(dispatchers)
+            .WithFallback(DefaultConfig));
         return secret is null ? ActorSystemSetup.Create(config) : config.And(new FleetTls(secret));
     }
 }

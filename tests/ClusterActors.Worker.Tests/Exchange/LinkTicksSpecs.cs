@@ -12,10 +12,11 @@ public class LinkTicksSpecs() : TestKit("""akka.scheduler.implementation = "Akka
     public void An_idle_actor_gets_one_tick_a_second_and_a_busy_one_four(bool isIdle, int least, int most)
     {
         var scheduler = new SteppedScheduler(Sys);
-        using var ticks = new LinkTicks(scheduler, TestActor, "tick") { IsIdle = isIdle };
+        var ticks = new LinkTicks(scheduler, TestActor, "tick") { IsIdle = isIdle };
 
         for (var step = 0; step < 40; step++)
             scheduler.Step();
+        ticks.Stop();
 
         TestActor.Tell("end", TestActor);
         Assert.InRange(ReceiveWhile<string>(message => message == "tick", Eventually.Limit).Count, least, most);
