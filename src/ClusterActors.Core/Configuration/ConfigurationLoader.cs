@@ -41,7 +41,7 @@ public static class ConfigurationLoader
             var (reference, journal) = (Reference(), new SettingsJournal());
             var defaults = (HoconSection)reference.Members[KnownKeys.Root];
             var section = adjust(HostSettings.ToSection(configuration, KnownKeys.Root, defaults), defaults, journal);
-            var written = Reading(() => HoconResolver.Resolve(reference.With([KnownKeys.Root], section), Environment.GetEnvironmentVariable));
+            var written = Reading(() => HoconResolver.Resolve(AkkaSection.Assign(reference, section), Environment.GetEnvironmentVariable));
             return Read(written, reference, MachineNames.Own, journal, new HashSet<string>());
         }
     }

@@ -34,7 +34,7 @@ internal static class EnvironmentSettings
         var configuration = new ConfigurationBuilder()
             .AddInMemoryCollection(names.Select(each => KeyValuePair.Create(each.Key, (string?)EnvironmentValue.Read(variables[each.Value]))))
             .Build();
-        return written.With([KnownKeys.Root], HostSettings.ToSection(
+        return AkkaSection.Assign(written, HostSettings.ToSection(
             configuration.GetSection(KnownKeys.Root),
             (HoconSection)reference.Members[KnownKeys.Root],
             section => OriginOf(names.First(each => Overlaps(each.Key, section.Path)).Value)));

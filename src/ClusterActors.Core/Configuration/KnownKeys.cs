@@ -17,6 +17,16 @@ internal sealed class KnownKeys
 
     public KnownKeys(HoconSection reference) => _keys = [.. Walk(reference, Root).Prepend(Akka).Prepend(Root)];
 
+    /// <summary>Returns advice in parentheses, after a space, for an unknown key in the section <paramref name="path"/>; empty if there is none.</summary>
+    public string HintFor(string unknown, string path) => Nearest(unknown, path) switch
+    {
+        null => string.Empty,
+        Akka when IsNested(unknown, Akka) =>
+            " (Akka's settings go into the top-level section akka of a file, or into the section ClusterActors:akka of a host)",
+        Root when IsNested(unknown, Root) => " (the section is nested in itself: move its settings up)",
+        var near => $" (did you mean {near}?)",
+    };
+
     /// <summary>
     /// Returns the known key that is most similar to an unknown one in the section <paramref name="path"/>, if any.
     /// </summary>
@@ -26,7 +36,7 @@ internal sealed class KnownKeys
             return null;
         // The edit distance is at least the difference in length.
         var maxTypos = MaxTypos(unknown);
-        var nearest = _keys.Where(known => Math.Abs(Leaf(known).Length - Leaf(unknown).Length) <= maxTypos)
+        var nearest = _keys.Where(known => known != unknown && Math.Abs(Leaf(known).Length - Leaf(unknown).Length) <= maxTypos)
             .MinBy(known => (Distance(known, unknown, path), Sections(known, path)));
         return nearest is not null && EditDistance.Between(Leaf(nearest), Leaf(unknown)) <= maxTypos ? nearest : null;
     }
@@ -35,6 +45,8 @@ internal sealed class KnownKeys
         section.Members.SelectMany(member => member.Value is HoconSection below
             ? Walk(below, $"{path}.{member.Key}").Prepend($"{path}.{member.Key}")
             : [$"{path}.{member.Key}"]);
+
+    private static bool IsNested(string key, string name) => key.EndsWith($".{name}", StringComparison.OrdinalIgnoreCase);
 
     private static string Leaf(string key) => key[(key.LastIndexOf('.') + 1)..];
 

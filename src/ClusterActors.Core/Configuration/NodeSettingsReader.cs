@@ -107,7 +107,7 @@ internal static class NodeSettingsReader
             // A misspelt section may refer to itself.
             if (mentioned.Contains(name) && near is not (KnownKeys.Root or KnownKeys.Akka))
                 continue;
-            var hint = near is null ? string.Empty : $" (did you mean {near}?)";
+            var hint = near is null ? string.Empty : keys.HintFor(name, KnownKeys.Root);
             if (value is HoconSection)
                 journal.Refuse(name, value, "this section is unknown" + hint, allowed);
             else if (near is not null || journal.IsFull)

@@ -137,7 +137,7 @@ internal sealed class SettingsReader(
     {
         foreach (var (name, value) in written.Members.Where(member => !_readKeys.Contains(member.Key)))
         {
-            var hint = !journal.IsFull && keys.Nearest(Key(name), path) is { } near ? $" (did you mean {near}?)" : string.Empty;
+            var hint = journal.IsFull ? string.Empty : keys.HintFor(Key(name), path);
             journal.Refuse(Key(name), value, "this key is unknown" + hint, journal.IsFull ? path : $"a key of {path}: {string.Join(", ", _readKeys)}");
         }
 

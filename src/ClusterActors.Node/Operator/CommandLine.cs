@@ -157,9 +157,12 @@ internal static class Misspelling
 
     private static string? Nearest(string unknown, CommandResult where)
     {
+        // A known word in the wrong place is no typo.
+        var command = where.Command;
+        if (Options(where).Concat(command.Subcommands.Select(below => below.Name)).Contains(unknown))
+            return null;
         if (IsOption(unknown))
             return Nearest(unknown, Options(where));
-        var command = where.Command;
         return Nearest(unknown, command.Subcommands.Select(below => below.Name))
             ?? command.Subcommands.SelectMany(below => below.Subcommands.Select(last => (last.Name, Path: $"{below.Name} {last.Name}")))
                 .FirstOrDefault(known => known.Name == unknown).Path;

@@ -126,6 +126,18 @@ public class MistakeSpecs
     public class AnUnknownKey
     {
         [Theory]
+        [InlineData("clusterActors.akka.loglevel=DEBUG", "Akka's settings go into the top-level section akka")]
+        [InlineData("worker.Akka.loglevel=DEBUG", "Akka's settings go into the top-level section akka")]
+        [InlineData("clusterActors.ClusterActors.node=a", "the section is nested in itself")]
+        public void A_misplaced_top_level_section_is_refused_with_its_place_and_not_with_its_own_name(string set, string hint)
+        {
+            var sentence = Assert.Single(Loading.Errors(() => Loading.Sets(set))).Sentence;
+
+            Assert.Contains(hint, sentence, StringComparison.Ordinal);
+            Assert.DoesNotContain("did you mean", sentence, StringComparison.Ordinal);
+        }
+
+        [Theory]
         [InlineData("worker.thread=4", "clusterActors.worker.threads")] // a letter short
         [InlineData("worker.Threads=4", "clusterActors.worker.threads")] // names are case-sensitive
         [InlineData("threads=4", "clusterActors.worker.threads")] // the right name in the wrong section

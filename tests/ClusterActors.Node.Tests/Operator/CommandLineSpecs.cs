@@ -55,6 +55,7 @@ public class CommandLineSpecs
         { ["command", "", "add-workers", "2"], "NODE '' is not a valid node id. It must have 1 to 128 bytes and no control characters.\nRun 'clusteractors command add-workers --help' for usage.\n" },
         { ["drain", ""], "NODE '' is not a valid node id. It must have 1 to 128 bytes and no control characters.\nRun 'clusteractors drain --help' for usage.\n" },
         { ["drain", "--all"], "Unknown option --all for this command.\nRun 'clusteractors drain --help' for usage.\n" },
+        { ["--", "status"], "Unrecognized command or argument 'status'.\nRun 'clusteractors --help' for usage.\n" },
         { ["stat"], "Unrecognized command or argument 'stat'. Did you mean 'status'?\nRun 'clusteractors --help' for usage.\n" },
         { ["help", "stauts"], "Unrecognized command or argument 'stauts'. Did you mean 'status'?\nRun 'clusteractors --help' for usage.\n" },
         { ["scrub"], "Unrecognized command or argument 'scrub'. Did you mean 'backup scrub'?\nRun 'clusteractors --help' for usage.\n" },
