@@ -1,7 +1,9 @@
+using System.Globalization;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Cluster;
 using Akka.Configuration;
+using ClusterActors.Membership.Leases;
 
 namespace ClusterActors.Membership;
 
@@ -60,6 +62,18 @@ internal static class MemberRoles
 
     /// <summary>The member is a worker that reports the activity of its hubs and rooms. Members of version 0.9 do not.</summary>
     public const string Activity = "fleet:activity";
+
+    private const string MaxLeasePrefix = "fleet:max-lease-ms:";
+
+    /// <summary>Returns the role of a member that relies on no lease that is longer than its <c>authority.lease</c> (M5).</summary>
+    public static string OfMaxLease(TimeSpan lease) => FormattableString.Invariant($"{MaxLeasePrefix}{(long)LeaseState.DurationFor(lease).TotalMilliseconds}");
+
+    /// <summary>Returns the longest lease that a member relies on; null before version 0.10.</summary>
+    public static TimeSpan? MaxLeaseOf(IEnumerable<string> roles) =>
+        roles.FirstOrDefault(role => role.StartsWith(MaxLeasePrefix, StringComparison.Ordinal)) is { } role
+        && int.TryParse(role.AsSpan(MaxLeasePrefix.Length), CultureInfo.InvariantCulture, out var milliseconds)
+            ? LeaseState.DurationFor(TimeSpan.FromMilliseconds(milliseconds))
+            : null;
 
     /// <summary>Names a member by its address and its incarnation.</summary>
     public static string KeyOf(UniqueAddress member) => KeyOf(member.Address, member.Uid);

@@ -105,7 +105,7 @@ internal sealed class MembershipSystem : IDisposable
         var setup = new MemberSetup(
             ConfigurationFactory.ParseString(FormattableString.Invariant($"{Tcp}.port = {Port}")).WithFallback(_config),
             workload is null ? defaults : workload.Defaults.WithFallback(AkkaClusterConfig.HostDefaults(_lease)).WithFallback(defaults),
-            workload is null ? [.. _roles] : [.. _roles, MemberRoles.Host, .. workload.Roles],
+            workload is null ? [.. _roles] : [.. _roles, MemberRoles.Host, MemberRoles.OfMaxLease(_lease), .. workload.Roles],
             _tls is null ? [lease] : [lease, _tls]);
         try
         {

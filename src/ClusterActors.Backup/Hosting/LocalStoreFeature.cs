@@ -77,7 +77,7 @@ internal sealed class LocalStoreFeature(OriginStores stores) : INodeFeature
         var backup = node.StartActor<WorkerContracts.ILocalStores>(BackupActor.Props(options), "backup");
         node.System.EventStream.Subscribe(backup, typeof(PeerLinkEvents.ServeAlone));
         node.Get<RequestRoutes>()
-            .Add<BackupStreamRequest>((stream, source) => StoreWiring.IsLocal(stream) ? StoreWiring.StreamTo(backup, stream, source) : null);
+            .Add<BackupStreamRequest>((stream, source) => StoreWiring.IsLocal(stream) ? StoreWiring.StreamTo(backup, stream, source, options) : null);
         node.Get<WorkerAdditions>().Outputs.Add(("writes", () => DataExtensions.WriteAsync(stores.Own, PrimaryWrite.Barrier)));
     }
 }

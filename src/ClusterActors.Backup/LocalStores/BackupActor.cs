@@ -361,6 +361,7 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
                 Node = _options.Node,
                 Gateway = _options.Gateway,
                 AdoptAfter = _options.AdoptAfter,
+                Lease = _options.ReplicaLease,
                 Disk = ReplicaDisk(origin),
                 Rules = _options.Rules,
                 ReserveBytes = _options.ReserveBytes,

@@ -113,7 +113,7 @@ internal sealed class FleetStoreFeature : INodeFeature
         links.Tell(new SharedLinksActor.Begin(partitions, router.Actor), ActorRefs.NoSender);
         router.Actor.Tell(new RouterCommands.Begin(partitions, links), ActorRefs.NoSender);
         node.Get<RequestRoutes>().Add<BackupStreamRequest>(
-            (stream, source) => StoreWiring.IsLocal(stream) ? null : StoreWiring.StreamTo(stream.IsShared ? links : partitions, stream, source));
+            (stream, source) => StoreWiring.IsLocal(stream) ? null : StoreWiring.StreamTo(stream.IsShared ? links : partitions, stream, source, stores));
         system.OnStop(StopStage.HandOver, "hand-over-partitions", () =>
         {
             // The actor keeps the time limit itself, unless its disk is stalled.

@@ -299,6 +299,7 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
             Node = options.Stores.Node,
             Gateway = options.Stores.Gateway,
             AdoptAfter = null,
+            Lease = options.Stores.ReplicaLease,
             Disk = _replicaPlace,
             Rules = options.Rules,
             ReserveBytes = options.Stores.ReserveBytes,

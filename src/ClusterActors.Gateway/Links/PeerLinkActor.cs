@@ -1,5 +1,6 @@
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Frames;
@@ -46,7 +47,8 @@ internal sealed class PeerLinkActor : DialedActor
 
         if (!TryOpen(response))
             return;
-        Connection.Output.WriteMessage(new BackupStreamRequest(_dial.Origin, _dial.Node, _dial.Use) { Seq = "1", IsShared = _dial.IsShared });
+        var lease = (int?)NodeContext.In(Context.System)?.Settings.Authority.Lease.TotalMilliseconds;
+        Connection.Output.WriteMessage(new BackupStreamRequest(_dial.Origin, _dial.Node, _dial.Use) { Seq = "1", IsShared = _dial.IsShared, LeaseMs = lease });
         Connection.SetDeadline(Settings.HandshakeTimeout);
     }
 

@@ -150,7 +150,10 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
                     Submit(new LeadershipInput.Received(command));
                 break;
             case StatusDue:
+                ScheduleStatus();
                 _announcements.SendStatus();
+                if (ChangeOfLease.Plan(Snapshot, Now) is not null)
+                    _voterChanges.Tell(new VoterChangeActor.LeaseDue());
                 break;
             case LeadershipCommands.Leave:
                 Leave();
@@ -172,8 +175,7 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
         Publish();
         foreach (var effect in step.Effects)
             Execute(effect);
-        var interval = _state.Settings.Lease / StatusesPerLease;
-        Timers.StartPeriodicTimer(nameof(StatusDue), new StatusDue(), interval < MaxStatusInterval ? interval : MaxStatusInterval);
+        ScheduleStatus();
         _announcements.DialVoters();
         Submit(LeadershipInput.Tick.Instance);
     }
@@ -308,6 +310,12 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
         Timers.StartSingleTimer(TickKey, LeadershipInput.Tick.Instance, wait > MinWait ? wait : MinWait);
     }
 
+    private void ScheduleStatus()
+    {
+        var interval = (_state.Database?.Leases.Shortest ?? _state.Settings.Lease) / StatusesPerLease;
+        Timers.StartSingleTimer(nameof(StatusDue), new StatusDue(), interval < MaxStatusInterval ? interval : MaxStatusInterval);
+    }
+
     private void Publish() => _options.Gate.Publish(Snapshot);
 
     private void HandleStatus(LeadershipEvents.StatusReceived incoming)
@@ -334,7 +342,7 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
         }
 
         // A server that neither votes nor takes commands would otherwise never learn of a change.
-        if (_state.Voters.IsFromChange && status.Set.Version < _state.Voters.Id.Version)
+        if (_state.Database is null && status.Set.Version < _state.Voters.Id.Version)
             Submit(new LeadershipInput.Received(new VoterSetMessage.Ask(new ManagerRun(status.Address, status.Run), status.Set)));
         if (!incoming.Accepted && _state.Voters.IsFromChange && _state.Voters.Voters.Contains(status.Address) && ServerRole.IsManager(status.Role))
             _announcements.Dial(status.Address);

@@ -203,7 +203,10 @@ internal static class OwnStatus
     }
 
     public static PeerStatus Of(LeadershipState state, string node, int role, TimeSpan now) => new(
-        state.Self.Node, state.Self.Run, state.Voters.Id, node, role, state.Workers.Count, state.ReportsAsVoter ? Of(state, state.Voter!, now) : null);
+        state.Self.Node, state.Self.Run, state.Voters.Id, node, role, state.Workers.Count, state.ReportsAsVoter ? Of(state, state.Voter!, now) : null)
+    {
+        Lease = TimeSpan.FromMilliseconds((long)state.ConfiguredLease.TotalMilliseconds),
+    };
 
     private static VoterReport Of(LeadershipState state, VoterState voter, TimeSpan now)
     {

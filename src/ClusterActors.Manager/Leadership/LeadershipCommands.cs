@@ -193,6 +193,9 @@ internal sealed record PeerStatus(string Address, string Run, VoterSetId Set, st
 
     /// <summary>The identity of another database that it has been led to, until it has accepted that one.</summary>
     public string? NextDatabase { get; init; }
+
+    /// <summary>Its <c>authority.lease</c>, in whole milliseconds; null before version 0.10.</summary>
+    public TimeSpan? Lease { get; init; }
 }
 
 /// <summary>

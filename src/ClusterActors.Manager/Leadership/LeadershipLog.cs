@@ -54,6 +54,11 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
                 log.Warning("{Informant} reported epoch {Newer}, which is newer than the leader's epoch {Epoch}. {Node} starts an election for a higher epoch",
                     newest.NodeOf(outdated.Node), outdated.Newer, outdated.Epoch, node);
                 break;
+            case LeadershipNotice.ConfigurationOverruled overruled when overruled.Used.Voters.SequenceEqual(overruled.Configured.Voters):
+                log.Warning(
+                    "The voters keep their lease of {Used} s until all of them run with authority.lease = {Configured} s, and with version 0.10 or later",
+                    overruled.Used.Lease.TotalSeconds, overruled.Configured.Lease.TotalSeconds);
+                break;
             case LeadershipNotice.ConfigurationOverruled overruled:
                 log.Warning(
                     "Using the voters from the ballot ({Used}) instead of the configured ones ({Configured}). "

@@ -2,6 +2,7 @@ using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Core;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
@@ -10,10 +11,14 @@ namespace ClusterActors.Manager.Leadership;
 
 /// <summary>
 /// Adds or removes one voter for an operator (A14). It stores the next voter set in a register, passes it to its parent, and
-/// replies when the new voters have elected this leader again. It has no children and one behavior.
+/// replies when the new voters have elected this leader again. It changes their lease in the same way (A15). It has no
+/// children and one behavior.
 /// </summary>
 internal sealed class VoterChangeActor(LeadershipGate gate) : PartActor
 {
+    /// <summary>All voters are configured with a new lease. The parent repeats this until the lease has changed.</summary>
+    public sealed record LeaseDue : INoSerializationVerificationNeeded;
+
     private sealed record Tick : INoSerializationVerificationNeeded;
 
     /// <summary>The request in progress.</summary>
@@ -23,7 +28,7 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : PartActor
         public bool HasProposed { get; init; }
     }
 
-    /// <summary>The register that holds the newest agreed set: its version, and then its voters, one per line.</summary>
+    /// <summary>The register that holds the newest agreed set: its version, with a changed lease in milliseconds, and then its voters, one per line.</summary>
     public const string RegisterName = "$voters";
 
     // Shorter than a link's reply timeout.
@@ -45,6 +50,9 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : PartActor
             case Tick when _change is not null:
                 Continue(_change);
                 break;
+            case LeaseDue when _change is null && _writing is null:
+                ChangeLease();
+                break;
             case LeadershipQueries.RegisterAnswer answer when _writing is { } next:
                 _writing = null;
                 if (answer.Reply.IsDone)
@@ -54,10 +62,18 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : PartActor
     }
 
     /// <summary>Returns the stored set if it follows the present one, because an earlier change was interrupted.</summary>
-    private static VoterSet? Unfinished(string? stored, VoterSet voters) =>
-        stored?.Split('\n') is [_, .. var names] && VoterSet.Validate([.. names]) is null
-            && voters.Next(names) is var next && next.Follows(voters) && Write(next) == stored
-            ? next
+    private static VoterSet? Unfinished(string? stored, VoterSet voters)
+    {
+        if (stored?.Split('\n') is not [var head, .. var names] || VoterSet.Validate([.. names]) is not null)
+            return null;
+        var next = LeaseIn(head) is { } lease ? voters.WithLease(lease) : voters.Next(names);
+        return (next.Follows(voters) || next.ChangesLeaseOf(voters)) && Write(next, voters) == stored ? next : null;
+    }
+
+    private static TimeSpan? LeaseIn(string head) =>
+        head.Split(' ') is [_, var text] && int.TryParse(text, CultureInfo.InvariantCulture, out var milliseconds)
+        && TimeSpan.FromMilliseconds(milliseconds) is var lease && lease >= LeadershipLimits.MinLease && lease <= LeadershipLimits.MaxLease
+            ? lease
             : null;
 
     // Other servers may already use an unfinished set, so no other one may take its place.
@@ -66,7 +82,27 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : PartActor
             ? new VoterChangeStep.Propose(next)
             : VoterChanges.Plan(change.Address, change.Adds, newest);
 
-    private static string Write(VoterSet voters) => string.Create(CultureInfo.InvariantCulture, $"{voters.Id.Version}\n{string.Join('\n', voters.Voters)}");
+    private static string Write(VoterSet next, VoterSet present)
+    {
+        var lease = next.Lease == present.Lease ? "" : string.Create(CultureInfo.InvariantCulture, $" {(long)next.Lease.TotalMilliseconds}");
+        return string.Create(CultureInfo.InvariantCulture, $"{next.Id.Version}{lease}\n{string.Join('\n', next.Voters)}");
+    }
+
+    private void ChangeLease()
+    {
+        var registers = gate.Registers;
+        var newest = gate.Newest!;
+        if (registers is null || ChangeOfLease.Plan(newest, gate.Now) is not { } next)
+            return;
+        var stored = registers.GetValueOrDefault(RegisterName);
+        Propose(Unfinished(stored?.Value, newest.State.Voters) ?? next, newest.State.Voters, stored?.Revision ?? 0);
+    }
+
+    private void Propose(VoterSet next, VoterSet present, long revision)
+    {
+        _writing = next;
+        Context.Parent.Tell(new LeadershipQueries.Register(new RegisterRequest(RegisterName) { Revision = revision, Value = Write(next, present) }));
+    }
 
     private void Begin(LeadershipQueries.ChangeVoters query)
     {
@@ -113,9 +149,8 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : PartActor
                 End(Reply.Failed(refusal.Code, refusal.Reason));
                 break;
             case VoterChangeStep.Propose proposal when gate.Now - change.Since < Limit:
-                (_writing, _change) = (proposal.Next, change with { HasProposed = true });
-                Context.Parent.Tell(
-                    new LeadershipQueries.Register(new RegisterRequest(RegisterName) { Revision = stored?.Revision ?? 0, Value = Write(proposal.Next) }));
+                _change = change with { HasProposed = true };
+                Propose(proposal.Next, newest.State.Voters, stored?.Revision ?? 0);
                 break;
             case var step when gate.Now - change.Since >= Limit:
                 var reason = (step as VoterChangeStep.Wait)?.Reason ?? "too few voters are responding";

@@ -57,6 +57,7 @@ internal static class LeadershipMessageReader
             Uptime = fields.NumberOrNull("uptime"),
             Database = fields.NameOrNull("database"),
             NextDatabase = fields.NameOrNull("nextDatabase"),
+            Lease = fields.Has("configuredLease") ? fields.Time("configuredLease", LeadershipLimits.MinLease, LeadershipLimits.MaxLease) : null,
         };
         reason = note.Action == 69 ? fields.Reason : $"action {note.Action} is not 69";
         return reason is null ? status : null;

@@ -70,6 +70,7 @@ internal static class LeadershipMessageWriter
             .. status is { Release: { } release, Uptime: { } uptime } ? [Text("release", release), Number("uptime", uptime)] : Array.Empty<Parameter>(),
             .. status.Database is { } database ? [Text("database", database)] : Array.Empty<Parameter>(),
             .. status.NextDatabase is { } next ? [Text("nextDatabase", next)] : Array.Empty<Parameter>(),
+            status.Lease is { } lease ? Time("configuredLease", lease) : null,
         ]);
 
     private static AuthorityNote Write(VoterReply reply) => Note(

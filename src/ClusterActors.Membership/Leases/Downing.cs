@@ -7,6 +7,9 @@ namespace ClusterActors.Membership.Leases;
 /// <param name="Order">The number of members seen before it.</param>
 internal sealed record WatchedMember(bool IsHost, long Order)
 {
+    /// <summary>The longest lease that it relies on (M5); null if it is no host, and before version 0.10.</summary>
+    public TimeSpan? MaxLease { get; init; }
+
     /// <summary>Since when some member has been missing its heartbeats; null if it is reachable.</summary>
     public TimeSpan? UnreachableSince { get; init; }
 
@@ -42,10 +45,14 @@ internal sealed record Downing(string Self)
     /// <summary>The other leader that last granted this node a lease, and when this node last gave it a reason to extend its own.</summary>
     private (string Member, long Epoch, TimeSpan Lease, TimeSpan ConfirmedAt)? Predecessor { get; init; }
 
+    /// <summary>The longest lease with which this node has led. A host that names no limit may still rely on it.</summary>
+    private TimeSpan LongestGranted { get; init; }
+
     private long NextOrder { get; init; }
 
-    public Downing Add(string member, bool isHost) =>
-        Members.ContainsKey(member) ? this : this with { Members = Members.Add(member, new WatchedMember(isHost, NextOrder)), NextOrder = NextOrder + 1 };
+    public Downing Add(string member, bool isHost, TimeSpan? maxLease = null) => Members.ContainsKey(member)
+        ? this
+        : this with { Members = Members.Add(member, new WatchedMember(isHost, NextOrder) { MaxLease = maxLease }), NextOrder = NextOrder + 1 };
 
     public Downing Remove(string member) => this with { Members = Members.Remove(member) };
 
@@ -76,11 +83,11 @@ internal sealed record Downing(string Self)
             return (this with { Leading = null }, []);
 
         if (Leading is not { } leading || leading.Epoch != epoch)
-            return (this with { Leading = (epoch.Value, now) }).Tick(leader, now);
+            return (this with { Leading = (epoch.Value, now), LongestGranted = lease > LongestGranted ? lease : LongestGranted }).Tick(leader, now);
 
-        // Leases may have been extended until this leader took over, or while it was late. Earlier ones may be longer (M2, M4).
+        // Leases may have been extended until this leader took over, or while it was late. Earlier ones may be longer (M2, M4, M5).
         var waited = now - (leader.LateUntil > leading.Since ? leader.LateUntil.Value : leading.Since);
-        if (waited < lease || waited < Predecessor?.Lease)
+        if (waited < lease || waited < Predecessor?.Lease || Members.Values.Any(member => member.IsHost && waited < (member.MaxLease ?? LongestGranted)))
             return LostPredecessor(leader, now) is { } predecessor ? (Remove(predecessor), [predecessor]) : (this, []);
 
         var lost = Members.Where(member => member.Key != Self && IsLost(member.Value)).Select(member => member.Key).ToImmutableArray();
@@ -104,6 +111,7 @@ internal sealed record Downing(string Self)
         Predecessor is { Epoch: > 0 } last && last.Epoch == leader.ExpiredEpoch && now - last.ConfirmedAt >= last.Lease
         && Members.GetValueOrDefault(Self) is { IsHost: true }
         && Members.GetValueOrDefault(last.Member) is { UnreachableSince: not null } member && !(now - member.GrantedAt < leader.Lease)
+        && !(member.MaxLease > last.Lease)
             ? last.Member
             : null;
 

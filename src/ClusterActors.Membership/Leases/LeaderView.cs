@@ -51,9 +51,9 @@ internal sealed record LeaderView(long? Epoch, TimeSpan Lease)
             return new LeaderView(null, LeaseState.MaxDuration);
         var (now, settings, standing) = (gate.Now, state.Settings, state.Database?.Standing);
 
-        // LeaseUntil is one lease after the last renewal arrived, and a leader acts for Validity after it sent one (A2).
-        var isLeaderless = state.Voter is { } voter && now >= voter.SilentUntil && now >= voter.LeaseUntil - settings.Lease + settings.Validity;
-        var (leader, lease) = (state.MayAct(now) ? state.LeaderState : null, settings.Lease < LeaseState.MaxDuration ? settings.Lease : LeaseState.MaxDuration);
+        var isLeaderless = state.Voter is { } voter && now >= voter.SilentUntil && now >= voter.SupportsUntil;
+        var leader = state.MayAct(now) ? state.LeaderState : null;
+        var lease = LeaseState.DurationFor(settings.Lease);
         return new LeaderView(leader?.Epoch, lease)
         {
             LateLeader = state.Database?.LateLeader(settings),

@@ -40,7 +40,7 @@ internal sealed class LeaseActor : PartActor
     private readonly Func<LeaderView> _leader;
     private readonly string _self;
     private ImmutableHashSet<string> _otherHosts = [];
-    private LeaseState _state = LeaseState.None;
+    private LeaseState _state;
     private Downing _downing;
     private string? _grantor;
     private TimeSpan? _warnAt;
@@ -53,6 +53,7 @@ internal sealed class LeaseActor : PartActor
         _lease = lease;
         _leader = leader;
         _self = MemberRoles.KeyOf(_cluster.SelfUniqueAddress);
+        _state = LeaseState.None with { MaxLease = MemberRoles.MaxLeaseOf(_cluster.SelfRoles) ?? LeaseState.MaxDuration };
         _downing = new Downing(_self);
     }
 
@@ -130,7 +131,7 @@ internal sealed class LeaseActor : PartActor
         else
         {
             _members[key] = member;
-            _downing = _downing.Add(key, isHost);
+            _downing = _downing.Add(key, isHost, MemberRoles.MaxLeaseOf(member.Roles));
             if (member.Status == MemberStatus.Exiting)
                 (_state, _otherHosts) = (_state.WithoutMember(key), _otherHosts.Remove(key));
             else if (isHost && key != _self)

@@ -9,7 +9,7 @@ namespace ClusterActors.Membership.Leases;
 /// <remarks>
 /// The leader downs a member only after it has not renewed the member's lease for a whole <see cref="Duration"/> (see
 /// <see cref="Downing"/>). The member trusts 80 % of that time, counted from its request. Three things renew the lease
-/// (rules M1 to M4 in docs/contribute/leadership-rules.md):
+/// (rules M1 to M5 in docs/contribute/leadership-rules.md):
 /// <list type="bullet">
 /// <item>The leader grants it.</item>
 /// <item>A majority of the voters knows of no acting leader, or the database shows that it is late, and the lease has not
@@ -20,13 +20,16 @@ namespace ClusterActors.Membership.Leases;
 /// </remarks>
 internal sealed record LeaseState
 {
-    public static readonly LeaseState None = new();
-
     /// <summary>The longest lease. It must end before the split-brain resolver can act, which takes 15 seconds.</summary>
     public static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(10);
 
+    public static readonly LeaseState None = new();
+
     /// <summary>The part of a lease that its member relies on.</summary>
     public const double TrustedShare = 0.8;
+
+    /// <summary>The longest lease that this member relies on, whatever a leader grants. The other members know it from its role (M5).</summary>
+    public TimeSpan MaxLease { get; init; } = MaxDuration;
 
     /// <summary>When the lease ends.</summary>
     public TimeSpan Until { get; private init; } = TimeSpan.MinValue;
@@ -61,6 +64,9 @@ internal sealed record LeaseState
     /// <summary>The replies that there is no leader, to the requests that can still extend the lease.</summary>
     private LeaderlessReplies Leaderless { get; init; } = LeaderlessReplies.None;
 
+    /// <summary>Returns the length of a member's lease for an <c>authority.lease</c>.</summary>
+    public static TimeSpan DurationFor(TimeSpan lease) => lease < MaxDuration ? lease : MaxDuration;
+
     /// <summary>Records a host that has joined.</summary>
     public LeaseState HostJoined(string host) => this with { Witnesses = Witnesses?.Add(host) };
 
@@ -82,7 +88,7 @@ internal sealed record LeaseState
     /// <param name="hosts">The other hosts of this member's cluster that are neither down nor exiting.</param>
     public LeaseState Handle(string from, LeaseReply reply, ImmutableHashSet<string> hosts)
     {
-        var duration = reply.Duration < MaxDuration ? reply.Duration : MaxDuration;
+        var duration = reply.Duration < MaxLease ? reply.Duration : MaxLease;
         if (reply.Kind == LeaseReplyKind.Granted)
         {
             var granted = (this with { Duration = duration, Leader = from, Epoch = reply.Epoch, Witnesses = hosts, Confirmed = Confirmed.Clear() })

@@ -175,15 +175,26 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
 {
     internal const int Action = 40;
 
+    private const int MinLeaseMs = 1_000;
+    private const int MaxLeaseMs = 300_000;
+
     /// <summary>Whether the sender asks for a shared link (PROTOCOL.md section 4.19). Version 0.7 ignores that.</summary>
     internal bool IsShared { get; init; }
 
+    /// <summary>The sender's <c>authority.lease</c> in milliseconds; null if it is not a worker, and before version 0.10.</summary>
+    internal int? LeaseMs { get; init; }
+
     internal static Message? Read(ref RequestReader given)
     {
+        var lease = given.Int32("lease", MinLeaseMs, MaxLeaseMs);
         var (origin, node, use) = (given.NodeId("origin"), given.NodeId("node"), given.Word<StreamUse>("use", "copy, read or forward"));
         return origin is null || node is null || use is null
             ? given.Refuse("action 40 needs origin, node and use")
-            : new BackupStreamRequest(origin, node, use.Value) { IsShared = use == StreamUse.Forward && given.Text("shared", notUtf8: null) == "1" };
+            : new BackupStreamRequest(origin, node, use.Value)
+            {
+                IsShared = use == StreamUse.Forward && given.Text("shared", notUtf8: null) == "1",
+                LeaseMs = lease,
+            };
     }
 
     /// <summary>Writes the parameters after action and seq.</summary>
@@ -194,5 +205,7 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
         parameters.Add("use"u8, WireNames.Of(Use));
         if (IsShared)
             parameters.Add("shared"u8, 1);
+        if (LeaseMs is { } lease)
+            parameters.Add("lease"u8, lease);
     }
 }

@@ -10,6 +10,7 @@ using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication.Replicas;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Stores;
 using ClusterActors.Store.Files;
@@ -23,7 +24,18 @@ internal static class StoreWiring
         ToOptions(node.Settings, node.Get<OriginStores>(), node.Get<OriginStatusTable>(), node.Startup, node.Time) with
         {
             Gateway = node.GetActor<GatewayActor>(),
+            ReplicaLease = node.Find<ReplicaLease>() ?? node.Add(new ReplicaLease(
+                node.Settings.Authority.Lease, NodeFolder.PathOf(node.Settings.DataDirectory, node.Settings.Node, ReplicaLease.FileName), node.System.Log)),
         };
+
+    /// <summary>Returns the route of a link on which a primary may reach this worker's replicas, and records that primary's lease.</summary>
+    public static Route StreamTo(IActorRef target, BackupStreamRequest stream, RequestSource source, StoreOptions stores)
+    {
+        // Only workers can open these two kinds of link.
+        if (stream is { LeaseMs: { } lease } and ({ Use: StreamUse.Copy } or { IsShared: true }))
+            stores.ReplicaLease?.Note(stream.Node, TimeSpan.FromMilliseconds(lease));
+        return StreamTo(target, stream, source);
+    }
 
     /// <summary>Returns the route of a link that offers itself to an actor as a replication stream.</summary>
     public static Route StreamTo(IActorRef target, BackupStreamRequest stream, RequestSource source) =>

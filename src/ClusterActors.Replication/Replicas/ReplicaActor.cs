@@ -208,7 +208,7 @@ internal sealed class ReplicaActor : PartActor
         _disk = disk;
         _unacknowledged.Clear();
         _storeReader = new StoreReader(disk);
-        _state = ReplicaState.Start(disk.File.Store, disk.File.Term, disk.Entries.Applied.Sequence, _options.Rules.Lease, Now);
+        _state = ReplicaState.Start(disk.File.Store, disk.File.Term, disk.Entries.Applied.Sequence, _options.Lease?.Outstanding() ?? _options.Rules.Lease, Now);
         _options.Pulse?.Beat(disk.File.Store, Now);
     }
 
@@ -347,12 +347,13 @@ internal sealed class ReplicaActor : PartActor
     /// <summary>Returns whether the primary's term is accepted. If it is not, sends a refusal.</summary>
     private bool AcceptsTerm(IActorRef link, LogTerm term, long sent)
     {
-        var (verdict, state) = ReplicaRules.AcceptTerm(_state, term, _options.Rules.Lease, Now);
+        var now = Now;
+        var (verdict, state) = ReplicaRules.AcceptTerm(_state, term, _options.Lease?.Grant(now) ?? _options.Rules.Lease, now);
         verdict = _space.Refusal is null ? verdict : ReplicaVerdict.Broken;
         if (verdict == ReplicaVerdict.Accepted)
         {
             Promise(state);
-            _options.Pulse?.Beat(state.Store, state.LeaseUntil - _options.Rules.Lease);
+            _options.Pulse?.Beat(state.Store, now);
             return true;
         }
 

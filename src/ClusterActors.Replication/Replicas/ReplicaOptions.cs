@@ -9,6 +9,9 @@ internal sealed record ReplicaOptions : StoreActorOptions
     /// <summary>How long the primary may be silent before its store is adopted; null to adopt only on command.</summary>
     public required TimeSpan? AdoptAfter { get; init; }
 
+    /// <summary>The lease to grant; null if every primary has that of <see cref="StoreActorOptions.Rules"/>.</summary>
+    public ReplicaLease? Lease { get; init; }
+
     /// <summary>Receives the time of each message from the primary; null if that is not needed.</summary>
     public ReplicaPulse? Pulse { get; init; }
 }

@@ -2,6 +2,7 @@ using Akka.Actor;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Replication.Hosting;
+using ClusterActors.Replication.Replicas;
 using ClusterActors.Replication.Rules;
 
 namespace ClusterActors.Replication.Stores;
@@ -37,6 +38,9 @@ internal sealed record StoreOptions
     public required TimeSpan? ScrubInterval { get; init; }
 
     public required BackupRules Rules { get; init; }
+
+    /// <inheritdoc cref="ReplicaOptions.Lease"/>
+    public ReplicaLease? ReplicaLease { get; init; }
 
     /// <summary>How long a primary may be away before its store is adopted; null to adopt only on command.</summary>
     public required TimeSpan? AdoptAfter { get; init; }

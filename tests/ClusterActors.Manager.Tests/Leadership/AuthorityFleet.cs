@@ -26,7 +26,8 @@ internal sealed class AuthorityFleet : IAsyncDisposable
         "fleet",
         ConfigurationFactory.ParseString("akka { loglevel = DEBUG, stdout-loglevel = OFF, loggers = [] }").WithFallback(NodeAkka.Defaults));
 
-    public TimeSpan Lease { get; }
+    /// <summary>The setting of the nodes that start from now on.</summary>
+    public TimeSpan Lease { get; set; }
 
     public FleetClock Clock { get; } = new();
 

@@ -32,6 +32,36 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
         return await OrderAsync(nodes);
     }
 
+    [Theory]
+    [InlineData(20)]
+    [InlineData(60)]
+    public async Task The_voters_adopt_a_new_lease_when_the_last_one_has_restarted_with_it(int seconds)
+    {
+        var (nodes, before) = (await ManagersAsync(), _fleet.Lease);
+        _fleet.Lease = TimeSpan.FromSeconds(seconds);
+
+        for (var i = nodes.Length - 1; i >= 0; i--)
+        {
+            Assert.All(nodes, node => Assert.Equal(before, node.Gate.Newest!.State.Settings.Lease));
+            await _fleet.KillAsync(nodes[i]);
+            var started = nodes[i] = _fleet.Start(nodes[i].Name, Three);
+            foreach (var other in nodes.Where(other => other != started))
+            {
+                started.Link(other.Name);
+                other.Link(started.Name);
+            }
+
+            await Eventually.HoldsAsync(() => started.Gate.Newest is not null, "the voter has started");
+        }
+
+        await _fleet.PassUntilAsync(
+            () => nodes.Any(node => node.Gate.Registers is not null)
+                && nodes.All(node => node.Gate.Newest!.State.Voter is { Pending: null, Ballot: var ballot } && ballot.Voters.Lease == _fleet.Lease
+                    && ballot.LongestLease == _fleet.Lease),
+            "a leader acts, and every ballot has the new lease alone");
+        Assert.DoesNotContain(_fleet.Log, line => line.Contains("still had all registers", StringComparison.Ordinal));
+    }
+
     private async Task<AuthorityNode[]> OrderAsync(AuthorityNode[] nodes)
     {
         await _fleet.PassUntilAsync(() => nodes.Any(node => node.Gate.Epoch is not null), "one holds authority");

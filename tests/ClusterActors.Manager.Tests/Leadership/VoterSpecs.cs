@@ -5,6 +5,19 @@ namespace ClusterActors.Manager.Tests.Leadership;
 
 public class VoterSpecs
 {
+    [Theory]
+    [InlineData("m0", false)]
+    [InlineData("m1", true)]
+    public void A_single_voter_is_silent_after_a_restart_only_if_it_last_voted_for_another_manager(string votedFor, bool isSilent)
+    {
+        var alone = VoterSet.Create(["m0"], Lease);
+        var ballot = Ballot.Fresh("m0", "m0@1", alone) with { Promised = 3, VotedFor = new ManagerRun(votedFor, "earlier") };
+
+        var voter = new AuthorityDriver(voters: alone, ballot: ballot).State.Voter!;
+
+        Assert.Equal(isSilent ? Lease : TimeSpan.Zero, voter.SilentUntil - voter.LeaseUntil);
+    }
+
     [Fact]
     public void A_vote_is_given_once_at_an_epoch()
     {

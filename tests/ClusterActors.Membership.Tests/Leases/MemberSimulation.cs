@@ -13,6 +13,7 @@ public enum Omission
     HandoverIsNoExpiry,
     ConfirmationsDelayTheDowning,
     LateLeaderWaitsAgain,
+    MembersLimitTheirLeases,
 }
 
 /// <summary>
@@ -32,6 +33,8 @@ internal sealed class MemberSimulation
         public TimeSpan Now => node.Clock(fleet.Now);
 
         public bool IsAwake => node.IsRunning && fleet.Now >= node.FrozenUntil;
+
+        public TimeSpan? MaxLease { get; init; }
 
         public LeaseState Lease { get; set; } = LeaseState.None;
 
@@ -59,8 +62,13 @@ internal sealed class MemberSimulation
     private bool _hasFaults;
     private int _joined;
 
-    public MemberSimulation(int seed, int nodes, double maxDrift, Omission omission = Omission.None, bool isMixed = false) =>
-        (Fleet, _random, _omission, _isMixed) = (new LeaseSimulation(seed, nodes, maxDrift: maxDrift), new Random(seed), omission, isMixed);
+    public MemberSimulation(int seed, int nodes, double maxDrift, Omission omission = Omission.None, bool isMixed = false, bool mixesLeases = false)
+    {
+        Fleet = new LeaseSimulation(seed, nodes, maxDrift: maxDrift, mixesLeases: mixesLeases);
+        _random = new Random(seed);
+        _omission = omission;
+        _isMixed = isMixed;
+    }
 
     public LeaseSimulation Fleet { get; }
 
@@ -102,12 +110,17 @@ internal sealed class MemberSimulation
     // A member that was downed returns as a new one.
     private void Join(LeaseSimulation.Node node)
     {
-        var joined = new Host(node, Fleet, $"member {++_joined}", _isMixed && _random.Next(2) == 0);
+        var joined = new Host(node, Fleet, $"member {++_joined}", _isMixed && _random.Next(2) == 0)
+        {
+            MaxLease = _omission == Omission.MembersLimitTheirLeases ? null : node.State.ConfiguredLease,
+        };
+        joined.Lease = LeaseState.None with { MaxLease = joined.MaxLease ?? LeaseState.MaxDuration };
         joined.NextTick = joined.Now + (Lease / 25 * _random.NextDouble());
         _hosts.Add(joined);
         foreach (var host in _hosts)
         {
-            (host.Downing, joined.Downing) = (host.Downing.Add(joined.Key, isHost: true), joined.Downing.Add(host.Key, isHost: true));
+            host.Downing = host.Downing.Add(joined.Key, isHost: true, joined.MaxLease);
+            joined.Downing = joined.Downing.Add(host.Key, isHost: true, host.MaxLease);
             host.Lease = host == joined ? host.Lease : host.Lease.HostJoined(joined.Key);
         }
     }

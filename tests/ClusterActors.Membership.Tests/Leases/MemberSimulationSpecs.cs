@@ -8,6 +8,9 @@ public class MemberSimulationSpecs(ITestOutputHelper output)
     // A member trusts 80 % of its lease, which covers clocks that are 20 % apart.
     private const double MaxDrift = 0.1;
 
+    // The first seed that needs each member's limit.
+    private const int FirstMixedSeed = 161;
+
     private static readonly TimeSpan Lease = LeaseSimulation.Lease;
 
     [Fact]
@@ -16,6 +19,23 @@ public class MemberSimulationSpecs(ITestOutputHelper output)
     [Fact]
     [Trait("Category", "Slow")]
     public void No_member_is_downed_while_it_holds_a_lease_with_many_more_seeds() => RunWithFaults(Enumerable.Range(6, 200));
+
+    [Fact]
+    public void No_member_is_downed_while_it_holds_a_lease_if_the_nodes_have_different_leases() => Assert.All(Enumerable.Range(FirstMixedSeed, 8), seed =>
+    {
+        var members = new MemberSimulation(seed, nodes: 3, MaxDrift, mixesLeases: true);
+        members.RunWithFaults();
+        Assert.True(members.Violation is null, $"seed {seed}: {members.Violation}");
+    });
+
+    [Fact]
+    public void Without_the_limit_of_each_member_one_with_a_long_lease_is_downed_too_early() => Assert.Contains(Enumerable.Range(FirstMixedSeed, 300), seed =>
+    {
+        var members = new MemberSimulation(seed, nodes: 3, MaxDrift, Omission.MembersLimitTheirLeases, mixesLeases: true);
+        members.RunWithFaults();
+        output.WriteLine($"seed {seed}: {members.Violation}");
+        return members.Violation is not null;
+    });
 
     [Theory]
     [InlineData(Omission.LeaderLimitsItsOwnLease, 2)]

@@ -8,10 +8,17 @@ namespace ClusterActors.Manager.Leadership.Database;
 
 /// <summary>What a node knows of the database that holds the lease. Times are on the node's own clock.</summary>
 /// <param name="Self">This node's row.</param>
-internal sealed record DatabaseState(ListedNode Self)
+/// <param name="Leases">The leases of the nodes that it knows, including its own.</param>
+internal sealed record DatabaseState(ListedNode Self, FleetLeases Leases)
 {
+    /// <summary>Precedes the reason of a failed request in <see cref="Problem"/>.</summary>
+    public const string CannotBeUsed = "the fleet's database cannot be used: ";
+
     /// <summary>The newest reply; null before the first.</summary>
     public DatabaseView? View { get; init; }
+
+    /// <summary>The duration of the lease in the last reply that lacked no write.</summary>
+    public TimeSpan CurrentDuration { get; init; }
 
     /// <summary>When the first reply with the present server and token arrived.</summary>
     public TimeSpan UnchangedSince { get; init; }
@@ -43,7 +50,7 @@ internal sealed record DatabaseState(ListedNode Self)
     /// <summary>What keeps this node from its fleet, as far as the database shows; null if nothing does.</summary>
     public string? Problem => this switch
     {
-        { Failure: { } failure } => $"the fleet's database cannot be used: {failure}",
+        { Failure: { } failure } => CannotBeUsed + failure,
         { View: null } => "the fleet's database has not replied yet",
         { SharesAddress: true } => $"the leader has the same address as this node, {Self.Run.Node}; give each node its own host",
         _ => null,

@@ -34,7 +34,7 @@ internal sealed record LeaseChange(string Server, string? Token, LeaseRow Next);
 /// <param name="Epoch">The epoch of the current or last leader.</param>
 /// <param name="Holder">The leader; null if it has released the lease.</param>
 /// <param name="Successor">The address of the node to which it was released, if any.</param>
-/// <param name="Duration">The holder's <c>authority.lease</c>.</param>
+/// <param name="Duration">How long a candidate waits: the longest <c>authority.lease</c> that the writer knew of (D10).</param>
 internal sealed record LeaseRow(string Token, string Server, long Epoch, ManagerRun? Holder, string? Successor, TimeSpan Duration);
 
 /// <summary>A node in the database's list.</summary>

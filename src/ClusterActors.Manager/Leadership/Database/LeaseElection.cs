@@ -6,7 +6,7 @@ using static ClusterActors.Manager.Leadership.Rules.LeadershipInput;
 namespace ClusterActors.Manager.Leadership.Database;
 
 /// <summary>
-/// The election by a lease in a database (rules D1 to D9 in docs/contribute/leadership-rules.md). Every write is a compare-and-set,
+/// The election by a lease in a database (rules D1 to D10 in docs/contribute/leadership-rules.md). Every write is a compare-and-set,
 /// and every node measures time on its own clock. The virtual members let a test weaken a rule, and show that it is needed.
 /// </summary>
 internal class LeaseElection : ILeaderElection
@@ -25,7 +25,7 @@ internal class LeaseElection : ILeaderElection
         LeadershipStep.Of(new LeadershipState
         {
             Method = this,
-            Database = new DatabaseState(self) { NextAt = now },
+            Database = new DatabaseState(self, new FleetLeases(lease, lease)) { NextAt = now },
             Rules = LeadershipRules.Standard,
             Self = self.Run,
             Voters = VoterSet.None,
@@ -71,7 +71,8 @@ internal class LeaseElection : ILeaderElection
             Objection = database.Standing.Objection,
         };
         var sent = new SentRequest(request, now, IsRenewal: change is not null && change.Next.Epoch == state.LeaderState?.Epoch);
-        var interval = state.Settings.RenewEvery * (change?.Next.Holder is not null || database.View?.Others.Length < SmallFleet ? 1 : RenewalsPerHeartbeat);
+        var pace = state.Settings.RenewEvery * (database.Leases.Shortest / state.Settings.Lease);
+        var interval = pace * (change?.Next.Holder is not null || database.View?.Others.Length < SmallFleet ? 1 : RenewalsPerHeartbeat);
         return step.With(state with { Database = database with { Pending = sent, NextAt = now + interval } }).Then(new LeadershipEffect.AskDatabase(request));
     }
 
@@ -90,6 +91,10 @@ internal class LeaseElection : ILeaderElection
 
     /// <summary>Until when a write lets its sender act. It counts from before the request, which may have been delayed (D2).</summary>
     protected virtual TimeSpan ValidUntil(LeadershipSettings settings, TimeSpan sentAt, TimeSpan now) => sentAt + settings.Validity;
+
+    /// <summary>The longest lease of any leader whose writes a failover may have lost (D4, D10).</summary>
+    private static TimeSpan LongestLease(LeadershipState state) =>
+        state.Database!.CurrentDuration > state.Database.Leases.Longest ? state.Database.CurrentDuration : state.Database.Leases.Longest;
 
     private static LeadershipStep AskNow(LeadershipStep step, TimeSpan now) =>
         step.With(step.State with { Database = step.State.Database! with { NextAt = now } });
@@ -155,13 +160,14 @@ internal class LeaseElection : ILeaderElection
                 Database: { View: { } view, Self.IsManager: var isManager, UnchangedSince: var since },
             })
             return null;
+        var longest = LongestLease(state);
         if (view.Lease is not { } lease)
-            return isManager ? since + (state.HighestSeen == 0 ? TimeSpan.Zero : state.Settings.Lease) : null;
+            return isManager ? since + (state.HighestSeen == 0 ? TimeSpan.Zero : longest) : null;
         var isOwn = lease.Holder == state.Self || (lease.Holder is null && lease.Successor == state.Self.Node);
         return lease switch
         {
             _ when !isManager && !isOwn => null,
-            _ when !IsCurrent(view) => since + (lease.Duration > state.Settings.Lease ? lease.Duration : state.Settings.Lease),
+            _ when !IsCurrent(view) => since + (lease.Duration > longest ? lease.Duration : longest),
             _ when isOwn => since,
             { Holder: not null } => since + lease.Duration,
             { Successor: { } successor } when IsListed(view, successor) => since + state.Settings.SuccessorWithin,
@@ -171,7 +177,7 @@ internal class LeaseElection : ILeaderElection
 
     private LeaseChange? ChangeOf(LeadershipState state, TimeSpan now)
     {
-        if (state.Database is not { View: { } view, Standing.Witness: null })
+        if (state.Database is not { View: { } view, Standing.Witness: null, Leases.Longest: var duration })
             return null;
         if (state.LeaderState is { } leader)
             return To(state.HighestSeen > leader.Epoch ? state.HighestSeen + 1 : leader.Epoch, state.Self, null);
@@ -182,8 +188,7 @@ internal class LeaseElection : ILeaderElection
         LeaseChange To(long epoch, ManagerRun? holder, string? successor) => new(
             view.Server,
             view.Lease?.Token,
-            new LeaseRow(
-                string.Create(CultureInfo.InvariantCulture, $"{state.Self.Run}-{state.Seq}"), view.Server, epoch, holder, successor, state.Settings.Lease));
+            new LeaseRow(string.Create(CultureInfo.InvariantCulture, $"{state.Self.Run}-{state.Seq}"), view.Server, epoch, holder, successor, duration));
     }
 
     private LeadershipStep HandleReply(LeadershipStep step, DatabaseReplied replied, TimeSpan now)
@@ -193,7 +198,7 @@ internal class LeaseElection : ILeaderElection
             return step;
         var peers = database.InContact(replied.Linked, lease, now);
         var standing = database.Standing.Locate(replied.View.Identity, peers, lease, now);
-        step = step.With(step.State with { Database = database with { Standing = standing } });
+        step = step.With(step.State with { Database = database with { Standing = standing, Leases = database.Leases.Observe(lease, replied.Linked, now) } });
         return standing.Objection is { } objection ? HandleFailure(step, objection, now) : GiveWay(HandleView(step, replied.View, sent, peers, now), now);
     }
 
@@ -211,6 +216,7 @@ internal class LeaseElection : ILeaderElection
         var database = before with
         {
             View = view,
+            CurrentDuration = view is { IsLeaseCurrent: true, Lease.Duration: var duration } ? duration : before.CurrentDuration,
             Standing = standing,
             NextAt = soon < before.NextAt && view.Others.Any(other => !standing.Writers.ContainsKey(other.Run.Run)) ? soon : before.NextAt,
             UnchangedSince = unchangedSince,

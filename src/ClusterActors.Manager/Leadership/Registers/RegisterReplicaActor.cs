@@ -208,7 +208,7 @@ internal sealed record RegisterReplica
     public ImmutableSortedDictionary<string, Register> Registers { get; init; } = NoRegisters;
 
     /// <summary>Whether the replica was complete in a voter set, or in the one before it, whose majorities overlap with its own (A14).</summary>
-    public bool IsWholeFor(VoterSetId set) => Whole > 0 && WholeFor is { } marked && (marked == set || marked.NextVersion == set.Version);
+    public bool IsWholeFor(VoterSetId set) => Whole > 0 && WholeFor is { } marked && (marked == set || marked.Precedes(set));
 }
 
 /// <summary>

@@ -88,7 +88,7 @@ internal static class ForcedAuthority
             return step.Then(new LeadershipEffect.RefuseRequest(force, reason));
 
         // Two halves of a fleet that are forced concurrently must not get the same set version or the same epoch.
-        // The next version belongs to a change of one voter (A14).
+        // The next version belongs to a change of one voter (A14) or of the lease (A15).
         var versions = (long)(state.Random.NextBits(out var random) >> (64 - RandomBits));
         var epochs = (long)(random.NextBits(out random) >> (64 - RandomBits));
         var voters = VoterSet.Create(force.Voters, state.ConfiguredLease, state.Voters.Id.Version + 2 + versions);

@@ -13,7 +13,7 @@ internal sealed record Ballot
     public required long Promised { get; init; }
 
     /// <summary>
-    /// The run that got the vote or renewed at <see cref="Promised"/>; null if the epoch has another source. Informational.
+    /// The run that got the vote or renewed at <see cref="Promised"/>; null if the epoch has another source.
     /// </summary>
     public ManagerRun? VotedFor { get; init; }
 
@@ -26,7 +26,7 @@ internal sealed record Ballot
     public required VoterSet Voters { get; init; }
 
     /// <summary>
-    /// The longest lease that the voter has ever granted, and so the length of its silent period after a start.
+    /// The longest lease that a grant of this voter may still have, and so the length of its silent period after a start.
     /// </summary>
     public required TimeSpan LongestLease { get; init; }
 
@@ -160,6 +160,12 @@ internal sealed record VoterSet
     /// <summary>Returns the set that follows this one, with other voters.</summary>
     public VoterSet Next(IEnumerable<string> voters) => Create(voters, Lease, Id.NextVersion);
 
+    /// <summary>Returns the set that follows this one, with the same voters and another lease (A15).</summary>
+    public VoterSet WithLease(TimeSpan lease) => Create(Voters, lease, Id.Version + 1);
+
+    /// <summary>Whether this set is the other one's next, and differs only in its lease.</summary>
+    public bool ChangesLeaseOf(VoterSet other) => Id.Version == other.Id.Version + 1 && Lease != other.Lease && Voters.SequenceEqual(other.Voters);
+
     /// <summary>Whether this set is the other one's next, and differs by one voter. Any two majorities of them then share a voter.</summary>
     public bool Follows(VoterSet other) =>
         Id.Version == other.Id.NextVersion && Lease == other.Lease && Voters.Union(other.Voters).Count() - Voters.Intersect(other.Voters).Count() == 1;
@@ -209,4 +215,7 @@ internal readonly record struct VoterSetId(long Version, string Hash)
 
     /// <summary>The version of the set that has one voter more or less.</summary>
     public long NextVersion => (Version > FirstChange ? Version : FirstChange + Version) + 1;
+
+    /// <summary>Whether another set is this one's next, with one voter more or less or with another lease.</summary>
+    public bool Precedes(VoterSetId other) => other.Version == NextVersion || other.Version == Version + 1;
 }

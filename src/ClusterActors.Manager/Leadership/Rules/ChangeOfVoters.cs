@@ -1,6 +1,6 @@
 namespace ClusterActors.Manager.Leadership.Rules;
 
-/// <summary>Replaces the voter set with a newer one. A node that has a ballot persists the set first (A12, A14).</summary>
+/// <summary>Replaces the voter set with a newer one. A node that has a ballot persists the set first (A12, A14, A15).</summary>
 internal static class ChangeOfVoters
 {
     /// <summary>
@@ -49,7 +49,8 @@ internal static class ChangeOfVoters
 
     /// <summary>
     /// Switches to another voter set. Requests sent under the old set no longer count. Neither does an election, but a leader
-    /// whose voters differ by one keeps acting until the new ones have elected it.
+    /// whose voters differ by one keeps acting until the new ones have elected it. A leader that changes the lease gives up its
+    /// epoch and starts an election, so that every epoch has one lease.
     /// </summary>
     public static LeadershipStep SwitchTo(LeadershipStep step, VoterSet voters, TimeSpan now)
     {
@@ -66,6 +67,7 @@ internal static class ChangeOfVoters
         {
             Voters = voters,
             Settings = before.Rules.Settings(voters.Lease),
+            LeaseSince = voters.Lease == before.Voters.Lease ? before.LeaseSince : now,
             LeaderState = leader,
             CandidateState = null,
             Release = null,
@@ -80,13 +82,16 @@ internal static class ChangeOfVoters
 
         // As after a restart, only the incarnations in the ballot are known.
         if (voters.IsFromChange)
-            state = (state with { Known = state.Voter?.Ballot.Table ?? IncarnationTable.Empty }).DrawDelay();
+            state = state with { Known = state.Voter?.Ballot.Table ?? IncarnationTable.Empty };
+        if (voters.IsFromChange || voters.Lease != before.Voters.Lease)
+            state = state.DrawDelay();
         step = step.With(state).Log(new LeadershipNotice.VotersChanged(voters));
-        if (leader is null)
+        var seeksElection = before.MayAct(now) && voters.ChangesLeaseOf(before.Voters);
+        if (leader is null && !seeksElection)
             return step;
         foreach (var other in before.Voters.Voters.Union(voters.Voters).Where(other => other != state.Self.Node))
             step = step.Send(other, new VoterSetMessage.Announcement(state.Self, voters));
-        return step;
+        return seeksElection ? Election.Start(step, now) : step;
     }
 
     /// <summary>Starts the election that completes a change, once a majority of the new voters is able to reply.</summary>

@@ -12,7 +12,10 @@ internal static class Election
         if (state is not { Rank: not null, Leaving: false, CandidateState: null, LeaderState: null, Release: null, Voter: { Ballot.Admitted: true } voter }
             || !state.IsVoter)
             return null;
-        var from = voter.LeaseUntil > voter.SilentUntil ? voter.LeaseUntil : voter.SilentUntil;
+
+        // A leader that has shortened the lease need not wait for the longer one, which the voters have granted to itself (A15).
+        var hasShortened = voter.LeaseHolder == state.Self && voter.Ballot.LongestLease > state.Voters.Lease;
+        var from = voter.LeaseUntil > voter.SilentUntil && !hasShortened ? voter.LeaseUntil : voter.SilentUntil;
         if (from <= state.GaveUpAt)
             return state.GaveUpAt + state.ElectionDelay;
         if (from <= voter.SilentUntil || voter.LeaseHolder is not { } holder || holder.Node != state.Leader?.Node)

@@ -6,7 +6,7 @@ namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>
 /// The leadership state machine of one node, in its roles as voter, candidate, leader and worker. It is pure: time and
-/// randomness are passed in. The rules A1 to A14 are in docs/contribute/leadership-rules.md.
+/// randomness are passed in. The rules A1 to A15 are in docs/contribute/leadership-rules.md.
 /// </summary>
 internal static class LeadershipDecisions
 {
@@ -26,6 +26,7 @@ internal static class LeadershipDecisions
             Settings = start.Rules.Settings(voters.Lease),
             Random = start.Random,
             GaveUpAt = now,
+            LeaseSince = now,
             Fencing = start.IsWorker ? new FencingState { Fence = start.Fence, NextAskAt = now, FirstValidSeq = 1 } : null,
         };
         var step = LeadershipStep.Of(state.DrawDelay().ObserveEpoch(start.Fence?.Epoch ?? 0));

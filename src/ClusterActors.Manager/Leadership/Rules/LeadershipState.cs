@@ -35,8 +35,11 @@ internal sealed record LeadershipState
 
     public required VoterSet Voters { get; init; }
 
-    /// <summary>Used when the operator forces a new voter set.</summary>
+    /// <summary>This node's <c>authority.lease</c>. The voters adopt it when all of them have the same (A15), or by force.</summary>
     public required TimeSpan ConfiguredLease { get; init; }
+
+    /// <summary>Since when this node has used the lease of <see cref="Voters"/>.</summary>
+    public TimeSpan LeaseSince { get; init; }
 
     /// <summary>The timings derived from the lease of <see cref="Voters"/>.</summary>
     public required LeadershipSettings Settings { get; init; }
@@ -156,6 +159,9 @@ internal sealed record VoterState
 
     /// <summary>Until this time the voter votes only for <see cref="LeaseHolder"/>.</summary>
     public required TimeSpan LeaseUntil { get; init; }
+
+    /// <summary>Until this time a leader may act on a renewal that the voter has acknowledged.</summary>
+    public TimeSpan SupportsUntil { get; init; } = TimeSpan.MinValue;
 
     /// <summary>The run that has the voter's lease; null if the voter has granted none since it started.</summary>
     public ManagerRun? LeaseHolder { get; init; }

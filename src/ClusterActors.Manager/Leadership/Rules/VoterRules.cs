@@ -61,13 +61,24 @@ internal static class VoterRules
         if (!state.Rules.AcceptsRenewal(voter.Ballot, renewal))
             return step.Send(renewal.From.Node, Reply(state, voter, renewal, VoterRefusal.Promised));
 
-        var until = now + state.Settings.Lease;
-        voter = voter with { LeaseUntil = until > voter.LeaseUntil ? until : voter.LeaseUntil, LeaseHolder = renewal.From };
+        voter = voter with
+        {
+            LeaseUntil = Later(voter.LeaseUntil, now + state.Settings.Lease),
+            SupportsUntil = Later(voter.SupportsUntil, now + state.Settings.Validity),
+            LeaseHolder = renewal.From,
+        };
         state = (state with { Voter = voter }).ObserveLeader(renewal.From.Node, renewal.Epoch, now);
-        return renewal.Epoch > voter.Ballot.Promised
-            ? WriteThenReply(step.With(state), voter with { Ballot = voter.Ballot with { Promised = renewal.Epoch, VotedFor = renewal.From } }, renewal)
-            : step.With(state).Send(renewal.From.Node, Reply(state, voter, renewal, VoterRefusal.None));
+        var ballot = renewal.Epoch > voter.Ballot.Promised ? voter.Ballot with { Promised = renewal.Epoch, VotedFor = renewal.From } : voter.Ballot;
+
+        // The longer leases from before a change have run out, so a restart need not wait for them any more (A15).
+        if (ballot.LongestLease > state.Voters.Lease && now >= Later(voter.SilentUntil, state.LeaseSince + ballot.LongestLease))
+            ballot = ballot with { LongestLease = state.Voters.Lease };
+        return ReferenceEquals(ballot, voter.Ballot)
+            ? step.With(state).Send(renewal.From.Node, Reply(state, voter, renewal, VoterRefusal.None))
+            : WriteThenReply(step.With(state), voter with { Ballot = ballot }, renewal);
     }
+
+    private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
     // The lease may be set before the ballot is durable, because it only restricts the voter.
     private static LeadershipStep WriteThenReply(LeadershipStep step, VoterState voter, VoterRequest request)
@@ -110,8 +121,8 @@ internal static class VoterRequestHandler
             used = used with { Admitted = false };
         var longest = used.LongestLease > state.Voters.Lease ? used.LongestLease : state.Voters.Lease;
 
-        // A single voter needs no silent period: it can only have voted for an earlier run of itself, which has ended.
-        var silence = used.IsSoleVoter ? TimeSpan.Zero : longest;
+        // A single voter needs no silent period if it last voted for an earlier run of itself, which has ended.
+        var silence = used.IsSoleVoter && (used.VotedFor?.Node ?? state.Self.Node) == state.Self.Node ? TimeSpan.Zero : longest;
         state = state.ObserveEpoch(used.Promised) with
         {
             Voter = new VoterState { Ballot = used, LeaseUntil = now, SilentUntil = now + silence, NextAskAt = now },

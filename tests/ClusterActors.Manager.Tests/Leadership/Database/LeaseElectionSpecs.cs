@@ -15,6 +15,62 @@ public static class LeaseElectionSpecs
     [Trait("Category", "Slow")]
     public static void Faults_never_lead_to_two_leaders_with_many_more_seeds() => RunWithFaults(Enumerable.Range(25, 300));
 
+    [Fact]
+    public static void Faults_never_lead_to_two_leaders_while_the_nodes_have_different_leases() => RunWithFaults(Enumerable.Range(0, 6), mixesLeases: true);
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public static void Faults_never_lead_to_two_leaders_while_the_nodes_have_different_leases_with_more_seeds() =>
+        RunWithFaults(Enumerable.Range(6, 60), mixesLeases: true);
+
+    [Fact]
+    public static void After_a_failover_that_shows_a_short_lease_the_candidates_wait_for_a_leader_with_a_long_one()
+    {
+        var fleet = new LeaseSimulation(seed: 1, nodes: 0);
+        fleet.Start(Lease / 5);
+        fleet.Run(Lease * 2);
+        var (first, newcomer) = (fleet.Leader!, fleet.Start(Lease * 2));
+        fleet.Submit(first, new LeadershipInput.HandOver(newcomer.Name));
+        fleet.Run(Lease, until: () => fleet.Leader == newcomer);
+
+        newcomer.CutUntil = fleet.Now + (Lease * 10);
+        fleet.FailOver(lostWrites: 10, outage: TimeSpan.Zero);
+        fleet.Run(Lease * 4);
+
+        Assert.Equal((first, null), (fleet.Leader, fleet.Violation));
+    }
+
+    [Fact]
+    public static void A_leader_with_a_long_lease_renews_often_enough_for_a_node_with_a_short_one()
+    {
+        var fleet = new LeaseSimulation(seed: 1, nodes: 0);
+        fleet.Start(Lease * 12);
+        fleet.Run(Lease);
+        var hasty = fleet.Start(Lease / 5);
+        fleet.Run(Lease * 3);
+
+        Assert.Equal(Lease * 10, fleet.Run(Lease * 10, until: () => !hasty.State.HasLiveLeader(hasty.Clock(fleet.Now))));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(15)]
+    public static void After_a_rolling_restart_a_killed_leader_is_replaced_after_the_new_lease(int seconds)
+    {
+        var (fleet, lease) = (Started(nodes: 3), TimeSpan.FromSeconds(seconds));
+        foreach (var old in fleet.Running.ToList())
+        {
+            fleet.Start(lease);
+            fleet.Submit(old, LeadershipInput.Leave.Instance);
+            fleet.Run(Lease * 3);
+        }
+
+        fleet.Leader!.IsRunning = false;
+
+        Assert.InRange(fleet.Run(lease * 10, until: () => fleet.Leader is not null), lease * 0.7, lease * 1.5);
+        Assert.Null(fleet.Violation);
+    }
+
     [Theory]
     [InlineData(typeof(TrustsAnyServer))]
     [InlineData(typeof(CountsAcrossFailover))]
@@ -128,11 +184,11 @@ public static class LeaseElectionSpecs
         return fleet;
     }
 
-    private static void RunWithFaults(IEnumerable<int> seeds)
+    private static void RunWithFaults(IEnumerable<int> seeds, bool mixesLeases = false)
     {
         foreach (var seed in seeds)
         {
-            var fleet = new LeaseSimulation(seed, nodes: 2 + (seed % 4));
+            var fleet = new LeaseSimulation(seed, nodes: 2 + (seed % 4), mixesLeases: mixesLeases);
             fleet.Run(Chaos, hasFaults: true);
             fleet.Run(Lease * 6);
 

@@ -18,6 +18,7 @@ internal sealed class LeaseSimulation
     private readonly LeaseElection _election;
     private readonly Random _random;
     private readonly double _maxDrift;
+    private readonly bool _mixesLeases;
     private readonly PriorityQueue<Action, (TimeSpan At, long Order)> _events = new();
     private readonly List<Node> _nodes = [];
     private readonly List<LeaseRow?> _history = [null];
@@ -28,8 +29,9 @@ internal sealed class LeaseSimulation
     private TimeSpan _awayUntil;
     private bool _hasFaults;
 
-    public LeaseSimulation(int seed, int nodes, LeaseElection? election = null, double maxDrift = 0.2)
+    public LeaseSimulation(int seed, int nodes, LeaseElection? election = null, double maxDrift = 0.2, bool mixesLeases = false)
     {
+        _mixesLeases = mixesLeases;
         (_election, _random, _maxDrift) = (election ?? LeaseElection.Instance, new Random(seed), maxDrift);
         for (var count = 0; count < nodes; count++)
             Start();
@@ -46,12 +48,13 @@ internal sealed class LeaseSimulation
 
     public Node? Leader => Running.FirstOrDefault(node => node.State.MayAct(node.Clock(_now)));
 
-    public Node Start()
+    public Node Start(TimeSpan? lease = null)
     {
+        lease ??= _mixesLeases ? TimeSpan.FromSeconds(_random.GetItems([1, 2, 5], 1)[0]) : Lease;
         var name = $"10.0.0.{_nodes.Count + 1}:9292";
         var node = new Node(1 + ((_random.NextDouble() * 2) - 1) * _maxDrift);
         _nodes.Add(node);
-        Apply(node, _election.Start(new ListedNode(new ManagerRun(name, $"run{_nodes.Count}"), name, IsManager: true), isWorker: true, Lease, node.Clock(_now)));
+        Apply(node, _election.Start(new ListedNode(new ManagerRun(name, $"run{_nodes.Count}"), name, IsManager: true), isWorker: true, lease.Value, node.Clock(_now)));
         foreach (var (manager, worker) in Running.SelectMany(other => new[] { (node, other), (other, node) }).Distinct().ToList())
             Submit(manager, new LeadershipInput.WorkerConnected(worker.Name));
         return node;
@@ -178,10 +181,13 @@ internal sealed class LeaseSimulation
         }
     }
 
+    // The link to a frozen node stays open, and its last status ages.
     private List<KnownServer> LinksOf(Node node) =>
     [
-        .. Running.Where(other => other != node && other.Side == node.Side && _now >= other.FrozenUntil)
-            .Select(other => new KnownServer(OwnStatus.Of(other.State, other.Name, role: 3, other.Clock(_now)), node.Clock(_now), IsLinked: true)),
+        .. Running.Where(other => other != node && other.Side == node.Side).Select(other => new KnownServer(
+            OwnStatus.Of(other.State, other.Name, role: 3, other.Clock(_now)),
+            node.Clock(_now) - (_now < other.FrozenUntil ? Lease : default),
+            IsLinked: true)),
     ];
 
     private DatabaseView Exchange(DatabaseRequest request)

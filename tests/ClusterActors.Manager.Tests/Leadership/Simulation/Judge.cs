@@ -7,6 +7,7 @@ internal sealed class Judge(SimulatedNode[] nodes, Bend bend)
 {
     private readonly Dictionary<long, ManagerRun> _holders = [];
     private readonly Dictionary<long, long> _renewedAt = [];
+    private readonly Dictionary<long, long> _leases = [];
     private readonly long[] _actsUntil = new long[nodes.Length];
     private readonly (long Epoch, ManagerRun Holder)[] _accepted = new (long, ManagerRun)[nodes.Length];
 
@@ -64,6 +65,7 @@ internal sealed class Judge(SimulatedNode[] nodes, Bend bend)
     {
         var renewedAt = node.True(leader.RenewedAt(node.State!.Settings)!.Value);
         _renewedAt[leader.Epoch] = Math.Max(_renewedAt.GetValueOrDefault(leader.Epoch, renewedAt), renewedAt);
+        _leases[leader.Epoch] = (long)node.State.Settings.Lease.TotalMicroseconds;
         if (leader.ExpiredEpoch is not { } expired)
             return;
         for (var between = expired + 1; between < leader.Epoch; between++)
@@ -71,7 +73,7 @@ internal sealed class Judge(SimulatedNode[] nodes, Bend bend)
             if (_renewedAt.ContainsKey(between))
                 throw new Violation($"{node.Name} believes that it follows epoch {expired}, but {_holders[between]} has acted at epoch {between}");
         }
-        if (_renewedAt.TryGetValue(expired, out var renewed) && _holders[expired] != node.State.Self && time < renewed + (Simulation.Lease * 5 / 6) - 10)
+        if (_renewedAt.TryGetValue(expired, out var renewed) && _holders[expired] != node.State.Self && time < renewed + (_leases[expired] * 5 / 6) - 10)
             throw new Violation($"{node.Name} takes the lease of epoch {expired} for expired {time - renewed} µs after its last renewal");
     }
 

@@ -46,6 +46,25 @@ public class SimulationSpecs(ITestOutputHelper output)
         }
     }
 
+    [Fact]
+    public void At_most_one_leader_acts_and_service_recovers_while_nodes_restart_with_longer_and_shorter_leases()
+    {
+        var bend = Bend.None with { ChangesVoters = true, ChangesLease = true };
+        var seeds = int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds / 5;
+        List<(TimeSpan From, TimeSpan To)> changes = [];
+        for (var seed = 0; seed < seeds; seed++)
+        {
+            var simulation = new Simulation(seed, bend);
+            if (Record.Exception(simulation.Run) is { } failure)
+                Assert.Fail(failure is Violation ? SimulationRun.Retell(seed, bend, failure.Message) : $"seed {seed}: {failure}");
+            changes.AddRange(simulation.Changes!.LeaseChanges);
+        }
+
+        output.WriteLine($"{changes.Count} changes of the lease in {seeds} seeds, {changes.Count(change => change.To > change.From)} to a longer one");
+        Assert.Contains(changes, change => change.To > change.From);
+        Assert.Contains(changes, change => change.To < change.From);
+    }
+
     private void RunWithChanges(int first, int end)
     {
         var (bend, changes) = (Bend.None with { ChangesVoters = true }, 0);

@@ -1,0 +1,40 @@
+using ClusterActors.Node.Tests.Processes.Authority;
+using Xunit.Abstractions;
+
+namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
+
+/// <summary>Changes <c>authority.lease</c> of a fleet with voters, one node at a time and under load.</summary>
+[Trait("Category", "Slow")]
+public sealed class LeaseChangeSpecs(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task A_rolling_restart_shortens_the_lease_of_the_voters_and_the_replicas_and_loses_no_write()
+    {
+        // A node reads these when it starts.
+        string[] settings = ["authority.lease=3s"];
+        await using var fleet = new StoreFleet(output, settings);
+        var nodes = Enumerable.Range(1, 3).Select(number => fleet.Add($"node-{number}", role: 3)).ToList();
+        await Task.WhenAll(nodes.Select(node => fleet.StartAsync(node)));
+        await fleet.AllPartitionsServeAsync(fleet.Serving[0], isReplicated: true);
+
+        settings[0] = "authority.lease=2s";
+        await using (var load = new StoreLoad(fleet.History, seed: 1, () => fleet.Serving))
+        {
+            foreach (var node in nodes)
+            {
+                Assert.DoesNotContain("with a lease of 2 s", node.Output, StringComparison.Ordinal);
+                await fleet.EndAsync(node, Signal.Terminate, loseDisk: false);
+                await fleet.StartAsync(node);
+            }
+
+            await Fleet.HoldsAsync(() => Task.FromResult(nodes.TrueForAll(HasNewLease)), () => $"all nodes use the new lease\n{fleet.Context()}");
+            await load.WritesThroughAsync(fleet.Serving, fleet.Context);
+        }
+
+        await fleet.AssertHistoryAsync();
+    }
+
+    private static bool HasNewLease(FleetMember node) =>
+        node.Newest.Contains("with a lease of 2 s", StringComparison.Ordinal)
+        && Path.Combine(node.Folder, node.Node, "replica-lease") is var file && File.Exists(file) && File.ReadAllText(file) == "2000";
+}
