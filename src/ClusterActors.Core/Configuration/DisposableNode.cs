@@ -9,6 +9,12 @@ namespace ClusterActors.Core.Configuration;
 /// <summary>Completes the settings of a node on PostgreSQL, which has no stable name, address or disk.</summary>
 internal static class DisposableNode
 {
+    /// <summary>
+    /// The environment variable with which <c>dev --project</c> marks its instances. It lists them as voters, because only the
+    /// running application knows whether it has a database.
+    /// </summary>
+    public const string DevVariable = "CLUSTERACTORS_DEV_INSTANCE";
+
     private const int SuffixLength = 6;
 
     /// <summary>Generates or detects the id, address and ports that the user has not set.</summary>
@@ -34,7 +40,7 @@ internal static class DisposableNode
             Node = settings.Node.Length > 0 ? settings.Node : MachineNames.IdOf(machineName, RandomNumberGenerator.GetHexString(SuffixLength, lowercase: true)),
             Host = !IsSet("host") && isOnNetwork && (azure?.Address ?? Choose(OwnAddresses())) is { } address ? address.ToString() : settings.Host,
             ClustersPort = clustersPort,
-            ClustersServer = IsSet("clustersServer") ? settings.ClustersServer : [],
+            ClustersServer = IsSet("clustersServer") && environment(DevVariable) is null ? settings.ClustersServer : [],
             AkkaPort = akkaPort,
             AddressWarning = azure is not null && (lacksAddress || clustersPort == 0 || akkaPort == 0) ? AppService.Unreachable : null,
         };

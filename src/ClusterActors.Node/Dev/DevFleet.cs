@@ -1,5 +1,6 @@
 using ClusterActors.Client;
 using ClusterActors.Core;
+using ClusterActors.Manager.Leadership.Database;
 using ClusterActors.Node.Operator;
 using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Access;
@@ -23,6 +24,7 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
     private long _lastNotice = console.Time.GetTimestamp();
     private bool _isReady;
     private string? _leader;
+    private string? _databaseProblem;
 
     /// <summary>Runs until it is cancelled, <c>quit</c> is typed, or a node exits before the fleet is ready.</summary>
     /// <returns>One of <see cref="ExitCodes"/>.</returns>
@@ -49,6 +51,8 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
                     return exitCode;
                 if (view.IsCompleted)
                 {
+                    if (!HaveOwnData(await view))
+                        return ExitCodes.Configuration;
                     ReportView(await view);
                     view = PollAsync(managers, polling.Token);
                 }
@@ -69,7 +73,7 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
         {
             await polling.CancelAsync();
             await ((Task)view).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            console.WriteError("Stopping the nodes and deleting their data.");
+            console.WriteError("Stopping the nodes and deleting their temporary data.");
             await Task.WhenAll(_running.Select(node => node.StopAsync(QuitTimeout)));
             _running.ForEach(node => node.Dispose());
         }
@@ -97,12 +101,10 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
         {
             _starting.Remove(node);
 
-            // An application starts its node, which creates this folder, before it opens its HTTP port.
-            if (front is not null && !NodeFolder.Exists(layout.DataDirectory, node.Name))
+            // An application starts its node, which opens the cluster port, before it opens its HTTP port.
+            if (front is not null && !node.Exited.IsCompleted && DevLayout.IsFree(node.ClusterPort))
             {
-                console.WriteError(
-                    $"The application runs, but did not start the node {node.Name}. Call builder.Services.AddSignalR().AddClusterActors() or "
-                    + "builder.Services.AddClusterActors(), and do not set Node or DataDirectory in code.");
+                ReportMissingNode(node.Name);
                 return ExitCodes.Configuration;
             }
 
@@ -122,8 +124,38 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
         return null;
     }
 
+    private void ReportMissingNode(string name) => console.WriteError(
+        $"The application runs, but did not start the node {name}. Call builder.Services.AddSignalR().AddClusterActors() or "
+        + "builder.Services.AddClusterActors(), and do not set Node, DataDirectory or the cluster port in code.");
+
+    /// <summary>Checks that instances with voters keep their data in the temporary directory. Those on PostgreSQL have neither.</summary>
+    private bool HaveOwnData(ViewReply? view)
+    {
+        if (front is null || _isReady || view is not { Voters.Count: > 0 }
+            || _running.Except(_starting).FirstOrDefault(node => !NodeFolder.Exists(layout.DataDirectory, node.Name)) is not { } stray)
+            return true;
+        ReportMissingNode(stray.Name);
+        return false;
+    }
+
+    /// <summary>Reports once that the database cannot be used, and once that it can again. The instances' own warnings are hidden.</summary>
+    private void ReportDatabase(ViewReply? view)
+    {
+        if (_databaseProblem is null && view?.Why is { } why && why.StartsWith(DatabaseState.CannotBeUsed, StringComparison.Ordinal))
+        {
+            _databaseProblem = why[DatabaseState.CannotBeUsed.Length..].TrimEnd('.');
+            console.WriteError($"PostgreSQL cannot be used: {_databaseProblem}. Start it, or correct the connection string. The instances keep trying.");
+        }
+        else if (_databaseProblem is not null && view?.Authority is { Length: > 0 })
+        {
+            _databaseProblem = null;
+            console.WriteLine("PostgreSQL can be used again.");
+        }
+    }
+
     private void ReportView(ViewReply? view)
     {
+        ReportDatabase(view);
         if (!_isReady && console.Time.GetElapsedTime(_lastNotice) > NoticeInterval)
         {
             _lastNotice = console.Time.GetTimestamp();
@@ -140,7 +172,9 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
         _isReady = true;
         foreach (var line in front?.Describe(console.Program) ?? layout.Describe(console.Program))
             console.WriteLine(line);
-        if (layout.Managers.Count > 1)
+        if (view.Voters.Count == 0)
+            console.WriteLine("The fleet keeps its data in the application's PostgreSQL database, where it stays after dev has ended.");
+        if (view.Voters.Count != 1 && layout.Managers.Count > 1)
             console.WriteLine($"To watch a failover, type \"kill {layout.Nodes[1].Settings.Node}\" here.");
         console.WriteLine(Commands);
         console.WriteLine("");

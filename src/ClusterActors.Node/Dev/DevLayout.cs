@@ -68,13 +68,17 @@ internal sealed record DevLayout(IReadOnlyList<DevNodeOptions> Nodes, string Dat
         return new DevLayout(nodes, dataDirectory);
     }
 
-    /// <summary>Lays out identical instances of an application. The first three elect the leader, or the first alone if there are fewer.</summary>
+    /// <summary>
+    /// Lays out identical instances of an application. The first three elect the leader, or the first alone if there are fewer. An instance
+    /// on PostgreSQL ignores these voters (<see cref="DisposableNode.DevVariable"/>). Any instance can lead there, so all are managers.
+    /// </summary>
     /// <exception cref="ConfigurationException">A setting is invalid.</exception>
     public static DevLayout Create(DevOptions options, string dataDirectory, DevProject project)
     {
         var spare = SparePorts();
         int[] cluster = [.. Enumerable.Range(0, options.Workers).Select(_ => spare())];
-        var managers = cluster[..(cluster.Length < 3 ? 1 : 3)];
+        var hasDatabase = DevInstance.Configuration(options.Sets, ":").GetValueOrDefault("ClusterActors:postgreSql:connectionString") is { Length: > 0 };
+        var voters = cluster[..(hasDatabase ? 0 : cluster.Length < 3 ? 1 : 3)];
         return new DevLayout([.. cluster.Select(Instance)], dataDirectory);
 
         DevNodeOptions Instance(int port, int index)
@@ -83,8 +87,8 @@ internal sealed record DevLayout(IReadOnlyList<DevNodeOptions> Nodes, string Dat
             string[] own =
             [
                 $"node=app-{index + 1}", $"host={Host}", "clustersHost=", $"dataDirectory={dataDirectory}", $"clustersPort={port}", $"akkaPort={spare()}",
-                "clustersSwitch=1", $"clustersRole={(managers.Contains(port) ? 3 : 1)}", "clustersWitness=[]",
-                $"clustersServer={string.Join(',', managers.Select(manager => $"{Host}:{manager}"))}", "security.secretFile=",
+                "clustersSwitch=1", "clustersRole=3", "clustersWitness=[]",
+                $"clustersServer={string.Join(',', voters.Select(voter => $"{Host}:{voter}"))}", "security.secretFile=",
             ];
             RejectOverrides(options.Sets, own);
             string[] all = [.. options.Sets, .. own];

@@ -18,7 +18,11 @@ internal sealed class DevNode : IDisposable
 
     public DevNode(DevNodeOptions options, string dataDirectory, OperatorConsole console, bool verbose)
     {
-        (Name, _console, _verbose, _instance) = (options.Settings.Node, console, verbose, options.Instance);
+        Name = options.Settings.Node;
+        ClusterPort = options.Settings.ClustersPort;
+        _console = console;
+        _verbose = verbose;
+        _instance = options.Instance;
         var start = _instance?.StartInfo(options.Sets) ?? StartInfo(options.Sets, dataDirectory);
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         _process = Process.Start(start)!;
@@ -28,6 +32,8 @@ internal sealed class DevNode : IDisposable
     }
 
     public string Name { get; }
+
+    public int ClusterPort { get; }
 
     public int ProcessId => _process.Id;
 

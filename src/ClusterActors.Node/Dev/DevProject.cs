@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Node.Operator;
 using ClusterActors.Node.Run;
 
@@ -105,6 +106,7 @@ internal sealed partial record DevInstance(DevProject Project, int Port)
         start.WorkingDirectory = Project.Folder;
         foreach (var (key, value) in Configuration(sets, "__"))
             start.Environment[key] = value;
+        start.Environment[DisposableNode.DevVariable] = "1";
 
         // Only the variable without a prefix overrides "Urls" in appsettings.json.
         start.Environment["ASPNETCORE_URLS"] = start.Environment["URLS"] = $"http://{DevLayout.Host}:{Port}";

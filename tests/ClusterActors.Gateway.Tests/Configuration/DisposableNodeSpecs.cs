@@ -46,6 +46,10 @@ public static class DisposableNodeSpecs
         Assert.Contains(problem, Assert.Throws<ConfigurationException>(() => Load(setting)).Message, StringComparison.Ordinal);
 
     [Fact]
+    public static void An_instance_of_dev_ignores_the_voters_that_dev_has_listed() => Assert.Empty(ConfigurationLoader
+        .Load(null, [Database, "clustersServer=[\"127.0.0.1:9292\"]"], name => name == DisposableNode.DevVariable ? "1" : null, "web").Settings.ClustersServer);
+
+    [Fact]
     public static void An_application_with_a_connection_string_is_a_fleet_and_needs_no_directory()
     {
         var settings = ApplicationSettings.Load(

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using ClusterActors.Node.Dev;
 using ClusterActors.Node.Tests.Processes;
+using ClusterActors.Rooms.Tests;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.SignalR.Client;
@@ -11,13 +12,18 @@ namespace ClusterActors.Node.Tests.Dev;
 
 /// <summary>The command <c>dev --project</c> with real processes.</summary>
 [Trait("Category", "Slow")]
-public sealed class DevProjectSpecs : IDisposable
+public sealed class DevProjectSpecs : IClassFixture<PostgreSqlServer>, IDisposable
 {
     private readonly ScratchFolder _folder = new();
     private readonly CancellationTokenSource _limit = new(Eventually.Limit * 3);
     private readonly string _temporary;
+    private readonly PostgreSqlServer _server;
 
-    public DevProjectSpecs() => _temporary = Directory.CreateDirectory(Path.Combine(_folder.Path, "tmp")).FullName;
+    public DevProjectSpecs(PostgreSqlServer server)
+    {
+        _server = server;
+        _temporary = Directory.CreateDirectory(Path.Combine(_folder.Path, "tmp")).FullName;
+    }
 
     public void Dispose()
     {
@@ -32,12 +38,6 @@ public sealed class DevProjectSpecs : IDisposable
         var commands = Path.Combine(_folder.Path, "commands");
         Assert.Equal(0, (await Tools.RunAsync("mkfifo", _folder.Path, commands)).ExitCode);
         await using var dev = Start($"<> '{commands}'", Path.Combine(NodeProcess.Root, "samples", "Chat"), "--no-build");
-        async Task TypeAsync(string command, string expected)
-        {
-            var before = dev.Output.Length;
-            await Tools.RunAsync("sh", _folder.Path, "-c", $"echo {command} > commands");
-            await DevFleetSpecs.SeesAsync(dev, expected, before);
-        }
 
         await DevFleetSpecs.SeesAsync(dev, "\nready: 3 nodes, application http");
         var address = new Uri(DevFleetSpecs.Find(dev, @"application +(\S+/)")[0]);
@@ -53,14 +53,14 @@ public sealed class DevProjectSpecs : IDisposable
             Assert.Equal(($"app-{index + 1}", 0), await client.JoinAsync(_limit.Token));
         await TalkAsync(clients, "before");
 
-        await TypeAsync("kill app-3", "app-3 was killed.");
+        await TypeAsync(dev, "kill app-3", "app-3 was killed.");
         await Eventually.HoldsAsync(() => third.IsClosed, "the client of the killed instance is closed");
         var (survivor, stored) = await third.RejoinAsync(_limit.Token);
         Assert.NotEqual("app-3", survivor);
         Assert.Equal(3, stored);
         await TalkAsync(clients, "after");
 
-        await TypeAsync("start app-3", "app-3 is running");
+        await TypeAsync(dev, "start app-3", "app-3 is running");
         while ((await third.RejoinAsync(_limit.Token)).Instance != "app-3")
             _limit.Token.ThrowIfCancellationRequested();
         await TalkAsync(clients, "again");
@@ -69,6 +69,38 @@ public sealed class DevProjectSpecs : IDisposable
         Assert.Equal(0, await dev.EndAsync());
         await DevFleetSpecs.NothingIsLeftAsync(dev);
         Assert.Empty(Directory.GetFileSystemEntries(_temporary));
+    }
+
+    [SkippableFact]
+    public async Task Instances_on_PostgreSQL_wait_for_their_database_and_outlive_their_leader()
+    {
+        Requires.Linux("named pipes");
+        var database = await _server.CreateSchemaAsync();
+        await _server.StopAsync();
+        Assert.Equal(0, (await Tools.RunAsync("mkfifo", _folder.Path, "commands")).ExitCode);
+        await using var dev = Start(
+            $"<> '{Path.Combine(_folder.Path, "commands")}'",
+            [$"ConnectionStrings__Fleet={database}"],
+            Path.Combine(NodeProcess.Root, "samples", "AiChat"),
+            ["--no-build", "--workers", "2", "--set", "authority.lease=3s"]);
+
+        await DevFleetSpecs.SeesAsync(dev, "PostgreSQL cannot be used: ");
+        await _server.ResumeAsync();
+        await DevFleetSpecs.SeesAsync(dev, "\nready: 2 nodes, application http");
+        Assert.Contains("in the application's PostgreSQL database", dev.Output, StringComparison.Ordinal);
+
+        var first = DevFleetSpecs.Find(dev, @"(app-\d) is the leader")[^1];
+        await TypeAsync(dev, $"kill {first}", $"{(first == "app-1" ? "app-2" : "app-1")} is the leader.");
+        await TypeAsync(dev, $"start {first}", $"{first} is running");
+
+        using var http = new HttpClient(new HttpClientHandler { UseProxy = false, CheckCertificateRevocationList = true });
+        var fleet = new Uri(new Uri(DevFleetSpecs.Find(dev, @"dashboard +(\S+)").Single()), "api/v1/fleet");
+        while (Regex.Count(await http.GetStringAsync(fleet, _limit.Token), "\"state\":\"up\"") < 2)
+            await Task.Delay(100, _limit.Token);
+
+        dev.Send(Signal.Interrupt);
+        Assert.Equal(0, await dev.EndAsync());
+        await DevFleetSpecs.NothingIsLeftAsync(dev);
     }
 
     [Theory]
@@ -106,9 +138,18 @@ public sealed class DevProjectSpecs : IDisposable
         }
     }
 
+    private async Task TypeAsync(NodeProcess dev, string command, string expected)
+    {
+        var before = dev.Output.Length;
+        await Tools.RunAsync("sh", _folder.Path, "-c", $"echo {command} > commands");
+        await DevFleetSpecs.SeesAsync(dev, expected, before);
+    }
+
+    private NodeProcess Start(string input, string project, params string[] options) => Start(input, [], project, options);
+
     // MSBuild reads the configuration from the environment. The sample was built in that of this assembly.
-    private NodeProcess Start(string input, string project, params string[] options) => NodeProcess.StartWithin(
-        ["env", $"TMPDIR={_temporary}", $"Configuration={new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name}", "sh", "-c", $"exec \"$@\" {input}", "sh"],
+    private NodeProcess Start(string input, string[] variables, string project, string[] options) => NodeProcess.StartWithin(
+        ["env", .. variables, $"TMPDIR={_temporary}", $"Configuration={new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name}", "sh", "-c", $"exec \"$@\" {input}", "sh"],
         ["dev", "--random-ports", "--project", project, .. options]);
 }
 
