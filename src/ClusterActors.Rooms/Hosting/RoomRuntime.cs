@@ -20,6 +20,7 @@ using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Types;
 using ClusterActors.Rooms.Watching;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace ClusterActors.Rooms.Hosting;
@@ -87,6 +88,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         Jobs = new JobRunner(this, services.GetServices<JobClass>());
         Recovery = new JobRecovery(this, TimeProvider.System);
         Schedules = new Schedules(this, services.GetServices<Schedule>());
+        HotReload.Track(this);
     }
 
     /// <summary>The real time in Unix milliseconds, as in the deadlines of requests.</summary>
@@ -96,9 +98,9 @@ internal sealed class RoomRuntime : IRooms, IDisposable
 
     public RoomOptions Options { get; }
 
-    public RoomJson Json { get; }
+    public RoomJson Json { get; private set; }
 
-    public PublishedJson Published { get; }
+    public PublishedJson Published { get; private set; }
 
     public RoomCaller Caller { get; }
 
@@ -171,6 +173,32 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         _node = node;
         Feeds.Attach(system);
         Projections.AddInstrumentsTo(meter);
+    }
+
+    /// <summary>
+    /// Inspects the classes again after their code has changed, and replaces every JSON contract. Live rooms use the result from their next turn.
+    /// If a class has become invalid, this logs the reason and changes nothing.
+    /// </summary>
+    public void ReloadCode()
+    {
+        try
+        {
+            var classes = Types.ToDictionary(type => type, type => RoomClass.Of(type.Class));
+            if (classes.FirstOrDefault(room => room.Value.Name != room.Key.Name).Key is { } renamed)
+                throw new ArgumentException($"The room {renamed.Class.Name} has a new name, which needs a restart.");
+            var json = new RoomJson(Options.Json, classes.Values);
+            var codes = classes.ToDictionary(room => room.Key, room => new RoomCode(room.Value, json));
+            var published = new PublishedJson(Options, json.Contracts);
+            Jobs.UseJson(json);
+            Json = json;
+            Published = published;
+            foreach (var (type, code) in codes)
+                type.Code = code;
+        }
+        catch (Exception failure) when (failure is ArgumentException or InvalidOperationException or NotSupportedException)
+        {
+            Services.GetService<ILogger<Room>>()?.LogError("The rooms keep their previous calls and types after this hot reload. {Problem}", failure.Message);
+        }
     }
 
     /// <summary>Lets calls go out.</summary>

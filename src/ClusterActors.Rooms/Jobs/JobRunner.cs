@@ -33,11 +33,11 @@ internal sealed class JobRunner
     private static readonly TimeSpan MaxYield = TimeSpan.FromMinutes(10);
 
     private readonly RoomRuntime _runtime;
-    private readonly FrozenDictionary<string, Known> _byName;
-    private readonly FrozenDictionary<Type, Known> _byInput;
     private readonly JobPolicy _defaultPolicy;
     private readonly JobQueue _queue;
     private readonly SuspectGate _suspects = new();
+    private FrozenDictionary<string, Known> _byName;
+    private FrozenDictionary<Type, Known> _byInput;
     private int _waiting;
 
     public JobRunner(RoomRuntime runtime, IEnumerable<JobClass> classes)
@@ -69,6 +69,14 @@ internal sealed class JobRunner
     public int Waiting => Volatile.Read(ref _waiting);
 
     private RoomMonitor Monitor => _runtime.Monitor!;
+
+    /// <summary>Replaces the JSON contracts of the inputs after a hot reload.</summary>
+    public void UseJson(RoomJson json)
+    {
+        _byName = _byName.ToFrozenDictionary(
+            job => job.Key, job => job.Value with { Carrier = new JsonCarrier(json, job.Value.Class.Input, "input") }, StringComparer.Ordinal);
+        _byInput = _byName.Values.ToFrozenDictionary(job => job.Class.Input);
+    }
 
     /// <summary>Returns the stored name and the JSON of an input.</summary>
     public (string Type, byte[] Json) Serialize(object input) => _byInput.TryGetValue(input.GetType(), out var known)

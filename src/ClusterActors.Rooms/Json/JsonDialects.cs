@@ -41,6 +41,12 @@ internal sealed class JsonDialects(RoomJson own, Func<JsonSerializerOptions, Roo
         }
     }
 
+    /// <summary>Returns the serializer with the same names as another one, which may be from before a hot reload.</summary>
+    public RoomJson Like(RoomJson dialect) =>
+        dialect.Contracts == own.Contracts ? dialect
+        : dialect.Configured == own.Configured ? own
+        : Other(dialect.Configured.PropertyNamingPolicy, namesEnums: dialect.Configured.Converters.Count > own.Configured.Converters.Count);
+
     private ReadValue ReadOther(byte[] bytes, Type type)
     {
         var node = RoomJson.Parse(bytes);

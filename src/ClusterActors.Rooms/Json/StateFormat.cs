@@ -59,7 +59,7 @@ internal sealed class StateFormat(RoomClass room, RoomJson json)
     /// <exception cref="RefusedException">The state would not come back unchanged.</exception>
     public byte[] Write(object state, StateLayout? layout)
     {
-        var carrier = layout is null || layout.Dialect == json ? _carrier : CarrierOf(layout.Dialect);
+        var carrier = layout is null || layout.Dialect == json ? _carrier : CarrierOf(json.Dialects.Like(layout.Dialect));
         var bytes = carrier.Write(state);
         if (layout?.Json is not { } previous)
             return bytes;

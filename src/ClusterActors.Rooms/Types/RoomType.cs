@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Diagnostics;
-using System.Reflection;
 using Akka.Actor;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Core.Telemetry;
@@ -9,7 +8,6 @@ using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Watching;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Types;
 
@@ -63,23 +61,13 @@ internal sealed class LiveRoom(IActorRef actor)
 /// <summary>A room type on one worker: how to create and call its rooms, which of them are live, and their counters. Thread-safe.</summary>
 internal sealed class RoomType
 {
-    private readonly ObjectFactory? _factory;
     private long _ticks;
 
     public RoomType(RoomClass room, RoomJson json)
     {
         Name = room.Name;
         Class = room.Type;
-        NeedsServices = room.Type.GetConstructors().Any(constructor => constructor.GetParameters().Length > 0);
-        HasRules = room.Type.IsAssignableTo(typeof(IRoomAccess));
-        KnowsSubscribers = HasRules || Room.KnowsSubscribers(room.Type);
-        IsStartedBySubscribers = Room.HasTimers(room.Type);
-        MethodsByName = room.Calls.ToFrozenDictionary(call => call.Key, call => RoomMethod.Create(call.Key, call.Value, json), StringComparer.Ordinal);
-        MethodsByCall = MethodsByName.Values.ToFrozenDictionary(method => method.Call.Contract.Type);
-        _factory = ActivatorUtilities.CreateFactory(room.Type, []);
-        State = new StateFormat(room, json);
-        View = room.View is null ? null : new ViewMethod(room.View);
-        WatchOnlyIfExists = room.Type.GetCustomAttribute<RoomAttribute>() is { WatchOnlyIfExists: true };
+        Code = new RoomCode(room, json);
     }
 
     /// <summary>Stands for a type whose code this worker does not have. Its rooms can only be deleted.</summary>
@@ -89,30 +77,33 @@ internal sealed class RoomType
 
     public Type Class { get; } = typeof(Room);
 
+    /// <summary>What is derived from the code of the class. Do not keep its parts, because a <see cref="HotReload"/> replaces them.</summary>
+    public RoomCode Code { get; set; } = RoomCode.None;
+
     /// <summary>Reads and writes the states; <see langword="null"/> if the type is not registered.</summary>
-    public StateFormat? State { get; }
+    public StateFormat? State => Code.State;
 
     /// <summary>Computes the views; <see langword="null"/> if its rooms have none.</summary>
-    public ViewMethod? View { get; }
+    public ViewMethod? View => Code.View;
 
     /// <inheritdoc cref="RoomAttribute.WatchOnlyIfExists"/>
-    public bool WatchOnlyIfExists { get; }
+    public bool WatchOnlyIfExists => Code.WatchOnlyIfExists;
 
     /// <summary>Whether the constructor has parameters, so that an object needs a scope.</summary>
-    public bool NeedsServices { get; }
+    public bool NeedsServices => Code.NeedsServices;
 
     /// <summary>Whether its rooms implement <see cref="IRoomAccess"/>.</summary>
-    public bool HasRules { get; }
+    public bool HasRules => Code.HasRules;
 
     /// <summary>Whether its rooms are told of their subscribers, and save them.</summary>
-    public bool KnowsSubscribers { get; }
+    public bool KnowsSubscribers => Code.KnowsSubscribers;
 
     /// <summary>Whether its rooms have timers, and so must run while they have subscribers. See <see cref="SubscribedRooms"/>.</summary>
-    public bool IsStartedBySubscribers { get; }
+    public bool IsStartedBySubscribers => Code.IsStartedBySubscribers;
 
-    public FrozenDictionary<string, RoomMethod> MethodsByName { get; } = FrozenDictionary<string, RoomMethod>.Empty;
+    public FrozenDictionary<string, RoomMethod> MethodsByName => Code.MethodsByName;
 
-    public FrozenDictionary<Type, RoomMethod> MethodsByCall { get; } = FrozenDictionary<Type, RoomMethod>.Empty;
+    public FrozenDictionary<Type, RoomMethod> MethodsByCall => Code.MethodsByCall;
 
     /// <summary>The live rooms by id.</summary>
     public ConcurrentDictionary<string, LiveRoom> Live { get; } = new(StringComparer.Ordinal);
@@ -123,7 +114,7 @@ internal sealed class RoomType
     public RoomTypeCounts Counts =>
         new(Name, Live.Count, Calls.Total(CallResult.Success), Calls.Total(CallResult.Error), TimeSpan.FromTicks(Volatile.Read(ref _ticks)));
 
-    public Room Create(IServiceProvider services) => (Room)_factory!(services, null);
+    public Room Create(IServiceProvider services) => (Room)Code.Factory!(services, null);
 
     /// <summary>Counts a call that has begun at a <see cref="Stopwatch"/> timestamp, and returns its duration.</summary>
     public TimeSpan CountCall(long started)
