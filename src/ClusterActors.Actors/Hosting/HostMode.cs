@@ -10,6 +10,9 @@ internal abstract record HostMode
     private const string WebServer = "Microsoft.AspNetCore.Hosting.Server.IServer";
     private const string TestHost = "Microsoft.AspNetCore.TestHost";
 
+    // With UseKestrel, a WebApplicationFactory need not load TestHost.
+    private const string TestFactory = "Microsoft.AspNetCore.Mvc.Testing";
+
     private HostMode()
     {
     }
@@ -42,7 +45,7 @@ internal abstract record HostMode
             return new Tool(program);
         if (hasHandler)
             return new WithHandler();
-        var isInTest = AppDomain.CurrentDomain.GetAssemblies().Any(assembly => assembly.GetName().Name == TestHost);
+        var isInTest = AppDomain.CurrentDomain.GetAssemblies().Any(assembly => assembly.GetName().Name is TestHost or TestFactory);
         return services.Any(service => service.ServiceType.FullName == WebServer) ? new WebApplication(isInTest) : new Job(isInTest);
     }
 }
