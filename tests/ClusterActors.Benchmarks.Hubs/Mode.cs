@@ -22,5 +22,10 @@ internal sealed record Mode(string Name, double Call, double Memory, Func<int, i
     /// <summary>An application with a room, for <see cref="LiveScenarios"/>.</summary>
     public static readonly Mode Live = Application with { Name = "live" };
 
+    /// <summary>An application, as compared with one that does not measure its hubs.</summary>
+    public static readonly Mode Measured = Application with { Call = 1.03 };
+
+    public static readonly Mode Unmeasured = Application with { Name = "unmeasured" };
+
     public static readonly Mode[] All = [Application, Worker];
 }

@@ -5,10 +5,13 @@ using Microsoft.Extensions.DependencyInjection;
 
 // usage: [application] [worker] [calls] [memory] [stream] [pairs] [crowds] [join] [stall]      (no mode or no part named: all)
 //        live
+//        metrics
 var server = args switch
 {
     ["serve-worker", var port, .. var settings] => Server.RunWorkerAsync(port, settings),
     ["serve-application", var port, .. var settings] => Server.RunKestrelAsync<BenchHub>(port, settings, signalR => signalR.AddClusterActors()),
+    ["serve-unmeasured", var port, .. var settings] =>
+        Server.RunKestrelAsync<BenchHub>(port, settings, signalR => Server.RemoveMeasurement(signalR.AddClusterActors().Services)),
     ["serve-live", var port, .. var settings] =>
         Server.RunKestrelAsync<LiveHub>(port, settings, signalR => signalR.AddClusterActors().Services.AddRoom<BoardRoom>()),
     ["serve-kestrel", var port, var redis] => Server.RunKestrelAsync<BenchHub>(port, [], signalR => signalR.AddStackExchangeRedis($"127.0.0.1:{redis}")),
@@ -32,9 +35,9 @@ if (server is not null)
     ("stall", 2, run => run.StalledMemberAsync()),
 ];
 string[] names = [.. Mode.All.Select(mode => mode.Name), .. parts.Select(part => part.Name)];
-if (args is not ["live"] && args.Except(names).FirstOrDefault() is { } unknown)
+if (args is not ["live" or "metrics"] && args.Except(names).FirstOrDefault() is { } unknown)
 {
-    Console.Error.WriteLine($"unknown part {unknown}; allowed are {string.Join(' ', names)}, or live alone");
+    Console.Error.WriteLine($"unknown part {unknown}; allowed are {string.Join(' ', names)}, or live or metrics alone");
     return 2;
 }
 
@@ -45,6 +48,14 @@ try
         using Servers watched = Servers.Fleet(Mode.Live, 2), publishing = Servers.Fleet(Mode.Live, 2);
         await Task.WhenAll(watched.ReadyAsync(), publishing.ReadyAsync());
         await new LiveScenarios(new Scenarios(Mode.Live, watched, publishing), watched).RunAsync();
+        return 0;
+    }
+
+    if (args is ["metrics"])
+    {
+        using Servers measured = Servers.Fleet(Mode.Measured, 1), unmeasured = Servers.Fleet(Mode.Unmeasured, 1);
+        await Task.WhenAll(measured.ReadyAsync(), unmeasured.ReadyAsync());
+        await AtEachDepthAsync(new Scenarios(Mode.Measured, measured, unmeasured).CallsAsync);
         return 0;
     }
 

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace ClusterActors.Benchmarks.Hubs;
 
@@ -32,6 +33,11 @@ internal static class Server
         app.MapHub<THub>("/hub");
         return app.RunAsync();
     }
+
+    /// <summary>Removes the filter behind the metrics of hubs, for which the product has no switch.</summary>
+    public static void RemoveMeasurement(IServiceCollection services) => services.Remove(services.Single(service =>
+        service is { IsKeyedService: false, ImplementationInstance: ConfigureNamedOptions<HubOptions> { Action: { } configure } }
+        && configure.Method.DeclaringType?.DeclaringType?.Name == "HubMeasurement"));
 }
 
 public class BenchHub : Hub
