@@ -2,7 +2,7 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Protocol.Activity;
 
-/// <summary>Action 83: asks what the hubs and rooms of a fleet have done recently (PROTOCOL.md section 4.22). The reply is <see cref="ActivityView"/>.</summary>
+/// <summary>Action 83: asks what the hubs and rooms of a fleet have done (PROTOCOL.md section 4.22). The reply is <see cref="ActivityView"/>.</summary>
 /// <param name="WithDetails">Parameter <c>details</c>: includes the ids of rooms and the texts of errors, which are for operators only.</param>
 internal sealed record ActivityRequest(bool WithDetails) : Message
 {

@@ -32,11 +32,11 @@ export function scheduleState({ state, isRunning, isPaused, hasFailed, lateMs })
 export function jobTroubles(view) {
   const kinds = [["jobs", "job"], ["calls", "one-way call"], ["alarms", "alarm"]];
   const setAside = (view?.setAside ?? []).flatMap(figures => kinds.filter(([field]) => figures[field] > 0).map(([field, word]) => ({
-    level: Level.warning, text: `${count(figures[field], word)} of ${figures.type} ${figures[field] === 1 ? "is" : "are"} set aside`,
+    level: Level.warning, section: "jobs", text: `${count(figures[field], word)} of ${figures.type} ${figures[field] === 1 ? "is" : "are"} set aside`,
   })));
   const schedules = (view?.schedules ?? []).flatMap(schedule => {
     const { level, text } = scheduleState(schedule);
-    return level === undefined ? [] : [{ level, text: `The schedule ${schedule.name} is ${text}` }];
+    return level === undefined ? [] : [{ level, section: "jobs", text: `The schedule ${schedule.name} is ${text}` }];
   });
   return [...schedules, ...setAside];
 }

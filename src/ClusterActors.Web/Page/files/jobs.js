@@ -23,7 +23,7 @@ export function Jobs({ rooms, isOperator }) {
   const { view } = rooms;
   if (!view || view.hosts.length === 0) return null;
   if (isOperator) return html`<${Controls} rooms=${rooms}/>`;
-  return html`<section class="card data jobs ${rooms.why ? "stale" : ""}">
+  return html`<section id="jobs" class="card data jobs ${rooms.why ? "stale" : ""}">
     <header><h2>Jobs and schedules</h2><span class="quiet">Sign in as an operator to see the jobs.</span></header>
     <${Schedules} schedules=${view.schedules}/>
   </section>`;
@@ -48,7 +48,7 @@ function Controls({ rooms }) {
   const { jobs, next, outdated = [] } = list.reply ?? {};
   const why = list.why ?? schedules.why;
   const setAside = setAsideCount(rooms.view);
-  return html`<section class="card data jobs ${why ? "stale" : ""}">
+  return html`<section id="jobs" class="card data jobs ${why ? "stale" : ""}">
     <header><h2>Jobs and schedules</h2></header>
     ${why && html`<p class="notice level-2" role="alert">${jobs && "This view is stale. "}${why}</p>`}
     ${failure && html`<p class="notice level-2" role="alert">${failure}</p>`}

@@ -1,5 +1,5 @@
 // One room: its worker, subscribers, watchers, undelivered one-way calls, jobs, alarms, history and saved state. Showing it does not start it.
-import { html, useState } from "./lib/preact.js";
+import { html, useEffect, useRef, useState } from "./lib/preact.js";
 import { post } from "./api.js";
 import { count, duration, number } from "./fleet.js";
 import { stateText } from "./jobfigures.js";
@@ -39,6 +39,16 @@ export function Room({ type, id }) {
       <h3>Saved state</h3>
       ${reply.state ? html`<pre tabindex="0">${indent(reply.state)}</pre>` : html`<p class="quiet">${reply.problem ? "Unknown." : "No saved state."}</p>`}`}
   </section>`;
+}
+
+/** Shows a room that another panel has named. */
+export function RoomDialog({ type, id, onEnd }) {
+  const dialog = useRef();
+  useEffect(() => dialog.current.showModal(), []);
+  return html`<dialog ref=${dialog} onClose=${onEnd} aria-label="The room ${type}/${id}">
+    <div class="browser"><${Room} type=${type} id=${id}/></div>
+    <form method="dialog"><div class="row"><button autofocus>Close</button></div></form>
+  </dialog>`;
 }
 
 /** A heading with the full count, and the items that the reply lists. */

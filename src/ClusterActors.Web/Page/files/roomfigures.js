@@ -3,35 +3,32 @@ import { compareNames, count, Level } from "./fleet.js";
 
 const sum = (rows, field) => rows.reduce((total, row) => total + (row[field] ?? 0), 0);
 
-/** Adds up rows. The rates are per second, and undefined until a row has two samples. */
-export function total(rows) {
-  const rate = field => rows.some(row => row[field] !== undefined) ? sum(rows, field) : undefined;
-  const [calls, failures, busyMs] = ["calls", "failures", "busyMs"].map(rate);
-  return { live: sum(rows, "live"), calls, failures, busyMs, meanMs: calls > 0 ? busyMs / calls : undefined };
-}
-
-/** Returns one entry per room type, with its total and one row per worker. */
-export function roomTypes(now, before, seconds) {
-  const rows = now.hosts.flatMap(host => host.types.map(figures => {
-    const earlier = before?.hosts.find(other => other.node === host.node)?.types.find(other => other.type === figures.type);
+/**
+ * Returns one entry per room type, with one row per worker.
+ * @param before The reply some seconds before. It gives the rate of a worker that reports no activity.
+ * @param activity The reply of /api/v1/activity, if there is one.
+ */
+export function roomTypes(now, before, seconds, activity) {
+  const activityOf = type => activity?.rooms.find(other => other.type === type);
+  const rows = now.hosts.flatMap(({ node, types }) => types.map(({ type, live, calls: total }) => {
+    const earlier = before?.hosts.find(other => other.node === node)?.types.find(other => other.type === type);
+    const calls = new Map(Object.entries(activityOf(type)?.workers ?? {})).get(node);
 
     // A worker that has restarted counts from zero again.
-    const rate = field => earlier && seconds > 0 && figures.calls >= earlier.calls ? (figures[field] - earlier[field]) / seconds : undefined;
-    const row = { live: figures.live, calls: rate("calls"), failures: rate("failures"), busyMs: rate("durationMs") };
-    return { type: figures.type, node: host.node, ...total([row]) };
+    const perSecond = calls?.perSecond ?? (earlier && seconds > 0 && total >= earlier.calls ? (total - earlier.calls) / seconds : undefined);
+    return { type, node, live, calls, perSecond };
   }));
   return [...new Set(rows.map(row => row.type))].sort(compareNames).map(type => {
     const workers = rows.filter(row => row.type === type).sort((one, other) => compareNames(one.node, other.node));
-    return { type, workers, ...total(workers) };
+    const perSecond = workers.some(worker => worker.perSecond !== undefined) ? sum(workers, "perSecond") : undefined;
+    return { type, workers, live: sum(workers, "live"), calls: activityOf(type)?.calls, perSecond };
   });
 }
-
-export const overdueAlarms = view => sum(view.hosts, "overdueAlarms");
 
 /** Returns lines for the summary at the top of the page. */
 export function roomTroubles(view) {
   if (!view) return [];
-  const overdue = overdueAlarms(view);
+  const overdue = sum(view.hosts, "overdueAlarms");
   return [
     ...view.hosts.filter(host => !host.hasLease).map(host => ({ level: Level.trouble, text: `${host.node} has no lease from the leader and runs no rooms` })),
     ...view.hosts.filter(host => host.held).map(host => ({ level: Level.warning, text: `${host.node} holds jobs, schedules and alarms, because ${host.held}` })),

@@ -131,6 +131,7 @@ internal sealed class MockFleet : IAsyncDisposable
         return request switch
         {
             InventoryRequest when IsOld => Reply.Failed(FailureCode.UnknownAction, "unknown action"),
+            Protocol.Activity.ActivityRequest => Reply.Failed(FailureCode.UnknownAction, "unknown action"),
             BackupStreamRequest when NeedsSecret => Reply.Failed(FailureCode.NotAuthorized, "use --secret-file"),
             InventoryRequest.View => new DataView("manager")
             {

@@ -1,0 +1,58 @@
+// The projections panel: the lag of each projection, and for operators its failing rooms and its rebuild.
+import { html, useState } from "./lib/preact.js";
+import { projectionState } from "./activityfigures.js";
+import { post } from "./api.js";
+import { Amount } from "./calls.js";
+import { count, duration, signs } from "./fleet.js";
+import { since } from "./jobfigures.js";
+import { usePoll } from "./poll.js";
+
+// Each worker reads the record of the last rebuild.
+const pollMs = 5000;
+
+export function Projections({ activity, why, isOperator, onRoom }) {
+  const { projections } = activity;
+  const [failure, setFailure] = useState();
+  const details = usePoll(isOperator && projections.length > 0 && "projections", { intervalOf: () => pollMs });
+  if (projections.length === 0) return null;
+  const rebuild = name => confirm(`Deliver all existing rooms to ${name} again?`)
+    && post("projections/rebuild", { name }).then(() => setFailure(), error => setFailure(error.message)).then(details.reload);
+  const problem = failure ?? details.why;
+  return html`<section id="projections" class="card data projections ${why ? "stale" : ""}">
+    <header><h2>Projections</h2>${!isOperator && html`<span class="quiet">Sign in as an operator to see the failing rooms.</span>`}</header>
+    ${problem && html`<p class="notice level-2" role="alert">${problem}</p>`}
+    <table class="fleet calls">
+      <thead><tr>
+        <th>Projection</th><th>State</th><th class="right">Lag</th><th class="right">Waiting rooms</th><th class="right">Failing rooms</th>
+        ${isOperator && html`<th aria-label="Commands"></th>`}
+      </tr></thead>
+      <tbody>${projections.map(projection => html`<${Projection} key=${projection.name} projection=${projection} onRoom=${onRoom}
+        details=${details.reply?.projections.find(other => other.name === projection.name)} onRebuild=${isOperator && rebuild}/>`)}</tbody>
+    </table>
+  </section>`;
+}
+
+function Projection({ projection, details = {}, onRebuild, onRoom }) {
+  const { name, lagMs, pending, failing } = projection;
+  const { level, text } = projectionState(projection);
+  const { problem, rebuild, failingRooms = [] } = details;
+  const type = name.slice(0, name.indexOf("/"));
+  return html`<tr class="server">
+      <td><strong>${name}</strong>${rebuild && html`<span class="why">${describeRebuild(rebuild)}</span>`}${problem && html`<span class="why">${problem}</span>`}</td>
+      <td class="state level-${level}" data-name="state"><span aria-hidden="true">${signs[level]}</span> ${text}</td>
+      <td class="right number ${lagMs ? "" : "quiet"}" data-name="lag">${duration(lagMs)}</td>
+      <${Amount} name="waiting" value=${pending}/>
+      <${Amount} name="failing" value=${failing}/>
+      ${onRebuild && html`<td class="orders"><button onClick=${() => onRebuild(name)}>Rebuild …</button></td>`}
+    </tr>
+    ${failing > 0 && failingRooms.length > 0 && html`<tr class="details"><td colspan="6"><ul class="held" aria-label="Failing rooms of ${name}">
+      ${failingRooms.map(room => html`<li key=${room.id}>
+        <span><button class="plain link" onClick=${() => onRoom({ type, id: room.id })}>${room.id}</button></span>
+        <span class="quiet">waits for ${duration(room.lagMs)}</span>
+        <span>${room.problem}</span>
+      </li>`)}
+    </ul></td></tr>`}`;
+}
+
+const describeRebuild = ({ endedAt, delivered }) =>
+  endedAt ? `Rebuilt ${since(endedAt)} ago with ${count(delivered, "room")}` : `Rebuilding, ${count(delivered, "room")} delivered`;
