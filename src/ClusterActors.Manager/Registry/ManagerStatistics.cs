@@ -48,9 +48,11 @@ internal sealed class ManagerStatistics
     /// <summary>Total clients of the servers that are not unreachable or gone. Null unless this node is a manager.</summary>
     public long? ClientCount => Sum(server => server.Eligibility < Eligibility.Unreachable, (server, _) => Math.Max(0, server.Report.ClientCount));
 
-    /// <summary>Total capacity of the workers that are up. Null unless this node is a manager.</summary>
+    /// <summary>Total capacity of the workers that are up, also behind a load balancer. Null unless this node is a manager.</summary>
     public long? ClientLimit => Sum(
-        server => server.Eligibility is Eligibility.Eligible or Eligibility.Suspect or Eligibility.Full, (server, settings) => server.Capacity(settings));
+        server => server is { Eligibility: Eligibility.Eligible or Eligibility.Suspect or Eligibility.Full }
+            or { Eligibility: Eligibility.NoPort, Report.Hosted: true },
+        (server, settings) => server.Capacity(settings));
 
     public void Publish(ManagerState state) => Volatile.Write(ref _state, state);
 

@@ -32,6 +32,20 @@ public class LostInstancesSpecs
     }
 
     [Fact]
+    public void The_capacity_of_an_instance_behind_a_load_balancer_counts_until_it_is_killed()
+    {
+        var figures = new ManagerStatistics();
+        _manager.Report(1, AWorker("a", max: 1000, port: 0) with { Hosted = true });
+        figures.Publish(_manager.State);
+        Assert.Equal(1050, figures.ClientLimit);
+
+        _manager.Close(1);
+
+        figures.Publish(_manager.State);
+        Assert.Equal(50, figures.ClientLimit);
+    }
+
+    [Fact]
     public void On_the_embedded_store_a_killed_instance_stays_listed_as_lost()
     {
         var manager = new ManagerDriver();
