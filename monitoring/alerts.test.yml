@@ -175,3 +175,74 @@ tests:
         eval_time: 2m
         exp_samples:
           - { labels: 'ALERTS{alertname="ClusterActorsProjectionLags", alertstate="firing", job="f", clusteractors_projection="account/Rows", severity="page"}', value: 1 }
+
+  - name: On PostgreSQL a replaced instance raises nothing, and one that stays down raises a ticket
+    interval: 1m
+    input_series:
+      - { series: 'up{job="cluster-actors", instance="a"}', values: '1x20' }
+      - { series: 'clusteractors_database_reachable{job="cluster-actors", instance="a"}', values: '1x20' }
+      - { series: 'clusteractors_fleet_server_crash_streak{job="cluster-actors", instance="a"}', values: '0 1x19' }
+      - { series: 'up{job="cluster-actors", instance="replaced"}', values: '1 0x5 stale' }
+      - { series: 'up{job="cluster-actors", instance="down"}', values: '1 0x19' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 5m, exp_samples: [] }
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 17m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsInstanceMissing", alertstate="firing", job="cluster-actors", instance="down", severity="ticket"}', value: 1 }
+
+  - name: On PostgreSQL repeated crashes page, and so does a fleet whose last instance is down or gone
+    interval: 1m
+    input_series:
+      - { series: 'clusteractors_fleet_server_crash_streak{job="f", instance="a"}', values: '0 1 2 3x5' }
+      - { series: 'up{job="cluster-actors", instance="a"}', values: '1 0x8' }
+      - { series: 'clusteractors_database_reachable{job="cluster-actors", instance="a"}', values: '1 stale' }
+      - { series: 'clusteractors_database_reachable{job="g", instance="a"}', values: '1 stale' }
+    promql_expr_test:
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 5m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsInstancesCrash", alertstate="firing", job="f", severity="page"}', value: 1 }
+          - { labels: 'ALERTS{alertname="ClusterActorsNodeDown", alertstate="firing", job="cluster-actors", instance="a", severity="page"}', value: 1 }
+          - { labels: 'ALERTS{alertname="ClusterActorsNoInstance", alertstate="firing", job="g", severity="page"}', value: 1 }
+
+  - name: Errors page even if their counter begins with them, and refusals and rare errors do not
+    interval: 1m
+    input_series:
+      - { series: 'clusteractors_hub_calls_total{job="f", instance="a", clusteractors_hub="Shop", clusteractors_method="Pay", clusteractors_result="error"}', values: '_x10 20x20' }
+      - { series: 'clusteractors_hub_calls_total{job="f", instance="a", clusteractors_hub="Shop", clusteractors_method="Bid", clusteractors_result="refused"}', values: '0+100x30' }
+      - { series: 'clusteractors_hub_calls_total{job="f", instance="a", clusteractors_hub="Shop", clusteractors_method="Bid", clusteractors_result="error"}', values: '0+2x30' }
+      - { series: 'clusteractors_rooms_call_errors_total{job="f", clusteractors_room_type="cart", instance="a", error_type="Timeout"}', values: '_x10 20x20' }
+      - { series: 'clusteractors_rooms_calls_total{job="f", clusteractors_room_type="cart", instance="a"}', values: '0+10x30' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 9m, exp_samples: [] }
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 14m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsHubCallsFail", alertstate="firing", job="f", clusteractors_hub="Shop", clusteractors_method="Pay", severity="page"}', value: 1 }
+          - { labels: 'ALERTS{alertname="ClusterActorsRoomCallsFail", alertstate="firing", job="f", clusteractors_room_type="cart", severity="page"}', value: 1 }
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 20m, exp_samples: [] }
+
+  - name: Lasting failures, slow calls and queued jobs raise tickets, and a single failed save does not
+    interval: 1m
+    input_series:
+      - { series: 'clusteractors_rooms_failures_total{job="f", instance="a", clusteractors_room_type="cart", clusteractors_room_operation="job"}', values: '0+1x35' }
+      - { series: 'clusteractors_rooms_failures_total{job="f", instance="a", clusteractors_room_type="cart", clusteractors_room_operation="alarm"}', values: '0+1x35' }
+      - { series: 'clusteractors_rooms_failures_total{job="f", instance="a", clusteractors_room_type="cart", clusteractors_room_operation="save"}', values: '_x20 1x15' }
+      - { series: 'clusteractors_rooms_jobs_waiting{job="f", instance="a"}', values: '3x35' }
+      - { series: 'clusteractors_hub_call_duration_seconds_bucket{job="f", clusteractors_hub="Shop", clusteractors_method="Pay", le="1"}', values: '0+90x35' }
+      - { series: 'clusteractors_hub_call_duration_seconds_bucket{job="f", clusteractors_hub="Shop", clusteractors_method="Pay", le="5"}', values: '0+100x35' }
+      - { series: 'clusteractors_hub_call_duration_seconds_bucket{job="f", clusteractors_hub="Shop", clusteractors_method="Pay", le="+Inf"}', values: '0+100x35' }
+      - { series: 'clusteractors_rooms_call_duration_seconds_bucket{job="f", clusteractors_room_type="cart", le="1"}', values: '0+90x35' }
+      - { series: 'clusteractors_rooms_call_duration_seconds_bucket{job="f", clusteractors_room_type="cart", le="5"}', values: '0+100x35' }
+      - { series: 'clusteractors_rooms_call_duration_seconds_bucket{job="f", clusteractors_room_type="cart", le="+Inf"}', values: '0+100x35' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 9m, exp_samples: [] }
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 31m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsJobsFail", alertstate="firing", job="f", clusteractors_room_type="cart", severity="ticket"}', value: 1 }
+          - { labels: 'ALERTS{alertname="ClusterActorsRoomsFail", alertstate="firing", job="f", clusteractors_room_type="cart", clusteractors_room_operation="alarm", severity="ticket"}', value: 1 }
+          - { labels: 'ALERTS{alertname="ClusterActorsJobsWait", alertstate="firing", job="f", severity="ticket"}', value: 1 }
+          - { labels: 'ALERTS{alertname="ClusterActorsHubSlow", alertstate="firing", job="f", clusteractors_hub="Shop", clusteractors_method="Pay", severity="ticket"}', value: 1 }
+          - { labels: 'ALERTS{alertname="ClusterActorsRoomsSlow", alertstate="firing", job="f", clusteractors_room_type="cart", severity="ticket"}', value: 1 }

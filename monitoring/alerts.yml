@@ -1,17 +1,120 @@
 # Alert rules for Prometheus. docs/reference/alerts.md lists what to do for each alert.
 # The severity "page" needs immediate attention. The severity "ticket" can wait for working hours.
+#
+# A counter of errors may appear only with its first error, which increase() does not see. These rules therefore use
+#   (x unless last_over_time(x[1h] offset 5m)) or increase(x[5m])
+# which takes the whole value of a series that is younger than five minutes.
 
 groups:
   - name: cluster-actors
     rules:
 
+      - alert: ClusterActorsHubCallsFail
+        expr: |
+          sum by (job, clusteractors_hub, clusteractors_method) (
+            (clusteractors_hub_calls_total{clusteractors_result="error"} unless last_over_time(clusteractors_hub_calls_total{clusteractors_result="error"}[1h] offset 5m))
+            or increase(clusteractors_hub_calls_total{clusteractors_result="error"}[5m])
+          ) >= 5
+          > 0.05 * sum by (job, clusteractors_hub, clusteractors_method) (increase(clusteractors_hub_calls_total[5m]))
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.clusteractors_hub }}.{{ $labels.clusteractors_method }} has failed {{ $value | humanize }} times in 5 minutes"
+          description: "More than 5 % of the method's calls end with an error. Refusals do not count. The application's dashboard shows the latest errors, and its log has the stack traces."
+
+      - alert: ClusterActorsHubSlow
+        expr: histogram_quantile(0.99, sum by (job, clusteractors_hub, clusteractors_method, le) (rate(clusteractors_hub_call_duration_seconds_bucket[5m]))) > 1
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: "1 % of the calls of {{ $labels.clusteractors_hub }}.{{ $labels.clusteractors_method }} take longer than {{ $value | humanizeDuration }}"
+          description: "A trace shows whether the time is spent in the hub, in a room or in its save."
+
+      - alert: ClusterActorsRoomCallsFail
+        expr: |
+          sum by (job, clusteractors_room_type) (
+            (clusteractors_rooms_call_errors_total unless last_over_time(clusteractors_rooms_call_errors_total[1h] offset 5m))
+            or increase(clusteractors_rooms_call_errors_total[5m])
+          ) >= 5
+          > 0.05 * sum by (job, clusteractors_room_type) (increase(clusteractors_rooms_calls_total[5m]))
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $value | humanize }} calls to rooms of the type {{ $labels.clusteractors_room_type }} have failed in 5 minutes"
+          description: "More than 5 % of the calls throw, time out or find their room overloaded. Refusals do not count. The log has the cause."
+
+      - alert: ClusterActorsRoomsSlow
+        expr: histogram_quantile(0.99, sum by (job, clusteractors_room_type, le) (rate(clusteractors_rooms_call_duration_seconds_bucket[5m]))) > 1
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: "1 % of the calls in rooms of the type {{ $labels.clusteractors_room_type }} take longer than {{ $value | humanizeDuration }}"
+          description: "A room runs one call at a time, so its other calls wait. Move slow work into a job, or check the store."
+
+      # The other operations have alerts of their own.
+      - alert: ClusterActorsRoomsFail
+        expr: |
+          sum by (job, clusteractors_room_type, clusteractors_room_operation) (
+            (clusteractors_rooms_failures_total{clusteractors_room_operation!~"call|job|project|deliver|finish"} unless last_over_time(clusteractors_rooms_failures_total{clusteractors_room_operation!~"call|job|project|deliver|finish"}[1h] offset 5m))
+            or increase(clusteractors_rooms_failures_total{clusteractors_room_operation!~"call|job|project|deliver|finish"}[5m])
+          ) > 0
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: "Rooms of the type {{ $labels.clusteractors_room_type }} keep failing: {{ $labels.clusteractors_room_operation }}"
+          description: "No caller may see these failures. The log names the room and the cause."
+
+      - alert: ClusterActorsJobsFail
+        expr: |
+          sum by (job, clusteractors_room_type) (
+            (clusteractors_rooms_failures_total{clusteractors_room_operation="job"} unless last_over_time(clusteractors_rooms_failures_total{clusteractors_room_operation="job"}[1h] offset 5m))
+            or increase(clusteractors_rooms_failures_total{clusteractors_room_operation="job"}[5m])
+          ) > 0
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: "Jobs of the room type {{ $labels.clusteractors_room_type }} have been failing for 15 minutes"
+          description: "They are tried again. Run 'clusteractors jobs list' to see their errors."
+
+      - alert: ClusterActorsJobsWait
+        expr: sum by (job) (clusteractors_rooms_jobs_waiting) > 0
+        for: 30m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $value }} jobs of {{ $labels.job }} wait for others to end"
+          description: "Jobs have been queueing for 30 minutes. Run 'clusteractors jobs list' to find those that hang, or raise the limit for running jobs."
+
+      # On PostgreSQL an instance holds no data, so this fires only if none is left. The next three alerts cover the rest.
       - alert: ClusterActorsNodeDown
-        expr: up{job=~"cluster-actors.*"} == 0
+        expr: up{job=~"cluster-actors.*"} == 0 unless on (job) clusteractors_database_reachable
         for: 1m
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} is down"
           description: "Prometheus has not reached this node's HTTP port for one minute. The node has stopped, or its machine or the network is down."
+
+      - alert: ClusterActorsInstanceMissing
+        expr: up{job=~"cluster-actors.*"} == 0 and on (job) clusteractors_database_reachable
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.instance }} has been down for 15 minutes"
+          description: "The other instances do its work, but nothing has replaced it. Start it, or remove it from the targets of Prometheus."
+
+      - alert: ClusterActorsInstancesCrash
+        expr: max by (job) (last_over_time(clusteractors_fleet_server_crash_streak[1m])) >= 3
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $value }} instances of {{ $labels.job }} have crashed one after another"
+          description: "The replacements of lost instances are lost too. Run 'clusteractors status --events 20' to list them, and read their logs."
+
+      - alert: ClusterActorsNoInstance
+        expr: count by (job) (last_over_time(clusteractors_database_reachable[1h])) unless on (job) (clusteractors_database_reachable or up)
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.job }} has no instance"
+          description: "Service discovery finds no instance of a fleet that was running within the last hour."
 
       - alert: ClusterActorsNoAuthority
         expr: sum by (job) (clusteractors_authority_held) == 0
@@ -57,7 +160,7 @@ groups:
           summary: "{{ $labels.service_instance_id }} cannot do all of its work: {{ $labels.clusteractors_state }}"
           description: "not_ready: other nodes can do the work, and /readyz has the reason. degraded: the cause affects all nodes, and the health check and the log have it."
 
-      # A lost node counts until it returns or manager.keepGone has passed. The second term serves a leader of version 0.6.
+      # A lost node counts until it returns or manager.keepGone has passed, and on PostgreSQL not at all. The second term serves a leader of version 0.6.
       - alert: ClusterActorsServerLost
         expr: |
           (

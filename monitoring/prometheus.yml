@@ -1,4 +1,4 @@
-# Scrapes the three nodes of hocon/fleet-*.hocon on one machine. See docs/reference/alerts.md.
+# Scrapes a web application, and the three nodes of hocon/fleet-*.hocon. Keep the job that you need. See docs/operate/monitor.md.
 
 global:
   scrape_interval: 15s
@@ -9,7 +9,12 @@ rule_files:
 
 scrape_configs:
 
-  # Use one job per fleet. The alert rules and the Grafana dashboard identify a fleet by its job.
+  # Use one job per fleet, and begin its name with cluster-actors. The alert rules and the Grafana dashboard identify a fleet by its job.
+  # List each instance, and not the load balancer. On a platform, use its service discovery, so that a replaced instance leaves the list.
+  - job_name: cluster-actors-shop
+    static_configs:
+      - targets: ["127.0.0.1:5001", "127.0.0.1:5002"]
+
   - job_name: cluster-actors
     static_configs:
       - targets: ["127.0.0.1:9280", "127.0.0.1:9281", "127.0.0.1:9282"]

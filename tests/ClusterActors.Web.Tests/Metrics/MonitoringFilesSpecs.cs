@@ -14,7 +14,7 @@ public sealed partial class MonitoringFilesSpecs
     private static readonly string[] Labels =
     [
         "clusteractors_reason", "clusteractors_state", "clusteractors_result", "clusteractors_room_type", "clusteractors_work_kind", "clusteractors_schedule",
-        "clusteractors_projection",
+        "clusteractors_projection", "clusteractors_hub", "clusteractors_method", "clusteractors_room_operation",
     ];
 
     private static string Root { get; } = FindRoot();
