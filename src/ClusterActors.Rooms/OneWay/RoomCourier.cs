@@ -73,7 +73,11 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
     private Task<NoReply> SendAsync(OneWayCall call)
     {
         var now = RoomRuntime.RealNow;
-        var attempt = new OutgoingCall(call.Target, RequestOf(call), now, runtime.DeadlineAfter(now)) { IsResend = _inherited.Remove(call), Trace = call.Trace };
+        var attempt = new OutgoingCall(call.Target, RequestOf(call), now, runtime.DeadlineAfter(now))
+        {
+            IsResend = _inherited.Remove(call),
+            Trace = call.Trace,
+        };
         return runtime.Caller.Start<NoReply>(attempt, _stop.Token);
     }
 
