@@ -10,7 +10,7 @@ namespace ClusterActors.Node.Tests.Processes.Monitoring;
 
 /// <summary>The shipped dashboard and alerts against a Prometheus that scrapes a web application on PostgreSQL, and a node with a handler.</summary>
 [Trait("Category", "Slow")]
-public sealed partial class PrometheusSpecs : IAsyncLifetime
+public sealed partial class PrometheusSpecs : IAsyncLifetime, IDisposable
 {
     /// <summary>A query that must return a number with all of these labels.</summary>
     private sealed record Check(string Source, string Query, string[] Labels);
@@ -39,8 +39,9 @@ public sealed partial class PrometheusSpecs : IAsyncLifetime
         foreach (var each in _started)
             await each.DisposeAsync();
         await _database.DisposeAsync();
-        _files.Dispose();
     }
+
+    public void Dispose() => _files.Dispose();
 
     [SkippableFact]
     public async Task Every_query_has_series_faults_raise_their_alerts_and_only_repeated_crashes_raise_one_about_instances()
