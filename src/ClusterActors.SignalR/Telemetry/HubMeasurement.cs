@@ -41,12 +41,29 @@ internal sealed class HubMeasurement : IHubFilter
     public Task OnDisconnectedAsync(HubLifetimeContext context, Exception? exception, Func<HubLifetimeContext, Exception?, Task> next) =>
         RunAsync(context, Disconnected, () => next(context, exception));
 
-    private static async ValueTask<object?> CallAsync(HubMethodMeter meter, HubInvocationContext call, Func<HubInvocationContext, ValueTask<object?>> next)
+    // The cheapest calls complete at once, and a state machine would be a noticeable part of their cost.
+    private static ValueTask<object?> CallAsync(HubMethodMeter meter, HubInvocationContext call, Func<HubInvocationContext, ValueTask<object?>> next)
     {
         var started = Stopwatch.GetTimestamp();
         try
         {
-            var result = await next(call).ConfigureAwait(false);
+            var running = next(call);
+            if (!running.IsCompletedSuccessfully)
+                return AwaitAsync(meter, call, started, running);
+            meter.CallEnded(started, CallResult.Success, failure: null);
+            return running;
+        }
+        catch (Exception failure)
+        {
+            return AwaitAsync(meter, call, started, ValueTask.FromException<object?>(failure));
+        }
+    }
+
+    private static async ValueTask<object?> AwaitAsync(HubMethodMeter meter, HubInvocationContext call, long started, ValueTask<object?> running)
+    {
+        try
+        {
+            var result = await running.ConfigureAwait(false);
             meter.CallEnded(started, CallResult.Success, failure: null);
             return result;
         }
