@@ -62,6 +62,8 @@ internal static class ProbingApplication
     /// <summary>Begins each line of output that is a report.</summary>
     public const string ReportMark = "=> ";
 
+    private const int FillingRooms = 512;
+
     public static string KeyOf(int index) => string.Create(CultureInfo.InvariantCulture, $"probe-{index}");
 
     public static async Task<int> RunAsync(string[] arguments)
@@ -79,6 +81,25 @@ internal static class ProbingApplication
         return 0;
     }
 
+    /// <summary>
+    /// Uses nearly every shard once, as an application with many rooms does. The alarm scanners, which start on the first instance,
+    /// would otherwise take its whole share of the shards in use, and it would get few of the probed rooms.
+    /// </summary>
+    private static async Task FillShardsAsync(IRooms rooms) => await Task.WhenAll(Enumerable.Range(Count, FillingRooms).Select(async index =>
+    {
+        while (true)
+        {
+            try
+            {
+                return await rooms.Get<ProbeRoom>(KeyOf(index)).CallAsync(new Visit());
+            }
+            catch (RoomException failure) when (failure.Error is RoomError.Timeout)
+            {
+                // The fleet is still starting.
+            }
+        }
+    }));
+
     private static async Task ProbeAsync(IRooms rooms, IFleetStore store, byte[] value)
     {
         // The reader of the console blocks, and would hold a thread of the pool.
@@ -87,6 +108,7 @@ internal static class ProbingApplication
         var homes = new RoomHome?[Count];
         Probe[] calls = [.. homes.Select(_ => new Probe())], puts = [.. homes.Select(_ => new Probe())];
         var interval = int.Parse((await ReadAsync())!, CultureInfo.InvariantCulture);
+        await FillShardsAsync(rooms);
         foreach (var index in Enumerable.Range(0, Count))
         {
             _ = calls[index].RunAsync(async () => homes[index] = await rooms.Get<ProbeRoom>(KeyOf(index)).CallAsync(new Visit()), interval);
