@@ -16,6 +16,7 @@ namespace ClusterActors.Rooms.Calls;
 internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
 {
     private const int Slots = 1 << 17;
+    private const int BlockSlots = 64;
     private const int MaxProbes = 20_000;
 
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(50);
@@ -24,6 +25,9 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     private static readonly TimeSpan HeldSweepInterval = TimeSpan.FromSeconds(1);
 
     private readonly PendingCall?[] _slots = new PendingCall?[Slots];
+
+    // Marks the blocks of slots that may have a call. A sweep reads only those, because the whole table has a megabyte.
+    private readonly bool[] _usedBlocks = new bool[Slots / BlockSlots];
     private readonly long _id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue;
     private readonly RoomRuntime _runtime;
     private readonly ITimer _timer;
@@ -113,7 +117,10 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
         {
             call.Slot = (call.Hash + probe) & (Slots - 1);
             if ((Volatile.Read(ref _slots[call.Slot]) ?? Interlocked.CompareExchange(ref _slots[call.Slot], call, null)) is not { } other)
+            {
+                Interlocked.Exchange(ref _usedBlocks[call.Slot / BlockSlots], true);
                 return null;
+            }
 
             // The room checks its mailbox too, but it cannot while a handler blocks its thread.
             if (other.Hash == call.Hash && other.Room == call.Room && ++toSameRoom > mailboxSize)
@@ -129,13 +136,19 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
         var now = Environment.TickCount64;
         var found = false;
         var isUrgent = false;
-        foreach (var call in _slots)
+        for (var block = 0; block < _usedBlocks.Length; block++)
         {
-            if (call is null)
+            // The mark is cleared first, so a call that this sweep misses sets it again.
+            if (!_usedBlocks[block] || !Interlocked.Exchange(ref _usedBlocks[block], false))
                 continue;
-            found = true;
-            call.OnTick(now);
-            isUrgent |= !call.IsHeld;
+            foreach (var call in _slots.AsSpan(block * BlockSlots, BlockSlots))
+            {
+                if (call is null)
+                    continue;
+                _usedBlocks[block] = found = true;
+                call.OnTick(now);
+                isUrgent |= !call.IsHeld;
+            }
         }
 
         if (isUrgent)
