@@ -224,7 +224,7 @@ internal static class AkkaClusterConfig
               hostname = "{{bind.Address}}"
               port = {{bind.Port}}
               public-hostname = "{{PublicHost(settings.ClustersHost)}}"
-              {{FleetTransport.EngineKey}} = {{RuntimeFeature.ToEngine(settings.Connection.Engine)}}
+              {{FleetTransport.EngineKey}} = {{settings.Connection.Engine}}
             }
             akka.cluster.roles = ["{{NodeRolePrefix}}{{settings.Node}}", "role:{{role}}"]
             """);

@@ -7,9 +7,10 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Transport.Dialing;
 using ClusterActors.Transport.Listening;
-using ClusterActors.Transport.Polling;
 using ClusterActors.Transport.Tls;
 
 namespace ClusterActors.Membership.Remote;
@@ -24,7 +25,7 @@ namespace ClusterActors.Membership.Remote;
 /// </remarks>
 internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposable
 {
-    /// <summary>The key of the <see cref="PollEngine"/> in the transport's section.</summary>
+    /// <summary>The key of the <see cref="ConnectionEngine"/> in the transport's section.</summary>
     public const string EngineKey = "poll-engine";
 
     /// <summary>The maximum number of concurrent inbound handshakes. A further one evicts the oldest.</summary>
@@ -80,7 +81,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
         var bound = (IPEndPoint)_listening.LocalEndPoint!;
         var (host, port) = (Config.GetString("public-hostname"), Config.GetInt("public-port"));
         _self = ToAddress(string.IsNullOrEmpty(host) ? bound.Address.ToString() : host, port > 0 ? port : bound.Port);
-        _loop = new RemoteLoop(Enum.Parse<PollEngine>(Config.GetString(EngineKey, nameof(PollEngine.Auto))));
+        _loop = new RemoteLoop(RuntimeFeature.ToEngine(Enum.Parse<ConnectionEngine>(Config.GetString(EngineKey, nameof(ConnectionEngine.Auto)))));
         _ = AcceptAsync(_listening);
         return (_self, _owner);
     }
