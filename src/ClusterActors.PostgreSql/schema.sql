@@ -6,8 +6,11 @@
 --   GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA clusteractors TO shop;
 --   GRANT EXECUTE ON FUNCTION clusteractors_store_write TO shop;
 --
--- Run it again after an upgrade. The fleet can keep running, and the script can be one transaction.
+-- After an upgrade, repeat these commands from SET search_path on. The fleet can keep running, and the script can be one transaction.
 -- P1 to P9 and M1 to M4 are the rules in docs/contribute/postgresql-rules.md.
+
+-- As one transaction, the script takes turns with other runs of it and with instances that migrate (M2).
+DO $$ BEGIN PERFORM pg_advisory_xact_lock(4858329993435049331); END $$;
 
 \ir Migrations/1-tables.sql
 

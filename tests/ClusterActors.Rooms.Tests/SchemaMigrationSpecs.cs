@@ -122,6 +122,38 @@ public sealed class SchemaMigrationSpecs(IncidentDatabase database) : IClassFixt
     }
 
     [Fact]
+    public async Task A_write_without_a_grant_fails_with_the_remedy_and_works_after_the_grant()
+    {
+        await ExecuteAsync(_schema, PostgreSqlServices.SchemaSql);
+        var restricted = await GrantAsync();
+        await ExecuteAsync(_schema, $"REVOKE EXECUTE ON FUNCTION clusteractors_store_write FROM PUBLIC, {Name}");
+        await using var node = await DatabaseNode.StartAsync(restricted);
+
+        var failure = await Assert.ThrowsAsync<FleetStoreException>(async () => await node.Store.PutAsync("a", "1"));
+
+        Assert.Contains("the grants that schema.sql lists", failure.Message, StringComparison.Ordinal);
+        Assert.False(failure.MayHaveHappened);
+        await ExecuteAsync(_schema, $"GRANT EXECUTE ON FUNCTION clusteractors_store_write TO {Name}");
+        await node.Store.PutAsync("a", "1");
+    }
+
+    [Theory]
+    [InlineData("0.9")]
+    [InlineData(null)]
+    public async Task A_second_run_of_the_script_waits_for_the_first_and_succeeds(string? release)
+    {
+        if (release is not null)
+            await ExecuteAsync(_schema, ScriptOf(release));
+        await using var first = await OpenTransaction.BeginAsync(_schema, PostgreSqlServices.SchemaSql);
+
+        var second = await OpenTransaction.BlockedAsync(_schema, PostgreSqlServices.SchemaSql);
+        await first.CommitAsync();
+
+        await second;
+        Assert.Equal("revision 3", await ExecuteAsync(_schema, Revision));
+    }
+
+    [Fact]
     public async Task An_instance_restores_a_missing_index()
     {
         await ExecuteAsync(_schema, $"{PostgreSqlServices.SchemaSql}; DROP INDEX clusteractors_store_expiry");

@@ -1,6 +1,9 @@
 -- Migration 3: the function that writes the fleet store, in one order.
 DO $migration$ BEGIN
 
+-- Outside a transaction, the lock of the script has ended by now (M2).
+PERFORM pg_advisory_xact_lock(4858329993435049331);
+
 -- The function of a later migration stays (M3).
 IF substring(obj_description(to_regproc(format('%I.clusteractors_store_write', current_schema())), 'pg_proc') FROM '^revision (\d+)')::integer > 3 THEN
     RETURN;

@@ -90,6 +90,14 @@ internal sealed class StoreWriter : IDisposable
         _ => StoreResponse.Failed(write.Id, StoreStatus.Invalid, "its value is not a 64-bit integer"),
     };
 
+    /// <summary>Names the cause of a failure if waiting does not help. On a full disk, a removal may succeed without the other writes (P7).</summary>
+    private static string? LastingCause(Exception failure, StoreRequest write) => (failure as PostgresException)?.SqlState switch
+    {
+        PostgresErrorCodes.DiskFull when write.Operation != StoreOperation.Remove => "the disk of PostgreSQL is full",
+        PostgresErrorCodes.InsufficientPrivilege => "the role lacks one of the grants that schema.sql lists",
+        _ => null,
+    };
+
     private async Task RunAsync()
     {
         while (await _waiting.Reader.WaitToReadAsync().ConfigureAwait(false))
@@ -127,12 +135,10 @@ internal sealed class StoreWriter : IDisposable
         var reason = Describe(failure);
         var status = PooledCommand.IsRollback(failure) ? StoreStatus.Retry : StoreStatus.Unknown;
 
-        // A full disk lasts, so waiting does not help. A removal may succeed without the other writes (P7).
-        var isFull = status == StoreStatus.Retry && failure is PostgresException { SqlState: PostgresErrorCodes.DiskFull };
         foreach (var write in batch)
         {
-            _respond(isFull && write.Operation != StoreOperation.Remove
-                ? StoreResponse.Failed(write.Id, StoreStatus.Unavailable, $"the disk of PostgreSQL is full: {reason}")
+            _respond(status == StoreStatus.Retry && LastingCause(failure, write) is { } cause
+                ? StoreResponse.Failed(write.Id, StoreStatus.Unavailable, $"{cause}: {reason}")
                 : StoreResponse.Failed(write.Id, status, reason));
         }
 
