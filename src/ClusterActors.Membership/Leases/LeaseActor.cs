@@ -239,7 +239,16 @@ internal sealed class LeaseActor : PartActor
             (_grantor, _downing) = (leader.Address, leader.Epoch is null ? _downing.Follow(member, reply, _lease.Now) : _downing);
         else if (IsElsewhere(leader))
             return;
-        Extend(_state.Handle(member, reply, _otherHosts));
+        var next = _state.Handle(member, reply, _otherHosts);
+        if (IsHost && next.DifferingLease is { } granted && granted != _state.DifferingLease)
+        {
+            Log.Warning(
+                "The leader grants leases of {Granted:0.###} s, but this node expects {Own:0.###} s. An election can therefore "
+                    + "interrupt or delay the rooms. Set the same authority.lease on every node, including the workers",
+                granted.TotalSeconds, next.MaxLease.TotalSeconds);
+        }
+
+        Extend(next);
     }
 
     private void Extend(LeaseState next)

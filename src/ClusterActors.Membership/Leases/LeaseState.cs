@@ -31,6 +31,9 @@ internal sealed record LeaseState
     /// <summary>The longest lease that this member relies on, whatever a leader grants. The other members know it from its role (M5).</summary>
     public TimeSpan MaxLease { get; init; } = MaxDuration;
 
+    /// <summary>The length of the leader's last grant if it is not <see cref="MaxLease"/>, which means that their settings differ.</summary>
+    public TimeSpan? DifferingLease { get; private init; }
+
     /// <summary>When the lease ends.</summary>
     public TimeSpan Until { get; private init; } = TimeSpan.MinValue;
 
@@ -93,7 +96,12 @@ internal sealed record LeaseState
         {
             var granted = (this with { Duration = duration, Leader = from, Epoch = reply.Epoch, Witnesses = hosts, Confirmed = Confirmed.Clear() })
                 .RenewedAt(reply.SentAt);
-            return reply.SentAt < GrantedAt ? this : granted with { GrantedAt = reply.SentAt, GrantedUntil = granted.EndOf(reply.SentAt) };
+            return reply.SentAt < GrantedAt ? this : granted with
+            {
+                GrantedAt = reply.SentAt,
+                GrantedUntil = granted.EndOf(reply.SentAt),
+                DifferingLease = (long)reply.Duration.TotalMilliseconds == (long)MaxLease.TotalMilliseconds ? null : reply.Duration,
+            };
         }
 
         var next = this with { Confirmed = Confirmed.SetItem(from, reply.SentAt) };

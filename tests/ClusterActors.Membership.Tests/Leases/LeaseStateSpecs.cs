@@ -28,6 +28,19 @@ public class LeaseStateSpecs
         Assert.Equal((14, "leader"), (Until, _state.Leader));
     }
 
+    [Theory]
+    [InlineData(2, 5.0)]
+    [InlineData(5, null)]
+    [InlineData(10, 5.0)]
+    public void A_member_notices_a_leader_whose_lease_is_not_its_own(int own, double? differing)
+    {
+        _state = _state with { MaxLease = TimeSpan.FromSeconds(own) };
+
+        Reply("leader", 10, LeaseReplyKind.Granted);
+
+        Assert.Equal(differing, _state.DifferingLease?.TotalSeconds);
+    }
+
     [Fact]
     public void A_lease_ends_before_the_split_brain_resolver_can_act()
     {
