@@ -28,7 +28,7 @@ function Entry({ error, onRoom }) {
   return html`<li class=${isCurrent(error) ? "current" : ""}>
     <span class="sign" aria-hidden="true">${isCurrent(error) ? signs[Level.trouble] : "○"}</span>
     <div class="where">
-      <strong>${place.name}</strong>${roomId && html`<span class="quiet">/</span><button class="plain link" onClick=${() => onRoom({ type: name, id: roomId })}>${roomId}</button>`}
+      <strong>${place.name}</strong>${roomId && html`<span class="quiet">/</span><button class="plain link clipped" title=${roomId} onClick=${() => onRoom({ type: name, id: roomId })}>${roomId}</button>`}
       <span class="why">${place.remark}, on ${nodes.length > 2 ? `${nodes[0]} and ${count(nodes.length - 1, "other")}` : nodes.join(" and ")}</span>
     </div>
     <div class="what">
