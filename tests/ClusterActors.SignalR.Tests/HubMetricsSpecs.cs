@@ -14,6 +14,17 @@ namespace ClusterActors.SignalR.Tests;
 /// <summary>The metrics of hubs, as a listener of the node's meter gets them.</summary>
 public sealed class HubMetricsSpecs : IAsyncLifetime, IDisposable
 {
+    public sealed class FeedHub<T> : Hub
+    {
+        public Task Post() => Clients.All.SendAsync("posted", typeof(T).Name);
+    }
+
+    private sealed class BrokenFilter : IHubFilter
+    {
+        public ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next) =>
+            throw new FormatException();
+    }
+
     private readonly HubHost _setup = new();
     private readonly TemporaryFiles _files = new();
     private readonly MeterListener _listener = new();
@@ -100,6 +111,21 @@ public sealed class HubMetricsSpecs : IAsyncLifetime, IDisposable
         Assert.Equal(["calls TillHub Count success: 1"], Read().Where(line => line.Contains("Count", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public async Task Each_generic_hub_has_its_own_series_with_the_errors_of_its_filters()
+    {
+        var url = await StartAsync(isOnKestrel: true);
+        await using var numbers = await HubClient.ConnectAsync($"{url}-numbers");
+        await using var texts = await HubClient.ConnectAsync($"{url}-texts");
+
+        await numbers.CallAsync("Post");
+        await Assert.ThrowsAsync<HubException>(() => texts.CallAsync("Post"));
+
+        Assert.Equal(
+            ["calls FeedHub<Int32> Post success: 1", "calls FeedHub<String> Post error: 1", "messages FeedHub<Int32>: 1"],
+            Read().Where(line => !line.StartsWith("call.duration", StringComparison.Ordinal)));
+    }
+
     private async Task<string> StartAsync(bool isOnKestrel)
     {
         var node = Guid.NewGuid().ToString("N");
@@ -113,10 +139,12 @@ public sealed class HubMetricsSpecs : IAsyncLifetime, IDisposable
         }
 
         var builder = WebFleet.CreateBuilder([.. settings, $"dataDirectory={_files.Root}"]);
-        builder.Services.AddRoom<TillRoom>().AddSignalR().AddClusterActors();
+        builder.Services.AddRoom<TillRoom>().AddSignalR().AddClusterActors().AddHubOptions<FeedHub<string>>(hub => hub.AddFilter<BrokenFilter>());
         var app = builder.Build();
         _host = app;
         app.MapHub<TillHub>("/till");
+        app.MapHub<FeedHub<int>>("/till-numbers");
+        app.MapHub<FeedHub<string>>("/till-texts");
         await app.StartAsync();
         return $"{app.Urls.Single()}/till";
     }

@@ -5,6 +5,7 @@ using Akka.Event;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Core.Worker;
 using ClusterActors.FleetStore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -156,7 +157,7 @@ internal static class HandlerServices
             Logging.GetLogger(system, type).Warning(
                 "The handler depends on the scoped service {Service} ({Path}). One handler serves all clients, so they would share one instance of it. "
                     + ScopedAdvice,
-                ScopedDependencies.NameOf(path[^1]), string.Join(" -> ", path.Select(ScopedDependencies.NameOf)));
+                TypeNames.Of(path[^1]), string.Join(" -> ", path.Select(TypeNames.Of)));
         }
 
         // The container disposes of a handler that is registered there.

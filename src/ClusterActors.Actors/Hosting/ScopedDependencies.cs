@@ -29,10 +29,6 @@ internal sealed class ScopedDependencies
     public static IReadOnlyList<ImmutableList<Type>> Find(Type handler, IServiceProvider services) =>
         [.. new ScopedDependencies(services).Follow(handler, [handler])];
 
-    /// <summary>Returns a type's name as C# writes it.</summary>
-    public static string NameOf(Type type) =>
-        type.IsGenericType ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(NameOf))}>" : type.Name;
-
     private static object? KeyOf(ParameterInfo parameter) => parameter.GetCustomAttribute<FromKeyedServicesAttribute>()?.Key;
 
     private static Type? ElementOf(Type type) =>

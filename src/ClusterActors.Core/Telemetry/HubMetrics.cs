@@ -117,7 +117,7 @@ internal sealed class HubMethodMeter(string hub, string name, Histogram<double> 
     private void Count(long now, CallResult result, Exception? failure, TimeSpan? duration)
     {
         if (result == CallResult.Error && failure is not null)
-            errors.Add(now, new ErrorKind("hub", hub, name, failure.GetType().Name), failure);
+            errors.Add(now, new ErrorKind("hub", hub, name, TypeNames.Of(failure.GetType())), failure);
         Calls.Add(now, result, duration);
     }
 }

@@ -75,7 +75,7 @@ internal sealed class FleetHub
             ?? services.GetRequiredService<IOptions<HubOptions>>().Value.SupportedProtocols;
         var protocols = services.GetRequiredService<IHubProtocolResolver>().AllProtocols;
         return new FleetHub(
-            typeof(THub).Name,
+            TypeNames.Of(typeof(THub)),
             findPath,
             [.. protocols.Where(protocol => supported?.Contains(protocol.Name, StringComparer.OrdinalIgnoreCase) != false)],
             services);

@@ -133,6 +133,6 @@ internal sealed class HubMeasurement : IHubFilter
         var isHosted = !services.GetRequiredService<HubMap>().Endpoints.Any(endpoint => endpoint.HubType == hub);
         var wrap = ObservedStream.WrapperOf(method);
         var isStream = wrap is not null || method.GetParameters().Any(parameter => ObservedStream.IsStream(parameter.ParameterType));
-        return new Method(MetricsOf(services).MethodOf(hub.Name, name, isHosted), wrap, isStream);
+        return new Method(MetricsOf(services).MethodOf(TypeNames.Of(hub), name, isHosted), wrap, isStream);
     }
 }

@@ -3,6 +3,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -70,7 +71,7 @@ public sealed class ScopedDependenciesSpecs
         Assert.Equal(expected, Find(with));
         Assert.Equal(expected, Find(without));
 
-        string Find(IServiceProvider provider) => string.Join(' ', ScopedDependencies.Find(handler, provider).SelectMany(path => path).Select(ScopedDependencies.NameOf));
+        string Find(IServiceProvider provider) => string.Join(' ', ScopedDependencies.Find(handler, provider).SelectMany(path => path).Select(TypeNames.Of));
     }
 
     [Theory]
