@@ -13,7 +13,11 @@ internal sealed class ErrorLog
     private sealed record Entry(long Count, long First, long Last, object Problem, string? RoomId)
     {
         // Formatting a stack trace is slow, so it waits for the first operator who looks.
-        public string? Trace => field ??= Problem is Exception failure ? Wording.Shortened(failure.ToString(), MaxTraceLength) : null;
+        public string? Trace => field ??= Failure is null ? null : Wording.Shortened($"{Failure}", MaxTraceLength);
+
+        public string Message => Wording.Shortened(Failure is null ? $"{Problem}" : MessageOf(Failure), MaxMessageLength);
+
+        private Exception? Failure => field ??= Problem is Exception thrown ? ThrownExceptions.Readable(thrown, "The code") : null;
     }
 
     private const int MaxMessageLength = 500;
@@ -55,7 +59,7 @@ internal sealed class ErrorLog
         RecentError Describe(ErrorKind kind, Entry entry)
         {
             var error = new RecentError(kind.Source, kind.Name, kind.Operation, entry.Count, AgoMs(entry.First), AgoMs(entry.Last), [node], kind.Type);
-            return withDetails ? error with { RoomId = entry.RoomId, Message = MessageOf(entry.Problem), Trace = entry.Trace } : error;
+            return withDetails ? error with { RoomId = entry.RoomId, Message = entry.Message, Trace = entry.Trace } : error;
         }
 
         long AgoMs(long time) => (long)Math.Max(Stopwatch.GetElapsedTime(time, now).TotalMilliseconds, 0);
@@ -63,14 +67,10 @@ internal sealed class ErrorLog
 
     private static bool IsRecent(Entry entry, long now) => Stopwatch.GetElapsedTime(entry.Last, now) < Retention;
 
-    // An exception that wraps another often says only what was being done.
-    private static string MessageOf(object problem) => Wording.Shortened(
-        problem switch
-        {
-            Exception { InnerException: { } cause } failure when !failure.Message.Contains(cause.Message, StringComparison.Ordinal) =>
-                $"{failure.Message} {cause.Message}",
-            Exception failure => failure.Message,
-            _ => problem.ToString() ?? "",
-        },
-        MaxMessageLength);
+    // An exception that wraps another often says only what was being done. An overridden message can be null.
+    private static string MessageOf(Exception failure)
+    {
+        var message = failure.Message ?? "";
+        return failure.InnerException?.Message is { } cause && !message.Contains(cause, StringComparison.Ordinal) ? $"{message} {cause}" : message;
+    }
 }

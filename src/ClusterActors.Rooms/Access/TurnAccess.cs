@@ -1,3 +1,4 @@
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Turns;
@@ -90,8 +91,9 @@ internal sealed class TurnAccess(RoomRuntime runtime, RoomType type, RoomTurn tu
         {
             return Ask(user, RoomAccess.Read);
         }
-        catch (Exception failure)
+        catch (Exception thrown)
         {
+            var failure = ThrownExceptions.Readable(thrown, "The room");
             runtime.Monitor!.Failed(type, turn.Key.Id, "access", failure);
             return new RoomException(RoomError.Failed, $"The access rules of {turn.Key} threw {failure.GetType().Name}: {failure.Message}");
         }

@@ -106,6 +106,10 @@ internal sealed class RoomMonitor : IDisposable
     public void Failed(RoomType type, string id, string operation, object problem) =>
         Report(type, id, operation, problem, _throttle, $"room {type.Name} {operation} {problem.GetType().Name}");
 
+    /// <summary>Like <see cref="Failed"/>, for a projection. The error has the type of its cause.</summary>
+    public void ProjectionFailed(RoomType type, string id, string problem, Exception cause) =>
+        Report(type, id, "project", new InvalidOperationException(problem, cause), _throttle, $"room {type.Name} project {cause.GetType().Name}", cause);
+
     /// <summary>Like <see cref="Failed"/>, for code that does not end or is given up. Each room gets a line of its own.</summary>
     public void Stuck(RoomType type, string id, string operation, string problem) =>
         Report(type, id, operation, problem, _byRoom, $"{type.Name}/{id} {problem}");
@@ -185,11 +189,12 @@ internal sealed class RoomMonitor : IDisposable
 
     public void Dispose() => _byRoom.Dispose();
 
-    private void Report(RoomType type, string id, string operation, object problem, LogThrottle throttle, string kind)
+    private void Report(RoomType type, string id, string operation, object problem, LogThrottle throttle, string kind, Exception? cause = null)
     {
         var shown = (problem as RefusedException)?.Message ?? problem;
+        var exceptionType = (cause ?? shown) is Exception failure ? TypeNames.Of(failure.GetType()) : null;
         type.CountFailure();
-        Errors.Add(Stopwatch.GetTimestamp(), new ErrorKind("room", type.Name, operation, (shown as Exception)?.GetType().Name), shown, id);
+        Errors.Add(Stopwatch.GetTimestamp(), new ErrorKind("room", type.Name, operation, exceptionType), shown, id);
         OnFailure?.Invoke(new RoomKey(type.Name, id), operation, problem);
         _failures.Add(1, Tag(TypeTag, type.Name), Tag("clusteractors.room.operation", operation));
         throttle.Log(

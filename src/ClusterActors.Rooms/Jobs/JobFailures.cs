@@ -1,3 +1,5 @@
+using ClusterActors.Core.Telemetry;
+
 namespace ClusterActors.Rooms.Jobs;
 
 /// <summary>The exceptions with which an attempt fails, whether its room's worker runs it or a <see cref="ScheduleGuest"/>.</summary>
@@ -7,19 +9,10 @@ internal static class JobFailures
     /// <remarks>Code that blocks on tasks, or uses <see cref="Parallel"/>, throws a <see cref="PermanentJobException"/> inside of another one.</remarks>
     public static Exception Of(Exception thrown)
     {
-        try
-        {
-            _ = thrown.Message;
-            _ = thrown.ToString();
-        }
-        catch (Exception unreadable)
-        {
-            return new InvalidOperationException($"The job has thrown {thrown.GetType().Name}, whose text throws {unreadable.GetType().Name}.");
-        }
-
-        return (thrown as AggregateException)?.Flatten().InnerExceptions is [var first, ..] all && all.All(each => each is PermanentJobException)
+        var failure = ThrownExceptions.Readable(thrown, "The job");
+        return (failure as AggregateException)?.Flatten().InnerExceptions is [var first, ..] all && all.All(each => each is PermanentJobException)
             ? first
-            : thrown;
+            : failure;
     }
 
     public static TimeoutException TimedOut(TimeSpan limit, Exception? cause) =>

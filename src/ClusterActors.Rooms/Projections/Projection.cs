@@ -1,3 +1,4 @@
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Hosting;
@@ -160,6 +161,10 @@ internal sealed class Projection : IDisposable
                 ? $"It has not returned within {limit!.Value.TotalSeconds} s, which is the limit while a batch that has failed is split."
                 : $"It has not returned within {_runtime.Options.CallTimeout.TotalSeconds} s (RoomOptions.CallTimeout).");
         }
+        catch (Exception thrown) when (ThrownExceptions.Readable(thrown, "The projection") is var substitute && substitute != thrown)
+        {
+            throw substitute;
+        }
 
         async Task RunInScopeAsync()
         {
@@ -184,7 +189,7 @@ internal sealed class Projection : IDisposable
     public void Report(string id, string purpose, Exception failure)
     {
         if (!Stopped.IsCancellationRequested)
-            _runtime.Monitor!.Failed(_type, id, "project", new InvalidOperationException($"The projection {Name} cannot {purpose}, and tries again.", failure));
+            _runtime.Monitor!.ProjectionFailed(_type, id, $"The projection {Name} cannot {purpose}, and tries again.", failure);
     }
 
     public void Dispose()

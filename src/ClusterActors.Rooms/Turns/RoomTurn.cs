@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Calls;
@@ -366,9 +367,10 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
             }
             catch (Exception failure)
             {
-                Failure = failure;
+                // Refusals are frequent, and need no formatted stack trace.
+                Failure = failure as RoomException ?? ThrownExceptions.Readable(failure, "The room");
                 if (Refusal is null)
-                    Activity?.Fail(failure);
+                    Activity?.Fail(Failure);
                 Restore();
             }
         }
@@ -421,7 +423,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         }
         catch (Exception failure)
         {
-            RestoreFailure = failure;
+            RestoreFailure = ThrownExceptions.Readable(failure, "The room");
         }
     }
 

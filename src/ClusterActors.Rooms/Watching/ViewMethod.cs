@@ -1,4 +1,5 @@
 using System.Reflection;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Turns;
@@ -41,8 +42,9 @@ internal sealed class ViewMethod(Type type)
         {
             return TopicValue.Of(refusal);
         }
-        catch (Exception failure)
+        catch (Exception thrown)
         {
+            var failure = ThrownExceptions.Readable(thrown, "The view");
             runtime.Monitor!.Failed(roomType, turn.Key.Id, "view", failure);
             return TopicValue.Of(new RoomException(RoomError.Failed, $"The view of {turn.Key} threw {failure.GetType().Name}: {failure.Message}"));
         }
