@@ -1,8 +1,11 @@
 using System.Reflection;
+using System.Reflection.Emit;
 using System.Reflection.Metadata;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Types;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -82,6 +85,21 @@ public sealed class HotReloadSpecs
         Assert.Equal(note, await room.GetViewAsync<Note>(null));
         Assert.Equal(note, await room.GetStateAsync<Note>());
         Assert.Contains("green", System.Text.Encoding.UTF8.GetString(_runtime.Jobs.Serialize(new Copy(note)).Json), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("<Color>k__BackingField", null)]
+    [InlineData("_color", "._color")]
+    public void The_field_that_a_removed_property_leaves_behind_is_no_lost_value(string field, string? lost)
+    {
+        var builder = AssemblyBuilder.DefineDynamicAssembly(new AssemblyName("Edited"), AssemblyBuilderAccess.Run)
+            .DefineDynamicModule("Edited").DefineType("Note", TypeAttributes.Public);
+        builder.DefineField(field, typeof(string), FieldAttributes.Private);
+        var type = builder.CreateType();
+        var live = Activator.CreateInstance(type);
+        type.GetField(field, RoomContracts.Declared)!.SetValue(live, "green");
+
+        Assert.Equal(lost, new ValueComparer(JsonSerializerOptions.Default).Compare(live, Activator.CreateInstance(type))?.Path);
     }
 
     private TestRoom StartBeforeEdit()

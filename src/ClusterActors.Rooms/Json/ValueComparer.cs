@@ -63,6 +63,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
             excluded.UnionWith(owner.GetMembers(RoomContracts.Declared)
                 .Where(member => RoomContracts.IsIgnored(member) || member.IsDefined(typeof(JsonConverterAttribute), inherit: false))
                 .Select(RoomContracts.FieldOf));
+            excluded.UnionWith(OrphansOf(owner));
 
             // Delegates are the subscribers of events, which are not data.
             fields.AddRange(
@@ -71,6 +72,11 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
 
         return [.. fields];
     }
+
+    /// <summary>Returns the fields of the properties that a hot reload has removed or renamed. Live objects still have values in them.</summary>
+    private static IEnumerable<FieldInfo> OrphansOf(Type owner) => owner.GetFields(RoomContracts.Declared)
+        .Where(field => field.Name.EndsWith(">k__BackingField", StringComparison.Ordinal))
+        .Except(owner.GetProperties(RoomContracts.Declared).Select(RoomContracts.FieldOf).OfType<FieldInfo>());
 
     /// <summary>Returns the name in the source code. The compiler names its fields <c>&lt;Name&gt;...</c>.</summary>
     private static string NameOf(FieldInfo field) => field.Name is ['<', .. var rest] ? rest[..rest.IndexOf('>', StringComparison.Ordinal)] : field.Name;
