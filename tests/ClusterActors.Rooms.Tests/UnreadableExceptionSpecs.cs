@@ -1,5 +1,8 @@
+using System.Diagnostics;
 using ClusterActors.Core.Telemetry;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Testing;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Tests;
 
@@ -16,9 +19,9 @@ public class UnreadableExceptionSpecs
         public override string Message => null!;
     }
 
-    private sealed class FailingProjection : IRoomProjection<Tally>
+    private sealed class FailingProjection(Exception failure) : IRoomProjection<Tally>
     {
-        public Task ApplyAsync(IReadOnlyList<SavedRoom<Tally>> rooms, CancellationToken cancel) => throw new UnreadableException();
+        public Task ApplyAsync(IReadOnlyList<SavedRoom<Tally>> rooms, CancellationToken cancel) => throw failure;
     }
 
     private const string Problem = "has thrown UnreadableException, whose text throws FormatException.";
@@ -68,18 +71,24 @@ public class UnreadableExceptionSpecs
         Assert.Contains(Problem, failure.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_projection_that_throws_one_reports_its_failure()
+    [Theory]
+    [InlineData(true, nameof(InvalidDataException), "The row is too long.")]
+    [InlineData(false, nameof(InvalidOperationException), Problem)]
+    public async Task The_error_of_a_projection_has_the_type_of_its_exception_unless_that_is_unreadable(bool isReadable, string type, string text)
     {
+        RoomRuntime? runtime = null;
         await using var room = TestRoom.Start<ScriptRoom>(services: services =>
         {
             _script.AddTo(services);
+            services.AddSingleton<Exception>(isReadable ? new InvalidDataException(text) : new UnreadableException());
+            services.AddSingleton<IRooms>(provider => runtime = provider.GetRequiredService<RoomRuntime>());
             services.AddRoomProjection<ScriptRoom, FailingProjection>();
         });
         await room.CallAsync(new Increment());
 
         var failure = await Assert.ThrowsAnyAsync<Exception>(async () => await room.WaitForProjectionsAsync());
 
-        Assert.Contains(Problem, failure.Message, StringComparison.Ordinal);
+        Assert.Contains(text, failure.Message, StringComparison.Ordinal);
+        Assert.Equal(type, Assert.Single(runtime!.Monitor!.Errors.Read(Stopwatch.GetTimestamp(), "app-1", withDetails: false)).Type);
     }
 }
