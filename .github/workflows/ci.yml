@@ -20,7 +20,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        parts: [test, slow, api format smoke]
+        parts: [test, slow, pg api format smoke]
     steps:
       - uses: actions/checkout@v4
         with:

@@ -8,6 +8,7 @@ namespace ClusterActors.Rooms.Tests;
 
 /// <summary>The order and the log of <c>clusteractors_store_write</c>. An open transaction stands for a batch that waits for its commit.</summary>
 [Trait("Category", "Slow")]
+[Trait("Subject", "PostgreSQL")]
 public sealed class ConcurrentBatchSpecs(PostgreSqlServer server) : IClassFixture<PostgreSqlServer>, IAsyncLifetime
 {
     private const string Watch = "UPDATE clusteractors_store_clock SET watched_until = now() + interval '15 s'";

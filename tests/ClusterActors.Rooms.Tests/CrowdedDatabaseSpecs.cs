@@ -14,6 +14,7 @@ namespace ClusterActors.Rooms.Tests;
 
 /// <summary>A database whose other users have their own transactions, defaults and data.</summary>
 [Trait("Category", "Slow")]
+[Trait("Subject", "PostgreSQL")]
 public sealed class CrowdedDatabaseSpecs(IncidentDatabase database) : IClassFixture<IncidentDatabase>, IAsyncLifetime
 {
     private const string Report = "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM clusteractors_store";

@@ -38,6 +38,7 @@ public sealed class IncidentDatabase : IAsyncLifetime
 }
 
 [Trait("Category", "Slow")]
+[Trait("Subject", "PostgreSQL")]
 public sealed class DatabaseFailoverSpecs(IncidentDatabase database) : IClassFixture<IncidentDatabase>, IAsyncLifetime
 {
     private const string CancelWait = "count(pg_cancel_backend(pid)) > 0 FROM pg_stat_activity WHERE wait_event = 'SyncRep'";

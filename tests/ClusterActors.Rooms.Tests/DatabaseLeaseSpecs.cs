@@ -9,6 +9,7 @@ using Npgsql;
 namespace ClusterActors.Rooms.Tests;
 
 [Trait("Category", "Slow")]
+[Trait("Subject", "PostgreSQL")]
 public sealed class DatabaseLeaseSpecs : IAsyncLifetime
 {
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(5);

@@ -11,6 +11,7 @@ using static ClusterActors.Rooms.Tests.PostgreSqlServer;
 namespace ClusterActors.Rooms.Tests;
 
 [Trait("Category", "Slow")]
+[Trait("Subject", "PostgreSQL")]
 public sealed class DatabaseLoginSpecs(IncidentDatabase database) : IClassFixture<IncidentDatabase>, IAsyncLifetime
 {
     private string _schema = "";

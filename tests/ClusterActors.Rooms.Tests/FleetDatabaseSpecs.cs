@@ -11,6 +11,7 @@ using Npgsql;
 namespace ClusterActors.Rooms.Tests;
 
 [Trait("Category", "Slow")]
+[Trait("Subject", "PostgreSQL")]
 public sealed class FleetDatabaseSpecs(PostgreSqlServer server) : IClassFixture<PostgreSqlServer>
 {
     private const string Secret = "Host=127.0.0.1;Port=1;Password=hunter2";

@@ -40,6 +40,7 @@ public sealed class SharedDatabase : IAsyncLifetime
 }
 
 [Trait("Category", "Slow")]
+[Trait("Subject", "PostgreSQL")]
 public sealed class PostgreSqlFleetStoreSpecs(SharedDatabase shared) : FleetStoreContract, IClassFixture<SharedDatabase>, IAsyncLifetime
 {
     private DatabaseNode[] _nodes = [];

@@ -6,6 +6,7 @@ using Npgsql;
 namespace ClusterActors.Rooms.Tests;
 
 [Trait("Category", "Slow")]
+[Trait("Subject", "PostgreSQL")]
 public sealed class PostgreSqlRoomStoreSpecs(PostgreSqlServer server) : RoomStoreContract, IClassFixture<PostgreSqlServer>, IDisposable
 {
     private readonly List<ServiceProvider> _containers = [];

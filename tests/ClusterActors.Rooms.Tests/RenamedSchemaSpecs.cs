@@ -4,6 +4,7 @@ using ClusterActors.PostgreSql;
 namespace ClusterActors.Rooms.Tests;
 
 [Trait("Category", "Slow")]
+[Trait("Subject", "PostgreSQL")]
 public sealed class RenamedSchemaSpecs(PostgreSqlServer server) : IClassFixture<PostgreSqlServer>
 {
     [SkippableFact]

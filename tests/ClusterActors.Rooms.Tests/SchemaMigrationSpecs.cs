@@ -9,6 +9,7 @@ namespace ClusterActors.Rooms.Tests;
 
 /// <summary>The script and the instances of this version, on the schemas that the released versions have created.</summary>
 [Trait("Category", "Slow")]
+[Trait("Subject", "PostgreSQL")]
 public sealed class SchemaMigrationSpecs(IncidentDatabase database) : IClassFixture<IncidentDatabase>, IAsyncLifetime
 {
     private const string Revision = "SELECT coalesce(obj_description('clusteractors_store_write'::regproc), 'none')";

@@ -7,6 +7,7 @@ namespace ClusterActors.Rooms.Tests;
 
 /// <summary>A machine vanishes while its session has the lock of the fleet store, and no other instance has a write to make.</summary>
 [Trait("Category", "Slow")]
+[Trait("Subject", "PostgreSQL")]
 public sealed class VanishedWriterSpecs(IncidentDatabase database) : IClassFixture<IncidentDatabase>, IAsyncLifetime
 {
     private const string Stalled = "FROM pg_stat_activity WHERE application_name = 'vanishing' AND backend_xid IS NOT NULL AND wait_event = 'ClientRead'";

@@ -7,6 +7,7 @@ using static ClusterActors.Node.Tests.Operator.Backups.Files.ExportFiles;
 namespace ClusterActors.Node.Tests.Processes.PostgreSql;
 
 [Trait("Category", "Slow")]
+[Trait("Subject", "PostgreSQL")]
 public sealed class DatabaseBackupSpecs(PostgreSqlServer server) : IClassFixture<PostgreSqlServer>
 {
     // The embedded store escapes these characters in the key of a room.
