@@ -140,7 +140,7 @@ public sealed class CacheSpecs : IAsyncLifetime
 
         public static IFleetStore Of(IFleetStore store, Task<EntryVersion?> result)
         {
-            var proxy = (FailingRenewals)Create(typeof(IFleetStore), typeof(FailingRenewals));
+            var proxy = (FailingRenewals)Create<IFleetStore, FailingRenewals>();
             proxy._store = store;
             proxy._result = result;
             return (IFleetStore)proxy;
