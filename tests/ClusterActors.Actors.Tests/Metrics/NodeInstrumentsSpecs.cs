@@ -146,8 +146,13 @@ public sealed class NodeInstrumentsSpecs
         Assert.Equal([new("clusteractors.node", "one")], ofOne.Instruments["clusteractors.client.count"].Meter.Tags!);
         var system = one.System;
         await system.Terminate();
-        using var late = new MeterReader(system);
-        Assert.Empty(late.Instruments);
+        await Eventually.HoldsAsync(
+            () =>
+            {
+                using var late = new MeterReader(system);
+                return late.Instruments.Count == 0;
+            },
+            "the meter is removed");
     }
 
     [Theory]

@@ -1,5 +1,6 @@
 using ClusterActors.Actors;
 using ClusterActors.SignalR.Client;
+using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.AspNetCore.SignalR.Client;
@@ -37,7 +38,8 @@ public sealed class TestingRecipeSpecs
             return NodeRegistration.NodeOf(app.Services).Setup.Settings.DataDirectory;
         })));
 
-        Assert.DoesNotContain(directories, Directory.Exists);
+        // The application's own thread disposes of its services too, and can be the one that removes the directory.
+        await Eventually.HoldsAsync(() => !directories.Any(Directory.Exists), "the data directories are removed");
     }
 
     [Fact]
