@@ -37,7 +37,7 @@ internal sealed class MembershipSystem : IDisposable
     /// <param name="node">The node's own actor system, whose loggers also write this system's log.</param>
     /// <param name="settings">The node's settings.</param>
     /// <param name="akka">The <c>akka</c> section of the user's file.</param>
-    /// <exception cref="StartupException">The port cannot be opened.</exception>
+    /// <exception cref="StartupException">The port cannot be opened, or a failure detector has an invalid setting.</exception>
     public MembershipSystem(ActorSystem node, NodeSettings settings, Config akka)
     {
         _node = node;
@@ -48,6 +48,7 @@ internal sealed class MembershipSystem : IDisposable
             .WithFallback(akka)
             .WithFallback(AkkaClusterConfig.SetInCode(node))
             .WithFallback(AkkaClusterConfig.IdentityOf(settings));
+        FailureDetectors.Check(_config, node);
         var address = IPAddress.TryParse(_config.GetString($"{Tcp}.hostname"), out var named) ? named : settings.ClustersBindAddress;
         _configured = ListenAddress.Endpoint(address, _config.GetInt($"{Tcp}.port"));
         _held = AkkaPort.Hold(_configured);
