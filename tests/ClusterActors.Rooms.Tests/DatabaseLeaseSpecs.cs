@@ -60,7 +60,8 @@ public sealed class DatabaseLeaseSpecs : IAsyncLifetime
         {
             try
             {
-                await PostgreSqlServer.HoldsAsync(connection, $"EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'walwriter' AND pid <> {oldLogWriter})");
+                await PostgreSqlServer.HoldsAsync(
+                    connection, $"EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'walwriter' AND pid <> {oldLogWriter})");
                 return;
             }
             catch (NpgsqlException) when (clock.Elapsed < Eventually.Limit)
