@@ -159,7 +159,10 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
                 Dial(dial);
                 break;
             case GatewayCommands.HangUp removed:
-                HangUp(removed.Name);
+                HangUp(removed.Name, new LinkEvents.Leave());
+                break;
+            case GatewayCommands.ReleaseLink released:
+                HangUp(released.Name, released);
                 break;
             case PeerLinkCommands.Dial dial when _open is null:
                 Sender.Tell(new PeerLinkEvents.Failed(dial.Address, "this server has no open cluster port yet"));
@@ -208,7 +211,7 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
             case GatewayCommands.ILeaderQuestion question:
                 _questions.Forward(new QuestionsActor.AskLeader(question, null));
                 break;
-            case GatewayCommands.DialManager or GatewayCommands.HangUp or GatewayCommands.AskCluster
+            case GatewayCommands.DialManager or GatewayCommands.HangUp or GatewayCommands.ReleaseLink or GatewayCommands.AskCluster
                 or GatewayCommands.RedialManagers or GatewayCommands.FollowLeader or GatewayEvents.ClusterTold:
                 // A node that is shutting down joins nothing.
                 break;
@@ -307,12 +310,12 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
     private void StartLink(HostAndPort address, Props link) =>
         _dials[address] = Context.Watch(Context.ActorOf(link.WithDispatcher(Context.Props.Dispatcher), $"{ManagerPrefix}{_dialCount++}"));
 
-    private void HangUp(string name)
+    private void HangUp(string name, object order)
     {
         if (!HostAndPort.TryParse(name, out var address) || !_dials.Remove(address, out var dial))
             return;
         _linked.Remove(address);
-        dial.Tell(new LinkEvents.Leave());
+        dial.Tell(order);
     }
 
     private void Leave()

@@ -19,8 +19,11 @@ public static class GatewayCommands
     /// <param name="Reports">Whether the server is a manager that must receive reports.</param>
     internal sealed record DialManager(string Name, bool Reports) : INoSerializationVerificationNeeded;
 
-    /// <summary>Ends the link to a server that is no longer a voter.</summary>
+    /// <summary>Ends the link to a server that is no longer a voter, or no longer listed in the database.</summary>
     internal sealed record HangUp(string Name) : INoSerializationVerificationNeeded;
+
+    /// <summary>Ends a link that is no longer needed, although both servers stay in the fleet.</summary>
+    internal sealed record ReleaseLink(string Name) : INoSerializationVerificationNeeded;
 
     /// <summary>Sends a report to every linked manager.</summary>
     /// <param name="Report">The report.</param>
@@ -72,6 +75,9 @@ public static class GatewayCommands
 
     /// <summary>Announces that this worker is about to stop. The reply is <see cref="GatewayEvents.LastCopiesAnswered"/>.</summary>
     internal sealed record AskLastCopies(string Node) : ILeaderQuestion, INoSerializationVerificationNeeded;
+
+    /// <summary>Requests the leader's view of the fleet. The reply is <see cref="GatewayEvents.ViewAnswered"/>.</summary>
+    internal sealed record AskView(int Events) : ILeaderQuestion, INoSerializationVerificationNeeded;
 
     /// <summary>
     /// Requests an allocation for a client that cannot reach the leader's cluster port, such as a browser.
@@ -165,6 +171,9 @@ public static class GatewayEvents
 
     /// <summary>The leader's reply to <see cref="GatewayCommands.AskLastCopies"/>, or a failure if there is no leader.</summary>
     internal sealed record LastCopiesAnswered(Reply Reply) : IGatewayEvent, INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>The leader's reply to <see cref="GatewayCommands.AskView"/>, or a failure if there is no leader.</summary>
+    internal sealed record ViewAnswered(Reply Reply) : IGatewayEvent, INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The leader's reply to <see cref="GatewayCommands.AskAllocation"/>.</summary>
     /// <param name="Reply">The reply; <see langword="null"/> if the leader was unreachable or did not reply.</param>

@@ -137,6 +137,7 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
         GatewayCommands.AskWorkers workers => new WorkersRequest(workers.Origin),
         GatewayCommands.AskPlacement placement => new PlacementRequest(placement.Report),
         GatewayCommands.AskLastCopies stopping => new InventoryRequest.Stopping(stopping.Node),
+        GatewayCommands.AskView view => new ViewRequest { Events = view.Events },
         GatewayCommands.AskAllocation allocation => allocation.Request,
         _ => throw new ArgumentException($"{question.GetType().Name} is not a request to the leader.", nameof(question)),
     };
@@ -153,6 +154,8 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
             replyTo.Tell(new GatewayEvents.PlacementAnswered(reply));
         else if (question is GatewayCommands.AskLastCopies)
             replyTo.Tell(new GatewayEvents.LastCopiesAnswered(reply));
+        else if (question is GatewayCommands.AskView)
+            replyTo.Tell(new GatewayEvents.ViewAnswered(reply));
         else if (question is GatewayCommands.AskAllocation)
             replyTo.Tell(new GatewayEvents.AllocationAnswered(reply));
         else
@@ -172,6 +175,8 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
             replyTo.Tell(new GatewayEvents.PlacementAnswered(Reply.Failed(FailureCode.Unreachable, reason)));
         else if (question is GatewayCommands.AskLastCopies)
             replyTo.Tell(new GatewayEvents.LastCopiesAnswered(Reply.Failed(FailureCode.Unreachable, reason)));
+        else if (question is GatewayCommands.AskView)
+            replyTo.Tell(new GatewayEvents.ViewAnswered(Reply.Failed(FailureCode.Unreachable, reason)));
         else
             replyTo.Tell(new GatewayEvents.AllocationAnswered(Reply: null));
     }

@@ -46,7 +46,7 @@ internal sealed class ManagerFeature : INodeFeature
 
         // A worker also becomes a manager when leadership is handed over to it, which it can be only after the gateway listens.
         var manager = node.Add(new ManagerOnDemand(() => node.System.ActorOf(
-            ManagerActor.Props(settings, node.Time, Random.Shared, gate, node.GetActor<LeadershipActor>()).WithDispatcher(SleepingDispatcher.Name),
+            ManagerActor.Props(settings, node.Time, Random.Shared, gate, node.GetActor<LeadershipActor>(), gateway).WithDispatcher(SleepingDispatcher.Name),
             "manager")));
         var links = new ManagerLinks(manager, gate, node.Settings.ClustersSwitch ? StartLeadership(node, manager, gate, gateway) : null);
         node.Add<IManagerLinks>(links);

@@ -200,8 +200,9 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
 
         if (before.Leader?.Epoch != _state.Leader?.Epoch)
             _announcements.AnnounceLeader(_state.Leader!);
-        if (_state.Database?.View is { } view && !ReferenceEquals(view, before.Database!.View))
-            _announcements.FollowList(view);
+        if (_state.Database is { } database
+            && (!ReferenceEquals(database.View, before.Database!.View) || database.Links.DialsAll != before.Database.Links.DialsAll))
+            _announcements.FollowList();
         if (before.Voters.Id != _state.Voters.Id)
             _announcements.AnnounceVoters(before.Voters);
         if (before.Voter?.Pending is not null && _state is { Voters.IsFromChange: true, Voter.Pending: null })
@@ -358,7 +359,7 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
         if (moved.Leader == _state.Self.Node)
             _announcements.BecomeManager();
         else
-            _announcements.Dial(moved.Leader);
+            _announcements.DialAnnounced(moved.Leader);
         Submit(new LeadershipInput.LeaderReported(moved.Leader, moved.Epoch));
     }
 

@@ -14,6 +14,7 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
 {
     // The managers that were dialed in a fleet without voters, where any of them may go for good.
     private readonly HashSet<string> _dialed = [];
+    private readonly Dictionary<string, TimeSpan> _announcedUntil = [];
 
     /// <summary>Dials other servers.</summary>
     public IActorRef Gateway { get; set; } = ActorRefs.Nobody;
@@ -47,21 +48,29 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
         Gateway.Tell(new GatewayCommands.DialManager(manager, Reports: true));
     }
 
-    /// <summary>
-    /// Links to the managers that the database lists, and to the leader, once they have been seen to write to it (D7). Just after an
-    /// outage of the database the list is incomplete, so an open link to a manager that it lacks is kept for a while.
-    /// </summary>
-    public void FollowList(DatabaseView view)
+    /// <summary>Connects and reports to the current or next leader. The link stays until the database can show that leader (D11).</summary>
+    public void DialAnnounced(string leader)
     {
-        var writers = State.Database!.Standing.Writers;
-        var wanted = view.Others.Where(other => other.IsManager && writers.ContainsKey(other.Run.Run)).Select(other => other.Run.Node).ToHashSet();
-        if (view.Lease?.Holder is { } leader && leader.Node != State.Self.Node && writers.ContainsKey(leader.Run))
-            wanted.Add(leader.Node);
-        var isComplete = options.Gate.Now - State.Database.ReachableSince > State.Settings.Lease;
-        foreach (var gone in _dialed.Where(name => !wanted.Contains(name) && (isComplete || routes.Find(name) is null)).ToList())
+        if (State.Database?.Links.Managers.Contains(leader) == true)
+            _announcedUntil[leader] = options.Gate.Now + Handover.PreparationTimeout + State.Settings.Lease;
+        Dial(leader);
+    }
+
+    /// <summary>
+    /// Opens and ends links as the <see cref="LinkChoice"/> says. Just after an outage of the database its list is incomplete, so an
+    /// open link to a manager that it lacks is kept for a while.
+    /// </summary>
+    public void FollowList()
+    {
+        var database = State.Database!;
+        foreach (var expired in _announcedUntil.Where(announced => announced.Value < options.Gate.Now).ToList())
+            _announcedUntil.Remove(expired.Key);
+        var wanted = database.Links.Wanted(_announcedUntil.Keys);
+        var isComplete = options.Gate.Now - database.ReachableSince > State.Settings.Lease;
+        foreach (var name in _dialed.Where(name => !wanted.Contains(name) && (isComplete || routes.Find(name) is null)).ToList())
         {
-            _dialed.Remove(gone);
-            Gateway.Tell(new GatewayCommands.HangUp(gone));
+            _dialed.Remove(name);
+            Gateway.Tell(database.Links.Managers.Contains(name) ? new GatewayCommands.ReleaseLink(name) : new GatewayCommands.HangUp(name));
         }
 
         // A listed node is alive, so a growing pause would only delay the end of a partition.
@@ -78,7 +87,7 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
     {
         foreach (var link in routes.Accepted.Append(routes.Find(target)!).Distinct())
             link.Tell(new PeerNotices.Announce(target, State.LeaderState!.Epoch));
-        Dial(target);
+        DialAnnounced(target);
     }
 
     /// <summary>Promotes this node to manager.</summary>

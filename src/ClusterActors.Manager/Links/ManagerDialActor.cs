@@ -17,6 +17,9 @@ internal sealed class ManagerDialActor : PartActor
 {
     private sealed record Redial : INoSerializationVerificationNeeded;
 
+    /// <summary>The close reason by which a manager knows that the server stays in the fleet (D11).</summary>
+    public const string ReleaseReason = "this server reports to other managers";
+
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
 
     // The servers of a fleet start and restart at different times.
@@ -76,7 +79,7 @@ internal sealed class ManagerDialActor : PartActor
                 ChooseNextAttempt(ended.Handshake);
                 Wait(ended);
                 break;
-            case LinkEvents.Leave:
+            case LinkEvents.Leave or GatewayCommands.ReleaseLink:
                 Context.Stop(Self);
                 break;
             default:
@@ -107,6 +110,10 @@ internal sealed class ManagerDialActor : PartActor
                 _link.Tell(new FramedActor.CloseRequest(CloseCode.GoingAway, "this server is leaving"));
                 Become(Leaving);
                 break;
+            case GatewayCommands.ReleaseLink:
+                _link.Tell(new FramedActor.CloseRequest(CloseCode.GoingAway, ReleaseReason));
+                Become(Leaving);
+                break;
             default:
                 OnStray(message);
                 break;
@@ -124,7 +131,7 @@ internal sealed class ManagerDialActor : PartActor
                 Timers.Cancel(nameof(Redial));
                 Dial();
                 break;
-            case LinkEvents.Leave:
+            case LinkEvents.Leave or GatewayCommands.ReleaseLink:
                 Context.Stop(Self);
                 break;
             default:

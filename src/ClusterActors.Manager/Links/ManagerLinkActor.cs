@@ -6,6 +6,7 @@ using ClusterActors.Core.Logs;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Manager.Leadership;
+using ClusterActors.Protocol;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
@@ -337,7 +338,10 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
         if (_closeNotified || !(_linkNotified || _relay is { HasReported: true }))
             return;
         _closeNotified = true;
-        ManagerAfterReports.Tell(new ManagerEvents.LinkClosed(_server!.Link, HasPeerLeft, EndReason ?? "connection lost"));
+        ManagerAfterReports.Tell(new ManagerEvents.LinkClosed(_server!.Link, HasPeerLeft, EndReason ?? "connection lost")
+        {
+            IsReleased = HasPeerLeft && EndReason == Wording.Quote(ManagerDialActor.ReleaseReason, Wording.SentenceCharacters),
+        });
     }
 
     private void Ask(RegisterRequest register)

@@ -181,7 +181,7 @@ internal static class LiveWorkers
     {
         var origin = Rendezvous.Hash(request.Origin);
         var names = NamesOf(gate);
-        return new Workers(now >= SettledAfter, [
+        return new Workers(now >= SettledAfter && !PartialRegistry.AwaitsReports(state, gate), [
             .. state.Registry.Servers
                 .Where(server => IsLiveWorker(server, state.Settings, now))
                 .OrderByDescending(server => server.Node == request.Origin)

@@ -17,9 +17,9 @@ namespace ClusterActors.Manager.Registry;
 /// make the decisions; this actor applies and logs them.
 /// </summary>
 /// <remarks>
-/// It has no children and a single behaviour. A decision that throws leaves the state unchanged, so the supervisor can resume the
-/// actor and lose only that message. A restart empties the registry and forgets all leases. Allocation is then refused until the
-/// servers report again, within one report interval.
+/// It has a single behaviour, and a <see cref="ViewRelayActor"/> for each view that needs the leader. A decision that throws leaves
+/// the state unchanged, so the supervisor can resume the actor and lose only that message. A restart empties the registry and forgets
+/// all leases. Allocation is then refused until the servers report again, within one report interval.
 /// </remarks>
 internal sealed class ManagerActor : PartActor
 {
@@ -52,12 +52,14 @@ internal sealed class ManagerActor : PartActor
     private readonly long _startedAt;
     private readonly LeadershipGate _gate;
     private readonly CommandRouter _router;
+    private readonly IActorRef _gateway;
     private ManagerState _state;
     private SlowRebalance _rebalance = new(TimeSpan.Zero);
 
-    public ManagerActor(ManagerSettings settings, TimeProvider time, Random random, LeadershipGate gate, IActorRef authority)
+    public ManagerActor(ManagerSettings settings, TimeProvider time, Random random, LeadershipGate gate, IActorRef authority, IActorRef gateway)
     {
         _gate = gate;
+        _gateway = gateway;
         _router = new CommandRouter(authority);
         _time = time;
         _random = random;
@@ -74,8 +76,8 @@ internal sealed class ManagerActor : PartActor
     /// Only events use the time of day, so clock changes affect no decision. Share <paramref name="random"/> only if it is
     /// thread-safe.
     /// </remarks>
-    public static Props Props(ManagerSettings settings, TimeProvider time, Random random, LeadershipGate gate, IActorRef authority) =>
-        Akka.Actor.Props.Create(() => new ManagerActor(settings, time, random, gate, authority));
+    public static Props Props(ManagerSettings settings, TimeProvider time, Random random, LeadershipGate gate, IActorRef authority, IActorRef gateway) =>
+        Akka.Actor.Props.Create(() => new ManagerActor(settings, time, random, gate, authority, gateway));
 
     /// <inheritdoc/>
     protected override void PreStart() =>
@@ -111,7 +113,7 @@ internal sealed class ManagerActor : PartActor
                 Apply(MemberEventRules.Apply(_state, member, Now));
                 break;
             case ViewFleet view:
-                Sender.Tell(WithOwnProgram(FleetViews.Of(_state, Now, _gate)) with { Events = _state.Events.Newest(view.Events), HasDataView = true });
+                Answer(view);
                 break;
             case ListWorkers list:
                 Sender.Tell(_gate.Epoch is null ? NotAuthority.Instance : LiveWorkers.Of(_state, list, Now, _gate));
@@ -220,6 +222,15 @@ internal sealed class ManagerActor : PartActor
         Timers.StartSingleTimer(CommandKey, CommandDue.Instance, wait > MinWait ? wait : MinWait);
     }
 
+    private void Answer(ViewFleet request)
+    {
+        var own = WithOwnProgram(FleetViews.Of(_state, Now, _gate)) with { Events = _state.Events.Newest(request.Events), HasDataView = true };
+        if (PartialRegistry.NeedsLeader(_gate))
+            Context.ActorOf(ViewRelayActor.Props(own, request.Events, _gateway, Sender));
+        else
+            Sender.Tell(own);
+    }
+
     private void Answer(Allocate request)
     {
         if (_gate.Epoch is not { } epoch)
@@ -250,7 +261,7 @@ internal sealed class ManagerActor : PartActor
 /// <summary>Applies a closed link to the registry.</summary>
 internal static class Departures
 {
-    /// <summary>Marks the server as gone or unreachable, unless another link now owns its entry.</summary>
+    /// <summary>Marks the server as gone or unreachable, or forgets one that released the link, unless another link now owns its entry.</summary>
     public static ManagerState Close(ManagerState state, LinkClosed message, TimeSpan now)
     {
         state = SilentServers.Remove(state, message.Link);
@@ -259,6 +270,8 @@ internal static class Departures
         var next = state with { Registry = state.Registry.Unbind(message.Link) };
         if (next.Registry.Find(node) is not { Presence: Presence.Linked } entry || entry.Server.Link != message.Link)
             return next;
+        if (message.IsReleased)
+            return next with { Registry = next.Registry.Remove(entry) };
         return next.Put(
             entry with
             {

@@ -38,7 +38,11 @@ public static class ManagerEvents
     /// <param name="Link">The closed link.</param>
     /// <param name="Left">True if the server left gracefully and is gone immediately. Otherwise it is unreachable.</param>
     /// <param name="Reason">A human-readable reason, for the log and for explanations.</param>
-    public sealed record LinkClosed(LinkId Link, bool Left, string Reason) : IManagerEvent;
+    public sealed record LinkClosed(LinkId Link, bool Left, string Reason) : IManagerEvent
+    {
+        /// <summary>Whether the server only needs this link no longer, and stays in the fleet (D11).</summary>
+        internal bool IsReleased { get; init; }
+    }
 
     /// <summary>A server replied to the command it was sent last (<see cref="Gateway.LinkCommands.Send"/>). Not answered.</summary>
     /// <param name="Link">The link on which the reply arrived.</param>

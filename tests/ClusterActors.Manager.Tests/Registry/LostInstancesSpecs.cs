@@ -32,6 +32,19 @@ public class LostInstancesSpecs
     }
 
     [Fact]
+    public void An_instance_that_releases_its_link_leaves_the_list_without_an_event_or_a_loss()
+    {
+        Report(1, "a");
+        _manager.TakeNotices();
+
+        _manager.Release(1);
+
+        Assert.Equal([Settings.Node], Listed);
+        Assert.Empty(_manager.TakeNotices());
+        Assert.Equal(0, _manager.State.Lost.Streak);
+    }
+
+    [Fact]
     public void The_capacity_of_an_instance_behind_a_load_balancer_counts_until_it_is_killed()
     {
         var figures = new ManagerStatistics();

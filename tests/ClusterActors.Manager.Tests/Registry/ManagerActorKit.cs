@@ -29,7 +29,8 @@ public abstract class ManagerActorKit : TestKit
     protected ManagerActorKit()
         : base(Hocon) =>
         Manager = Sys.ActorOf(
-            ManagerActor.Props(ManagerDriver.Settings, _time, new Random(20), Gate, Sys.ActorOf(AuthorityStub.Props(), "authority")), "manager");
+            ManagerActor.Props(ManagerDriver.Settings, _time, new Random(20), Gate, Sys.ActorOf(AuthorityStub.Props(), "authority"), ActorRefs.Nobody),
+            "manager");
 
     private protected LeadershipGate Gate { get; } = Gates.Open();
 

@@ -194,7 +194,8 @@ public class ManagerActorSpecs
         [Fact]
         public async Task A_resumed_manager_drops_the_failed_message_and_keeps_the_registry()
         {
-            var manager = ManagerActor.Props(ManagerDriver.Settings, new FakeTimeProvider(), new BrokenRandom(), Gates.Open(), ActorRefs.Nobody);
+            var manager = ManagerActor.Props(
+                ManagerDriver.Settings, new FakeTimeProvider(), new BrokenRandom(), Gates.Open(), ActorRefs.Nobody, ActorRefs.Nobody);
             var parent = Sys.ActorOf(Akka.Actor.Props.Create(() => new Parent(manager)));
             parent.Tell(new ServerReported(new LinkedServer(new LinkId(1), PeerKind.ClusterActors, "10.0.0.1", 9292), AWorker("a")));
             await ExpectMsgAsync<ReportTaken>();

@@ -73,6 +73,8 @@ internal sealed class ManagerDriver(ManagerSettings? settings = null, int seed =
         Apply(CommandCompletion.Lose(State, closed, Now));
     }
 
+    public void Release(long link) => Apply(Departures.Close(State, new LinkClosed(new LinkId(link), Left: true, "released") { IsReleased = true }, Now));
+
     /// <summary>Orders a command and gives its ticket.</summary>
     public long Order(string? node, ServerCommand command, string? seq = null, string? by = null, string from = "10.0.0.7")
     {

@@ -101,13 +101,16 @@ internal sealed record DatabaseStanding
             .SetItems(written.Select(row => KeyValuePair.Create(row.Key, now)));
         var heard = peers.Where(peer => now - peer.At < lease * ReportWithin).Select(peer => peer.Status.Run).ToHashSet();
         var silent = writers.Count(writer => now - writer.Value < lease * WriteWithin && !heard.Contains(writer.Key));
+
+        // A node that follows a leader is linked to few others (D11), so their silence means nothing.
+        var followsLeader = peers.Any(peer => peer.Status.Address == leader && heard.Contains(peer.Status.Run));
         return this with
         {
             Writers = writers,
             WorkedAt = view.StoreProblem is null ? now : WorkedAt,
             IsWorking = view.StoreProblem is null,
             Side = peers.Length + 1,
-            OutnumberedSince = silent > heard.Count + 1 ? OutnumberedSince ?? now : null,
+            OutnumberedSince = !followsLeader && silent > heard.Count + 1 ? OutnumberedSince ?? now : null,
             CutOff = leader is null || peers.Any(peer => peer.Status.Address == leader) ? null : (leader, CutOff?.Since ?? now),
         };
     }

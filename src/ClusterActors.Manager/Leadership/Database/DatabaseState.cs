@@ -41,6 +41,9 @@ internal sealed record DatabaseState(ListedNode Self, FleetLeases Leases)
     /// <summary>How this node stands among the others.</summary>
     public DatabaseStanding Standing { get; init; } = DatabaseStanding.None;
 
+    /// <summary>The nodes that this one dials.</summary>
+    public LinkChoice Links { get; init; } = LinkChoice.None;
+
     /// <summary>Whether another run with this node's address has been seen to renew the lease.</summary>
     public bool SharesAddress { get; init; }
 

@@ -54,7 +54,7 @@ internal sealed record ListedNode(ManagerRun Run, string Node, bool IsManager)
 /// <param name="Others">Up to <see cref="MaxOthers"/> other live nodes: managers first, and the oldest first.</param>
 internal sealed record DatabaseView(string Server, LeaseRow? Lease, long Epoch, ImmutableArray<ListedNode> Others)
 {
-    /// <summary>Limits the size of a view, and the number of managers that a node reports to.</summary>
+    /// <summary>Limits the size of a view, and the number of managers that a node can report to.</summary>
     public const int MaxOthers = 24;
 
     /// <summary>Identifies the server process and the tables in it. It begins with <see cref="Server"/>.</summary>

@@ -6,7 +6,7 @@ using static ClusterActors.Manager.Leadership.Rules.LeadershipInput;
 namespace ClusterActors.Manager.Leadership.Database;
 
 /// <summary>
-/// The election by a lease in a database (rules D1 to D10 in docs/contribute/leadership-rules.md). Every write is a compare-and-set,
+/// The election by a lease in a database (rules D1 to D11 in docs/contribute/leadership-rules.md). Every write is a compare-and-set,
 /// and every node measures time on its own clock. The virtual members let a test weaken a rule, and show that it is needed.
 /// </summary>
 internal class LeaseElection : ILeaderElection
@@ -109,6 +109,7 @@ internal class LeaseElection : ILeaderElection
             ReachableSince = null,
             NextAt = now + state.Settings.RenewEvery,
             Standing = database.Standing.Failed(),
+            Links = database.Links.Failed(now),
         };
         return step.With(state with { Database = next }).Log(new LeadershipNotice.DatabaseLost(reason));
     }
@@ -226,6 +227,7 @@ internal class LeaseElection : ILeaderElection
             ReachableSince = before.View?.Identity == view.Identity ? before.ReachableSince ?? now : now,
             SharesAddress = isRenewed ? isTwin : before.SharesAddress,
         };
+        database = database with { Links = before.Links.Observe(database, peers, state.Settings, now) };
         step = step.With(Learn(state with { Database = database }, view, isRenewed, now));
         if (before.Failure is not null)
             step = step.Log(new LeadershipNotice.DatabaseRegained());

@@ -40,6 +40,9 @@ internal sealed class LeaseSimulation
     /// <summary>The first breach of safety; null if there was none.</summary>
     public string? Violation { get; private set; }
 
+    /// <summary>Whether two nodes get each other's status only while one dials the other. Otherwise all are linked from their start.</summary>
+    public bool FollowsLinkChoice { get; init; }
+
     public TimeSpan Now => _now;
 
     public int Requests { get; private set; }
@@ -181,10 +184,13 @@ internal sealed class LeaseSimulation
         }
     }
 
+    private bool AreLinked(Node one, Node other) =>
+        one.Side == other.Side && (!FollowsLinkChoice || one.Dialed.Contains(other.Name) || other.Dialed.Contains(one.Name));
+
     // The link to a frozen node stays open, and its last status ages.
     private List<KnownServer> LinksOf(Node node) =>
     [
-        .. Running.Where(other => other != node && other.Side == node.Side).Select(other => new KnownServer(
+        .. Running.Where(other => other != node && AreLinked(node, other)).Select(other => new KnownServer(
             OwnStatus.Of(other.State, other.Name, role: 3, other.Clock(_now)),
             node.Clock(_now) - (_now < other.FrozenUntil ? Lease : default),
             IsLinked: true)),
@@ -211,6 +217,8 @@ internal sealed class LeaseSimulation
         public LeadershipState State { get; set; } = null!;
 
         public string Name => State.Self.Node;
+
+        public HashSet<string> Dialed => State.Database!.Links.Wanted([]);
 
         public bool IsRunning { get; set; } = true;
 

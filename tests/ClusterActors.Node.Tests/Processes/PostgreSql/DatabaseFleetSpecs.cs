@@ -90,6 +90,47 @@ public sealed class DatabaseFleetSpecs(PostgreSqlServer server) : IClassFixture<
         }
     }
 
+    [SkippableFact]
+    public async Task In_a_fleet_of_eight_a_young_node_has_few_links_and_still_shows_reaches_and_leads_all()
+    {
+        var database = await server.CreateSchemaAsync();
+        string[] settings = ["postgreSql.schema=eight", "worker.handler=chat", "authority.lease=3s"];
+        var older = await StartAsync(5, database, settings);
+        await AgreeAsync(older);
+        var young = await StartAsync(3, database, settings);
+        NodeProcess[] nodes = [.. older, .. young];
+        await AgreeAsync(nodes);
+
+        // After its start, a young node dials the leader and the four oldest nodes, and the leader dials it. A full mesh has 14 links.
+        await Fleet.HoldsAsync(
+            async () => await Fleet.ViewAsync(older[0].Manager) is { } view && young.All(node => RowOf(view, node) is { Report.ClustersCount: <= 6 }),
+            Context);
+        var before = await AgreeAsync(nodes);
+        Assert.All(nodes, node => Assert.DoesNotContain("is gone", node.Output, StringComparison.Ordinal));
+
+        await using var ann = await EnterAsync(young[0], "Ann");
+        await using var bo = await EnterAsync(young[1], "Bo");
+        await SayAsync("before");
+
+        await RunAsync(0, young[0], "handover", RowOf(before, young[2])!.Node);
+        var handedOver = await AgreeAsync(nodes, after: before);
+        Assert.Equal(young[2].Manager.ToString(), handedOver.Holder);
+
+        young[2].Send(Signal.Kill);
+        await AgreeAsync([.. nodes.Except([young[2]])], after: handedOver);
+        await SayAsync("after");
+
+        static ServerView? RowOf(ViewReply view, NodeProcess node) => view.Nodes.FirstOrDefault(row => row.ClustersPort == node.ClusterPort);
+
+        async Task SayAsync(string text)
+        {
+            await bo.SendAsync($"op=say&id=1&text={text}");
+            while (!(await ann.ReceiveAsync()).Contains($"text={text}", StringComparison.Ordinal))
+            {
+            }
+        }
+    }
+
     [Fact]
     public async Task A_handler_with_a_local_store_is_refused_with_the_remedy()
     {
