@@ -1,6 +1,6 @@
 using ClusterActors;
-using ClusterActors.Rooms;
 using ClusterActors.MonitoredApp;
+using ClusterActors.Rooms;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 
