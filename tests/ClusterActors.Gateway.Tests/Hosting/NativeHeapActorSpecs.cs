@@ -11,7 +11,7 @@ public class NativeHeapActorSpecs() : TestKit("""akka.scheduler.implementation =
     private int _trims;
 
     [Fact]
-    public void It_trims_for_a_while_after_the_compiler_has_worked_and_then_rests()
+    public void After_the_compiler_has_worked_the_native_heap_is_trimmed_for_a_limited_time()
     {
         var actor = ActorOfAsTestActorRef<NativeHeapActor>(NativeHeapActor.Props(() => _compiled, () => _trims++));
 
