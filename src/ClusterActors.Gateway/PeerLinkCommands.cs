@@ -41,6 +41,9 @@ public static class PeerLinkCommands
     {
         /// <summary>Whether it becomes a shared link, which moves to the reserved event loop.</summary>
         internal bool IsShared { get; init; }
+
+        /// <summary>This worker's <c>authority.lease</c>, if its own primaries will use the link too.</summary>
+        internal TimeSpan? Lease { get; init; }
     }
 
     /// <summary>Refuses a <see cref="PeerLinkEvents.Offered"/> link.</summary>
@@ -97,6 +100,9 @@ public static class PeerLinkEvents
 
         /// <summary>Whether it is a shared link, or a channel of one.</summary>
         internal bool IsShared { get; init; }
+
+        /// <summary>The <c>authority.lease</c> that a dialed peer has named in its reply.</summary>
+        internal TimeSpan? Lease { get; init; }
     }
 
     /// <summary>A link could not be opened.</summary>

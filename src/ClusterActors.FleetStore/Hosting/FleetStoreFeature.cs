@@ -20,6 +20,7 @@ using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Hosting;
+using ClusterActors.Replication.Replicas;
 using ClusterActors.Replication.Stores;
 
 namespace ClusterActors.FleetStore.Hosting;
@@ -86,11 +87,11 @@ internal sealed class FleetStoreFeature : INodeFeature
     {
         var (system, settings, router) = (node.System, node.Settings, node.Get<StoreRouter>());
         var (readiness, gate, loop) = (Readiness.Of(system), node.Get<LeadershipGate>(), node.Get<StoreLoopDispatcher>());
-        var links = system.ActorOf(SharedLinksActor.Props(settings.Node, node.GetActor<GatewayActor>(), BootClock.Instance), "store-links");
+        var stores = StoreWiring.OptionsOf(node);
+        var links = system.ActorOf(SharedLinksActor.Props(settings.Node, node.GetActor<GatewayActor>(), node.Get<ReplicaLease>(), BootClock.Instance), "store-links");
         loop.Attach(node.Loops);
         if (router.Partitions.IsUsed && settings.ClustersSwitch)
             readiness.StoreProblem = "this server is waiting for the leader to send the placement of the fleet store";
-        var stores = StoreWiring.OptionsOf(node);
         var options = new PartitionsOptions
         {
             Stores = stores,

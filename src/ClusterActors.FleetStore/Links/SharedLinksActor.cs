@@ -6,6 +6,7 @@ using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Replication.Hosting;
+using ClusterActors.Replication.Replicas;
 
 namespace ClusterActors.FleetStore.Links;
 
@@ -16,8 +17,9 @@ namespace ClusterActors.FleetStore.Links;
 /// </summary>
 /// <param name="node">This worker.</param>
 /// <param name="gateway">Opens links.</param>
+/// <param name="lease">Must know the lease of a worker before its primaries use a link, whichever side has dialed (rule B5).</param>
 /// <param name="clock">The lease clock.</param>
-internal sealed class SharedLinksActor(string node, IActorRef gateway, TimeProvider clock) : UntypedActor, IWithTimers
+internal sealed class SharedLinksActor(string node, IActorRef gateway, ReplicaLease lease, TimeProvider clock) : UntypedActor, IWithTimers
 {
     /// <summary>Names the actors that are offered the channels which other workers open.</summary>
     public sealed record Begin(IActorRef Partitions, IActorRef Router) : INoSerializationVerificationNeeded;
@@ -54,8 +56,8 @@ internal sealed class SharedLinksActor(string node, IActorRef gateway, TimeProvi
 
     private TimeSpan Now => clock.GetElapsedTime(0);
 
-    public static Props Props(string node, IActorRef gateway, TimeProvider clock) =>
-        Akka.Actor.Props.Create(() => new SharedLinksActor(node, gateway, clock)).WithDispatcher(StoreLoopDispatcher.Name);
+    public static Props Props(string node, IActorRef gateway, ReplicaLease lease, TimeProvider clock) =>
+        Akka.Actor.Props.Create(() => new SharedLinksActor(node, gateway, lease, clock)).WithDispatcher(StoreLoopDispatcher.Name);
 
     protected override void PostStop()
     {
@@ -162,13 +164,15 @@ internal sealed class SharedLinksActor(string node, IActorRef gateway, TimeProvi
     {
         peer.Held?.Tell(
             accepts
-                ? new PeerLinkCommands.Accept(Self, node) { IsShared = true }
+                ? new PeerLinkCommands.Accept(Self, node) { IsShared = true, Lease = lease.Own }
                 : new PeerLinkCommands.Refuse(FailureCode.Unreachable, $"{node} has another link to this worker"));
         peer.Held = null;
     }
 
     private void HandleOpened(PeerLinkEvents.Opened opened)
     {
+        if (opened.Lease is { } named)
+            lease.Note(opened.Node, named);
         var peer = PeerOf(opened.Node);
         foreach (var other in _peers.Values.Where(other => other != peer && opened.IsDialed && other.Dialing == opened.Address))
             HandleDialFailure(other, $"{opened.Node} has its address");

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
@@ -60,8 +61,10 @@ internal sealed class PeerLinkActor : DialedActor
             HandleRefusal(reply);
         else if (reply.Find("node") is not { } node || !CommandRequest.IsName(node))
             CloseWith(CloseCode.ProtocolError, "the answer to a request for a backup stream must name the node");
+        else if (reply.Find("lease") is { } lease && ReadLease(lease) is null)
+            CloseWith(CloseCode.ProtocolError, $"a lease must be {BackupStreamRequest.MinLeaseMs} to {BackupStreamRequest.MaxLeaseMs} ms");
         else
-            OpenStream(node, isShared: _dial.IsShared && reply.Find("shared") == "1");
+            OpenStream(node, reply);
     }
 
     protected override void OnDeadline()
@@ -78,10 +81,22 @@ internal sealed class PeerLinkActor : DialedActor
         CloseWith(CloseCode.Normal, $"{reply.Code}: {Wording.Quote(reply.Msg ?? "", Wording.SentenceCharacters)}");
     }
 
-    private void OpenStream(string node, bool isShared)
+    private static TimeSpan? ReadLease(string? text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
+        && milliseconds is >= BackupStreamRequest.MinLeaseMs and <= BackupStreamRequest.MaxLeaseMs
+            ? TimeSpan.FromMilliseconds(milliseconds)
+            : null;
+
+    private void OpenStream(string node, Reply reply)
     {
         _granted = true;
-        BeginStream(_consumer, new PeerLinkEvents.Opened(Self, node) { IsDialed = true, Address = _dial.Address, IsShared = isShared });
+        BeginStream(_consumer, new PeerLinkEvents.Opened(Self, node)
+        {
+            IsDialed = true,
+            Address = _dial.Address,
+            IsShared = _dial.IsShared && reply.Find("shared") == "1",
+            Lease = ReadLease(reply.Find("lease")),
+        });
         NotifyOpened(isCshBBrain: false, hasOwner: true);
     }
 }

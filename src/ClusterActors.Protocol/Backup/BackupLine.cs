@@ -174,9 +174,8 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
 public sealed record BackupStreamRequest(string Origin, string Node, StreamUse Use) : Message
 {
     internal const int Action = 40;
-
-    private const int MinLeaseMs = 1_000;
-    private const int MaxLeaseMs = 300_000;
+    internal const int MinLeaseMs = 1_000;
+    internal const int MaxLeaseMs = 300_000;
 
     /// <summary>Whether the sender asks for a shared link (PROTOCOL.md section 4.19). Version 0.7 ignores that.</summary>
     internal bool IsShared { get; init; }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Akka.Actor;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Backup;
@@ -45,8 +46,7 @@ internal static class StoreWiring
             Timeout = Route.QueryTimeout,
             ToReply = static answer => answer switch
             {
-                PeerLinkCommands.Accept { IsShared: true } accept => Reply.Done(new Parameter("node", accept.Node), new Parameter("shared", "1")),
-                PeerLinkCommands.Accept accept => Reply.Done(new Parameter("node", accept.Node)),
+                PeerLinkCommands.Accept accept => Reply.Done([.. ParametersOf(accept)]),
                 PeerLinkCommands.Refuse refuse => Reply.Failed(refuse.Code, refuse.Msg),
                 _ => null,
             },
@@ -54,6 +54,15 @@ internal static class StoreWiring
 
     /// <summary>Whether a stream concerns a local store, and not the fleet store.</summary>
     public static bool IsLocal(BackupStreamRequest stream) => stream.Use != StreamUse.Forward && FleetPartitions.NumberOf(stream.Origin) is null;
+
+    private static IEnumerable<Parameter> ParametersOf(PeerLinkCommands.Accept accept)
+    {
+        yield return new Parameter("node", accept.Node);
+        if (accept.IsShared)
+            yield return new Parameter("shared", "1");
+        if (accept.Lease is { } lease)
+            yield return new Parameter("lease", ((int)lease.TotalMilliseconds).ToString(CultureInfo.InvariantCulture));
+    }
 
     private static StoreOptions ToOptions(NodeSettings settings, OriginStores stores, OriginStatusTable origins, Startup startup, TimeProvider time) => new()
     {

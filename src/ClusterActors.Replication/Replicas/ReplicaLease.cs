@@ -32,7 +32,10 @@ internal sealed class ReplicaLease(TimeSpan own, string path, ILoggingAdapter lo
     private TimeSpan? _shorterSince;
     private TimeSpan _retryAt = TimeSpan.MinValue;
 
-    /// <summary>Records the lease of a worker that opens a link. It replaces that of the worker's earlier run.</summary>
+    /// <summary>This worker's <c>authority.lease</c>.</summary>
+    public TimeSpan Own => own;
+
+    /// <summary>Records the lease of the worker at the other end of a new link. It replaces that of the worker's earlier run.</summary>
     public void Note(string node, TimeSpan lease)
     {
         lock (_namesLock)

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Configuration;
@@ -6,7 +7,9 @@ using ClusterActors.Actors.Gateway;
 using ClusterActors.FleetStore.Links;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Replication.Hosting;
+using ClusterActors.Replication.Replicas;
 using ClusterActors.TestHarness;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.FleetStore.Tests.Routing;
 
@@ -15,7 +18,10 @@ public sealed class SharedLinksActorSpecs : TestKit
 {
     private static readonly HostAndPort Address = new("127.0.0.1", 9191);
     private static readonly BackupMessage Message = new BackupMessage.Fence(1);
+    private static readonly TimeSpan OwnLease = TimeSpan.FromSeconds(2);
 
+    private readonly TemporaryFiles _files = new();
+    private readonly ReplicaLease _lease;
     private readonly TestProbe _gateway;
     private readonly TestProbe _link;
     private readonly TestProbe _partitions;
@@ -26,7 +32,8 @@ public sealed class SharedLinksActorSpecs : TestKit
     {
         (_gateway, _link, _partitions) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
         StoreLoopDispatcher.Register(Sys);
-        _links = Sys.ActorOf(SharedLinksActor.Props("a", _gateway, new SetClock()));
+        _lease = new ReplicaLease(OwnLease, Path.Combine(_files.Root, ReplicaLease.FileName), NoLogger.Instance);
+        _links = Sys.ActorOf(SharedLinksActor.Props("a", _gateway, _lease, new SetClock()));
         _links.Tell(new SharedLinksActor.Begin(_partitions, ActorRefs.Nobody));
     }
 
@@ -90,6 +97,28 @@ public sealed class SharedLinksActorSpecs : TestKit
         await ExpectAsync(2, new BackupMessage.OpenChannel("fleet/0", StreamUse.Copy));
     }
 
+    [Fact]
+    public async Task A_worker_that_accepts_a_link_names_its_lease()
+    {
+        _links.Tell(new PeerLinkEvents.Offered(_link, "fleet", StreamUse.Forward, "b"));
+
+        Assert.Equal(OwnLease, (await _link.ExpectMsgAsync<PeerLinkCommands.Accept>()).Lease);
+    }
+
+    [Theory]
+    [InlineData(2, 30)]
+    [InlineData(30, 2)]
+    public async Task The_replicas_grant_the_lease_that_a_dialed_worker_names_instead_of_that_of_its_earlier_run(int earlier, int named)
+    {
+        _lease.Note("b", TimeSpan.FromSeconds(earlier));
+        Dial("fleet/0");
+
+        await OpenLinkAsync(isShared: true, TimeSpan.FromSeconds(named));
+        await _link.ExpectMsgAsync<PeerLinkCommands.Send>();
+
+        Assert.Equal(TimeSpan.FromSeconds(named), _lease.Grant(TimeSpan.Zero));
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(3)]
@@ -104,6 +133,12 @@ public sealed class SharedLinksActorSpecs : TestKit
         Assert.Contains($"channel {number} must be", (await _link.ExpectMsgAsync<PeerLinkCommands.Close>()).Reason, StringComparison.Ordinal);
     }
 
+    protected override void AfterAll()
+    {
+        base.AfterAll();
+        _files.Dispose();
+    }
+
     private TestProbe Dial(string origin)
     {
         var owner = CreateTestProbe();
@@ -111,10 +146,10 @@ public sealed class SharedLinksActorSpecs : TestKit
         return owner;
     }
 
-    private async Task OpenLinkAsync(bool isShared)
+    private async Task OpenLinkAsync(bool isShared, TimeSpan? lease = null)
     {
         await _gateway.ExpectMsgAsync<PeerLinkCommands.Dial>(dial => dial.IsShared);
-        _links.Tell(new PeerLinkEvents.Opened(_link, "b") { IsDialed = true, Address = Address, IsShared = isShared });
+        _links.Tell(new PeerLinkEvents.Opened(_link, "b") { IsDialed = true, Address = Address, IsShared = isShared, Lease = lease });
     }
 
     private void Receive(long channel, BackupMessage message) => _links.Tell(new PeerLinkEvents.Came(_link, message, 1) { Channel = channel });

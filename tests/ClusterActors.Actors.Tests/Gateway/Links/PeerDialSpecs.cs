@@ -7,7 +7,7 @@ using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 
-/// <summary>Links between workers that do not come about: one attempt, one answer.</summary>
+/// <summary>What a worker learns when it dials another: one attempt, one answer.</summary>
 public sealed class PeerDialSpecs : IAsyncLifetime
 {
     private PeerPair? _pair;
@@ -15,6 +15,28 @@ public sealed class PeerDialSpecs : IAsyncLifetime
     public async Task InitializeAsync() => _pair = await PeerPair.StartAsync();
 
     public async Task DisposeAsync() => await _pair!.DisposeAsync();
+
+    [Fact]
+    public async Task The_dialer_learns_the_lease_that_the_peer_names()
+    {
+        var asker = _pair!.Dial();
+        var (_, link) = await _pair.Keeper.Backup.NextAsync<PeerLinkEvents.Offered>();
+
+        link.Tell(new PeerLinkCommands.Accept(new ScriptedActor(_pair.Keeper.System, "copy").Ref, "w-2") { Lease = TimeSpan.FromSeconds(30) });
+
+        Assert.Equal(TimeSpan.FromSeconds(30), (await asker.NextAsync<PeerLinkEvents.Opened>()).Message.Lease);
+    }
+
+    [Fact]
+    public async Task A_dial_fails_if_the_peer_names_an_impossible_lease()
+    {
+        var asker = _pair!.Dial();
+        var (_, link) = await _pair.Keeper.Backup.NextAsync<PeerLinkEvents.Offered>();
+
+        link.Tell(new PeerLinkCommands.Accept(new ScriptedActor(_pair.Keeper.System, "copy").Ref, "w-2") { Lease = TimeSpan.FromHours(1) });
+
+        Assert.Contains("a lease must be 1000 to 300000 ms", (await asker.NextAsync<PeerLinkEvents.Failed>()).Message.Reason, StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task A_refused_dial_fails_with_the_code_and_reason_of_the_peer()

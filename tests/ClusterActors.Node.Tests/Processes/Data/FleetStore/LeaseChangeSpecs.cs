@@ -27,14 +27,20 @@ public sealed class LeaseChangeSpecs(ITestOutputHelper output)
                 await fleet.StartAsync(node);
             }
 
-            await Fleet.HoldsAsync(() => Task.FromResult(nodes.TrueForAll(HasNewLease)), () => $"all nodes use the new lease\n{fleet.Context()}");
+            await Fleet.HoldsAsync(
+                () => Task.FromResult(nodes.TrueForAll(node => VotesWithNewLease(node) && ReplicaLeaseOf(node) == "2000")),
+                () => $"all nodes use the new lease: {string.Join("; ", nodes.Select(Describe))}\n{fleet.Context()}");
             await load.WritesThroughAsync(fleet.Serving, fleet.Context);
         }
 
         await fleet.AssertHistoryAsync();
     }
 
-    private static bool HasNewLease(FleetMember node) =>
-        node.Newest.Contains("with a lease of 2 s", StringComparison.Ordinal)
-        && Path.Combine(node.Folder, node.Node, "replica-lease") is var file && File.Exists(file) && File.ReadAllText(file) == "2000";
+    private static bool VotesWithNewLease(FleetMember node) => node.Newest.Contains("with a lease of 2 s", StringComparison.Ordinal);
+
+    private static string ReplicaLeaseOf(FleetMember node) =>
+        Path.Combine(node.Folder, node.Node, "replica-lease") is var file && File.Exists(file) ? File.ReadAllText(file) : "none";
+
+    private static string Describe(FleetMember node) =>
+        $"{node.Node} votes with the {(VotesWithNewLease(node) ? "new" : "old")} lease, and its replicas grant {ReplicaLeaseOf(node)} ms";
 }
