@@ -56,10 +56,12 @@ public sealed class JobChaosSpecs(ITestOutputHelper output) : IAsyncLifetime, ID
 
         await RunIncidentsAsync(async () =>
         {
-            await UntilAsync("the disks are full", () =>
+            // The first instance that notices may hand over all its partitions, and then refuses no write itself.
+            await UntilAsync("the disks are full", async () =>
             {
                 disk.Fill(Reserve - (1 << 20));
-                return Task.FromResult(_members.All(member => member.Newest.Contains("only removals", StringComparison.Ordinal)));
+                return _members.All(member => member.Newest.Contains("fleet is full", StringComparison.Ordinal))
+                    && (await TryAskAsync("append refused")).Contains("the disk of this server is full", StringComparison.Ordinal);
             });
             await AskAsync("delete deleted");
             await AskAsync("trim trimmed");
