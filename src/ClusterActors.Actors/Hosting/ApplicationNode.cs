@@ -67,7 +67,9 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
         }
 
         if (settings is { ClustersSwitch: true, PostgreSql.IsOn: true, IsLoopbackHost: true })
-            log.LogInformation("ClusterActors forms a fleet with the instances on this machine. To include other machines, set security.secretFile");
+            log.LogInformation(
+                "ClusterActors forms a fleet with the instances on this machine. "
+                    + "To include other machines, set security.secretFile, and do not set host to a loopback address");
         else if (settings is { ClustersSwitch: false, PostgreSql.IsOn: false })
             log.LogInformation(
                 "ClusterActors runs as a single instance, with its data in {Directory}. To form a fleet, set clustersServer", settings.DataDirectory);

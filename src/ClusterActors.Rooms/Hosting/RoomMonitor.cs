@@ -151,7 +151,11 @@ internal sealed class RoomMonitor : IDisposable
         "The projection {Projection} has received {Delivered} existing rooms. {Failed} have failed, and are tried again", projection, delivered, failed);
 
     public void ThreadsBlocked(int threads) => _throttle.Log(
-        _log, LogLevel.WarningLevel, "rooms block threads", "All {Threads} threads of the pool are blocked. In rooms, await instead of blocking", threads);
+        _log,
+        LogLevel.WarningLevel,
+        "rooms block threads",
+        "All {Threads} threads of the pool are blocked, or get no CPU. Unless the machine is overloaded, await instead of blocking in rooms and jobs",
+        threads);
 
     /// <summary>Writes the audit line of an operator's deletion.</summary>
     public void Deleted(RoomsRequest request, int count) => _log.Info(

@@ -63,7 +63,8 @@ internal sealed record DatabaseState(ListedNode Self, FleetLeases Leases)
     public string? LoopbackHint =>
         View?.Lease?.Holder is { } leader && leader != Self.Run
         && HostAndPort.TryParse(leader.Node, out var address) && IPAddress.TryParse(address.Host, out var ip) && IPAddress.IsLoopback(ip)
-            ? $"this node has no contact with the leader at {leader.Node}; nodes on several machines need security.secretFile"
+            ? $"this node has no contact with the leader at {leader.Node}; "
+                + "if that is on another machine, both need security.secretFile, and a host that is no loopback address"
             : null;
 
     /// <summary>Returns the other nodes that are in contact with this one. Before version 0.9, only managers got a status every second.</summary>
