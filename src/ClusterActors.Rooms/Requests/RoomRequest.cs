@@ -38,6 +38,9 @@ internal sealed record RoomRequest(RoomKey Room, RequestBody Body, RoomCallId Id
     /// <summary>The calls that the room's code has made for this request, if any. It is not serialized.</summary>
     public NestedCalls? Nested { get; set; }
 
+    /// <summary>Whether it asks for the next change of a watch.</summary>
+    public bool IsPoll => Body is WatchRequest;
+
     /// <summary>Returns a reply that tells whether those calls may have taken effect.</summary>
     public RoomReply WithEffects(RoomReply reply) => Nested is { MayHaveEffects: true } ? reply with { MayHaveEffects = true } : reply;
 }

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Diagnostics;
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Cluster;
@@ -22,6 +21,10 @@ namespace ClusterActors.Rooms.Sharding;
 /// Replies also wait for those of the same batch of requests, while the thread pool is busy. Batches therefore grow with the
 /// load, and a lone call is not delayed.
 /// </para>
+/// <para>
+/// Each change of a watched room costs a reply and a new poll for each worker that watches. No caller waits for those, so on a busy link they
+/// wait for the next call or reply, or for <see cref="PollInterval"/>.
+/// </para>
 /// <para>It has no children and one behavior. A supervisor may resume it, because callers resend what was lost.</para>
 /// </remarks>
 internal sealed class RoomLinkActor : UntypedActor
@@ -34,6 +37,8 @@ internal sealed class RoomLinkActor : UntypedActor
 
     private sealed record Flush : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    private sealed record FlushPolls : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     /// <summary>Another worker with rooms.</summary>
     private sealed class Peer(ICanTell link)
     {
@@ -42,14 +47,17 @@ internal sealed class RoomLinkActor : UntypedActor
 
         public ArrayBufferWriter<byte> Batch { get; } = new();
 
-        /// <summary>The <see cref="Stopwatch"/> timestamp of the last batch to it; 0 if it has sent a batch since.</summary>
+        /// <summary>The timestamp of the last batch to it; 0 before the first.</summary>
+        public long SentAt { get; set; }
+
+        /// <summary>The same, or 0 if it has sent a batch since.</summary>
         public long UnansweredSince { get; set; }
 
-        /// <summary>How many requests of its last batch have no reply yet.</summary>
+        /// <summary>How many requests of its last batch have no reply yet. Polls do not count, because their rooms hold them.</summary>
         public int Running { get; set; }
 
-        /// <summary>The <see cref="Stopwatch"/> timestamp of the first item in <see cref="Batch"/>.</summary>
-        public long OpenedAt { get; set; }
+        /// <summary>The timestamp at which <see cref="Batch"/> began to wait for a flush; null if it is empty, or has only items that may wait.</summary>
+        public long? DueSince { get; set; }
 
         /// <summary>Whether further replies are about to follow. Calls that await something leave the pool idle, and do not count.</summary>
         public bool ExpectsReplies => Running > 0 && ThreadPool.PendingWorkItemCount > 0;
@@ -61,6 +69,9 @@ internal sealed class RoomLinkActor : UntypedActor
 
     /// <summary>The actor's name, which is the same on all workers.</summary>
     public const string Name = "rooms";
+
+    /// <summary>A link counts as busy for this long after a batch. A poll or its reply then waits for up to the same time.</summary>
+    public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     // An item adds less than 16 KB to its JSON, and Akka.Remote's frames hold 128,000 bytes.
     private const int MaxBatchBytes = 100_000;
@@ -75,28 +86,33 @@ internal sealed class RoomLinkActor : UntypedActor
     private readonly IRoomReplyTarget _replies;
     private readonly Func<RoomRequest, bool> _tryDeliver;
     private readonly Action _onWorkerLost;
+    private readonly TimeProvider _time;
     private IActorRef? _region;
     private ITimer? _holdTimer;
+    private ITimer? _pollTimer;
     private bool _isLeaving;
     private bool _isFlushDue;
+    private bool _isPollFlushDue;
 
-    public RoomLinkActor(IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, Action onWorkerLost)
+    public RoomLinkActor(IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, Action onWorkerLost, TimeProvider time)
     {
         _replies = replies;
         _tryDeliver = tryDeliver;
         _onWorkerLost = onWorkerLost;
+        _time = time;
     }
 
     /// <param name="replies">Receives the replies to this worker's calls.</param>
     /// <param name="tryDeliver">Passes a request to its room if that is running on this worker.</param>
     /// <param name="onWorkerLost">Called when another worker has been removed without a hand-off.</param>
-    public static Props Props(IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, Action onWorkerLost) =>
-        Akka.Actor.Props.Create(() => new RoomLinkActor(replies, tryDeliver, onWorkerLost));
+    /// <param name="time">The clock by which batches wait.</param>
+    public static Props Props(IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, Action onWorkerLost, TimeProvider time) =>
+        Akka.Actor.Props.Create(() => new RoomLinkActor(replies, tryDeliver, onWorkerLost, time));
 
     protected override void PreStart()
     {
-        _holdTimer = TimeProvider.System.CreateTimer(
-            static self => ((IActorRef)self!).Tell(new Flush(), ActorRefs.NoSender), Self, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _holdTimer = CreateTimer(new Flush());
+        _pollTimer = CreateTimer(new FlushPolls());
         _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.ReachabilityEvent));
         Context.System.EventStream.Subscribe(Self, typeof(AllDeadLetters));
     }
@@ -104,6 +120,7 @@ internal sealed class RoomLinkActor : UntypedActor
     protected override void PostStop()
     {
         _holdTimer?.Dispose();
+        _pollTimer?.Dispose();
         Context.System.EventStream.Unsubscribe(Self);
         _cluster.Unsubscribe(Self);
     }
@@ -123,6 +140,9 @@ internal sealed class RoomLinkActor : UntypedActor
                 break;
             case Flush:
                 FlushPending();
+                break;
+            case FlushPolls:
+                SendPolls();
                 break;
             case AllDeadLetters dropped:
                 Bounce(WrappedMessage.Unwrap(dropped.Message));
@@ -150,11 +170,17 @@ internal sealed class RoomLinkActor : UntypedActor
 
     private static void Refuse(RoomRequest request, RoomStatus status, string reason) => request.ReplyTo?.OnReply(RoomReply.Of(request, status, reason));
 
+    private ITimer CreateTimer(object message)
+    {
+        var self = Self;
+        return _time.CreateTimer(due => self.Tell(due, ActorRefs.NoSender), message, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
     private void Route(RoomRequest request)
     {
         var home = _homes[RoomShards.Of(request.Room)] ?? (_isLeaving ? _peers.Values.FirstOrDefault(peer => peer is { IsUp: true, IsReachable: true }) : null);
         if (home is not null)
-            RoomCodec.Write(BatchFor(home, request.Body.Wire.Payload.Length), request, wantsReply: request.ReplyTo is not null);
+            RoomCodec.Write(BatchFor(home, request.Body.Wire.Payload.Length, request.IsPoll), request, wantsReply: request.ReplyTo is not null);
         else if (_isLeaving)
             Refuse(request, RoomStatus.Refused, "this worker is shutting down, and no other worker runs rooms");
         else
@@ -173,8 +199,10 @@ internal sealed class RoomLinkActor : UntypedActor
     {
         if (_peers.TryGetValue(path.Origin, out var peer))
         {
-            RoomCodec.Write(BatchFor(peer, path.Reply!.Json.Length), path.Shard, path.Reply);
-            if (peer.Running-- > 0 && !_isFlushDue && !peer.ExpectsReplies)
+            // A room that refuses a poll is moving, and its watchers must follow it.
+            var mayWait = path is { IsForPoll: true, Reply.Status: RoomStatus.Done or RoomStatus.InProgress };
+            RoomCodec.Write(BatchFor(peer, path.Reply!.Json.Length, mayWait), path.Shard, path.Reply);
+            if (!path.IsForPoll && peer.Running-- > 0 && !_isFlushDue && !peer.ExpectsReplies)
                 ScheduleFlush();
         }
         else if (path.Origin.Equals(_cluster.SelfAddress))
@@ -207,7 +235,7 @@ internal sealed class RoomLinkActor : UntypedActor
                 else if (item is RoutedRequest routed)
                 {
                     if (routed.Origin is not null && _tryDeliver(RoomShards.Replyable(routed, Self)))
-                        peer?.Running += 1;
+                        peer?.Running += routed.Request.IsPoll ? 0 : 1;
                     else
                         Deliver(routed);
                 }
@@ -219,7 +247,7 @@ internal sealed class RoomLinkActor : UntypedActor
         }
 
         // The callers that have just got their replies run first, so that their next requests join the batch.
-        if (peer is { Batch.WrittenCount: > 0 })
+        if (peer is { DueSince: not null })
             ScheduleFlush();
     }
 
@@ -241,21 +269,46 @@ internal sealed class RoomLinkActor : UntypedActor
             _homes.AsSpan().Replace(peer, null);
     }
 
-    /// <summary>Returns the batch to which to append an item.</summary>
-    private ArrayBufferWriter<byte> BatchFor(Peer peer, int jsonBytes)
+    /// <summary>Returns the batch to which to append an item, and makes sure that it is sent.</summary>
+    /// <param name="peer">The receiver.</param>
+    /// <param name="jsonBytes">The size of the item's JSON.</param>
+    /// <param name="mayWait">Whether the item may wait for others while the link is busy.</param>
+    private ArrayBufferWriter<byte> BatchFor(Peer peer, int jsonBytes, bool mayWait)
     {
-        if (peer.Batch.WrittenCount == 0)
+        if (peer.Batch.WrittenCount > 0 && peer.Batch.WrittenCount + jsonBytes > MaxBatchBytes)
+            Send(peer);
+        if (peer.DueSince is not null)
+            return peer.Batch;
+        if (mayWait && !_isLeaving && _time.GetElapsedTime(peer.SentAt) < PollInterval)
+        {
+            SchedulePolls();
+        }
+        else
         {
             _unflushed.Add(peer);
-            peer.OpenedAt = Stopwatch.GetTimestamp();
+            peer.DueSince = _time.GetTimestamp();
             ScheduleFlush();
-        }
-        else if (peer.Batch.WrittenCount + jsonBytes > MaxBatchBytes)
-        {
-            Send(peer);
         }
 
         return peer.Batch;
+    }
+
+    private void SchedulePolls()
+    {
+        if (!_isPollFlushDue)
+            _pollTimer!.Change(PollInterval, Timeout.InfiniteTimeSpan);
+        _isPollFlushDue = true;
+    }
+
+    /// <summary>Sends the batches that no call or reply has taken along.</summary>
+    private void SendPolls()
+    {
+        _isPollFlushDue = false;
+        foreach (var peer in _peers.Values)
+        {
+            if (peer is { DueSince: null, Batch.WrittenCount: > 0 })
+                Send(peer);
+        }
     }
 
     /// <summary>Flushes after the work that is ready to run now.</summary>
@@ -276,10 +329,11 @@ internal sealed class RoomLinkActor : UntypedActor
         for (var index = _unflushed.Count - 1; index >= 0; index--)
         {
             var peer = _unflushed[index];
-            var heldSince = peer.UnansweredSince == 0 && peer.ExpectsReplies ? peer.OpenedAt : peer.UnansweredSince;
-            if (heldSince != 0 && Stopwatch.GetElapsedTime(heldSince) < MaxHold)
+            var heldSince = peer.UnansweredSince == 0 && peer.ExpectsReplies ? peer.DueSince!.Value : peer.UnansweredSince;
+            if (heldSince != 0 && _time.GetElapsedTime(heldSince) < MaxHold)
                 continue;
             _unflushed.RemoveAt(index);
+            peer.DueSince = null;
             Send(peer);
         }
 
@@ -291,6 +345,7 @@ internal sealed class RoomLinkActor : UntypedActor
     {
         peer.Link.Tell(new LinkBatch(peer.Batch.WrittenSpan.ToArray()), Self);
         peer.Batch.ResetWrittenCount();
-        peer.UnansweredSince = Stopwatch.GetTimestamp();
+        peer.SentAt = _time.GetTimestamp();
+        peer.UnansweredSince = peer.SentAt;
     }
 }

@@ -17,11 +17,14 @@ internal sealed record RoutedRequest(RoomRequest Request, Address? Origin) : IRo
 internal sealed record LinkBatch(byte[] Bytes) : IRoomMessage, IDeadLetterSuppression;
 
 /// <summary>Sends a room's reply back to the caller's worker, through this worker's <see cref="RoomLinkActor"/>.</summary>
-internal sealed class ReturnPath(IActorRef link, Address origin, int shard) : IRoomReplyTarget, INoSerializationVerificationNeeded
+internal sealed class ReturnPath(IActorRef link, Address origin, int shard, bool isForPoll) : IRoomReplyTarget, INoSerializationVerificationNeeded
 {
     public Address Origin => origin;
 
     public int Shard => shard;
+
+    /// <summary>Whether the request is the poll of a watch.</summary>
+    public bool IsForPoll => isForPoll;
 
     /// <summary>The reply, once there is one. The path itself is the message to the link, which saves an allocation.</summary>
     public RoomReply? Reply { get; private set; }
@@ -50,7 +53,7 @@ internal sealed class RoomShards(IActorRef link) : IMessageExtractor
 
     /// <summary>Returns the request with a target for its reply, if its caller expects one.</summary>
     public static RoomRequest Replyable(RoutedRequest routed, IActorRef link) => routed is { Request.ReplyTo: null, Origin: { } origin }
-        ? routed.Request with { ReplyTo = new ReturnPath(link, origin, Of(routed.Request.Room)) }
+        ? routed.Request with { ReplyTo = new ReturnPath(link, origin, Of(routed.Request.Room), routed.Request.IsPoll) }
         : routed.Request;
 
     public string? EntityId(object message) => (message as RoutedRequest)?.Request.Room.ToString();

@@ -7,6 +7,8 @@ using Akka.TestKit.Xunit2;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
+using ClusterActors.Rooms.Watching;
+using Microsoft.Extensions.Time.Testing;
 using Cluster = Akka.Cluster.Cluster;
 
 namespace ClusterActors.Actors.Tests.Rooms.Sharding;
@@ -31,14 +33,14 @@ public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarg
     private readonly ActorSystem _other = ActorSystem.Create("fleet", Member.WithFallback(DefaultConfig));
     private readonly TestProbe _region;
     private readonly TestProbe _peer;
-    private readonly IActorRef _link;
+    private IActorRef _link;
+    private Akka.Cluster.Member _otherMember = null!;
 
     public RoomLinkActorSpecs()
         : base(Member, "fleet")
     {
         (_region, _peer) = (CreateTestProbe(), CreateTestProbe(_other));
-        _link = Sys.ActorOf(RoomLinkActor.Props(this, _ => false, () => { }), RoomLinkActor.Name);
-        _link.Tell(new RoomLinkActor.UseRegion(_region));
+        _link = StartLink(TimeProvider.System);
     }
 
     public async Task InitializeAsync()
@@ -47,7 +49,8 @@ public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarg
         own.Subscribe(TestActor, Akka.Cluster.ClusterEvent.InitialStateAsEvents, typeof(Akka.Cluster.ClusterEvent.MemberUp));
         await own.JoinAsync(own.SelfAddress).WaitAsync(Eventually.Limit);
         other.Join(own.SelfAddress);
-        await ReceiveNAsync(2, Eventually.Limit).ToListAsync();
+        _otherMember = (await ReceiveNAsync(2, Eventually.Limit).ToListAsync())
+            .Select(up => ((Akka.Cluster.ClusterEvent.MemberUp)up).Member).Single(member => member.Address == other.SelfAddress);
     }
 
     public Task DisposeAsync() => _other.Terminate();
@@ -85,6 +88,73 @@ public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarg
         var item = Assert.Single(RoomCodec.Read((await _peer.ExpectMsgAsync<LinkBatch>()).Bytes, null));
         Assert.True(item is RoomCodec.ShardReply { Reply: { Status: RoomStatus.Retry, Id.Sequence: 2 } }, $"{item}");
     }
+
+    [Fact]
+    public async Task On_a_busy_link_polls_wait_for_a_call_or_for_the_interval_and_on_a_quiet_link_they_do_not()
+    {
+        var clock = await UseManualClockAsync();
+        _link.Tell(PollOf(1));
+        Assert.Equal([1], await NextBatchAsync());
+
+        _link.Tell(PollOf(2));
+        await ReplyFromPeerAsync(RoomStatus.Done);
+        _link.Tell(PollOf(3));
+        await ReplyFromPeerAsync(RoomStatus.Done);
+        _link.Tell(RequestOf(4));
+        Assert.Equal([2, 3, 4], await NextBatchAsync());
+
+        for (var sequence = 5; sequence <= 6; sequence++)
+        {
+            _link.Tell(PollOf(sequence));
+            await ReplyFromPeerAsync(RoomStatus.Done);
+            clock.Advance(RoomLinkActor.PollInterval);
+            Assert.Equal([sequence], await NextBatchAsync());
+        }
+    }
+
+    [Fact]
+    public async Task On_a_busy_link_the_reply_to_a_poll_waits_unless_the_room_refuses_it()
+    {
+        await UseManualClockAsync();
+        _link.Tell(RequestOf(1));
+        Assert.Equal([1], await NextBatchAsync());
+
+        foreach (var (sequence, status) in new[] { (2, RoomStatus.Done), (3, RoomStatus.InProgress), (4, RoomStatus.Retry) })
+        {
+            SendFromPeer(batch => RoomCodec.Write(batch, PollOf(sequence), wantsReply: true));
+            var poll = RoomShards.Replyable(await _region.ExpectMsgAsync<RoutedRequest>(), _link);
+            poll.ReplyTo!.OnReply(RoomReply.Of(poll, status));
+        }
+
+        Assert.Equal([2, 3, 4], await NextBatchAsync());
+    }
+
+    private IActorRef StartLink(TimeProvider time)
+    {
+        var link = Sys.ActorOf(RoomLinkActor.Props(this, _ => false, () => { }, time));
+        link.Tell(new RoomLinkActor.UseRegion(_region));
+        return link;
+    }
+
+    /// <summary>Replaces the link with one that knows the peer as the room's worker.</summary>
+    private async Task<FakeTimeProvider> UseManualClockAsync()
+    {
+        var clock = new FakeTimeProvider();
+        _link = StartLink(clock);
+
+        // The events of its own subscription may arrive after the reply.
+        _link.Tell(new Akka.Cluster.ClusterEvent.MemberUp(_otherMember));
+        await ReplyFromPeerAsync(RoomStatus.Done);
+        return clock;
+    }
+
+    private async Task<List<long>> NextBatchAsync() =>
+    [
+        .. RoomCodec.Read((await _peer.ExpectMsgAsync<LinkBatch>()).Bytes, null)
+            .Select(item => item is RoutedRequest routed ? routed.Request.Id.Sequence : ((RoomCodec.ShardReply)item).Reply.Id.Sequence),
+    ];
+
+    private RoomRequest PollOf(int sequence) => RequestOf(sequence) with { Body = new WatchRequest(new WatchPoll(1, sequence, [], [])) };
 
     private RoomRequest RequestOf(int sequence) => new(Room, new CallRequest(new SerializedCall("add", [])), new RoomCallId(1, 0, sequence), 0, 0) { ReplyTo = this };
 
