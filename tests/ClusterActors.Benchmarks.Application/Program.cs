@@ -1,9 +1,12 @@
 // One instance of an auction site, in which each bid raises the price by its amount. It runs on ClusterActors, and with --fleet=CONNECTION_STRING
 // on PostgreSQL. With --orleans=CONNECTION_STRING --redis=ADDRESS --siloPort=PORT it runs on Orleans and SignalR's Redis backplane instead.
+// With --plain=true it has only SignalR.
 using ClusterActors.Benchmarks.Application;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Logging.AddFilter("Microsoft", LogLevel.Warning).AddFilter("Orleans", LogLevel.Warning);
-var app = builder.Configuration["orleans"] is null ? FleetSite.Build(builder) : OrleansSite.Build(builder);
+var app = builder.Configuration["orleans"] is not null ? OrleansSite.Build(builder)
+    : builder.Configuration.GetValue<bool>("plain") ? PlainSite.Build(builder)
+    : FleetSite.Build(builder);
 app.MapHealthChecks("/health");
 app.Run();

@@ -3,7 +3,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 
 APPLICATION_PARTS=${APPLICATION_PARTS:-rate cpu crash weight}
-APPLICATION_SIDES=${APPLICATION_SIDES:-peer embedded postgresql} # a goal needs the peer's figure
+APPLICATION_SIDES=${APPLICATION_SIDES:-peer embedded postgresql} # and floor; a goal needs the peer's figure
 APPLICATION_PAGES=${APPLICATION_PAGES:-1000}
 APPLICATION_AUCTIONS=${APPLICATION_AUCTIONS:-100}
 APPLICATION_WARM=${APPLICATION_WARM:-120}     # the most seconds to wait for the JIT compiler
@@ -65,6 +65,9 @@ site_start() { # SIDE : three instances with default settings, and the servers t
       site_start_database postgresql || return 1
       for index in 0 1 2; do site_instance postgresql "${in_fleet[@]}" "--fleet=$ROOMS_POSTGRES"; done
       ;;
+    floor)
+      for index in 0 1 2; do site_instance floor --plain=true; done
+      ;;
   esac
   for port in ${site_ports[$side]}; do
     site_await "the instance on port $port" site_is_healthy "$port" || { tail -n 20 "$work/site-$port.log" >&2; return 1; }
@@ -113,6 +116,7 @@ site_compiler_ms() { # SIDE : prints the CPU of the threads that optimize code. 
 site_pages() { # SIDE : becomes the load generator
   local kind=rooms
   [[ $1 != peer ]] || kind=grains
+  [[ $1 != floor ]] || kind=plain
   # shellcheck disable=SC2086
   exec "$work/auctionload" "$kind" "$APPLICATION_PAGES" "$APPLICATION_AUCTIONS" ${site_ports[$1]}
 }
@@ -203,7 +207,7 @@ site_measure() { # SIDE : the parts that run alone on the machine
   site_run_compiled "$1" "$APPLICATION_WARM_RATE" || return 1
   ! site_has_part rate || site_rate "$1" || status=1
   ! site_has_part cpu || site_cpu_per_bid "$1" || status=1
-  ! site_has_part crash || site_crash "$1" || status=1
+  ! site_has_part crash || [[ $1 == floor ]] || site_crash "$1" || status=1
   stop "$generator"
   return "$status"
 }
@@ -252,7 +256,7 @@ site_record() { # FIGURE WHAT UNIT '>='|'<=' GOAL : a goal with an x is a ratio 
     result=${site_results[$1 $side]:-}
     [[ -n $result ]] || continue
     local measured="$side: $2 (${site_details[$1 $side]})"
-    if [[ $side == peer || ($5 == *x && -z $peer) ]]; then
+    if [[ $side == peer || $side == floor || ($5 == *x && -z $peer) ]]; then
       record_without_goal application "$measured" "$result $3" 0
       continue
     fi
@@ -265,7 +269,7 @@ site_record() { # FIGURE WHAT UNIT '>='|'<=' GOAL : a goal with an x is a ratio 
 application() {
   local site_project=$root/tests/ClusterActors.Benchmarks.Application side status=0
   local site_program=$site_project/bin/Release/net10.0/ClusterActors.Benchmarks.Application.dll
-  each_is_one_of APPLICATION_PARTS 'rate cpu crash weight' && each_is_one_of APPLICATION_SIDES 'peer embedded postgresql' && on_a_disk || return 1
+  each_is_one_of APPLICATION_PARTS 'rate cpu crash weight' && each_is_one_of APPLICATION_SIDES 'peer embedded postgresql floor' && on_a_disk || return 1
   { command -v curl && command -v pgrep; } >/dev/null || { say 'application needs curl and pgrep (Debian: apt install curl procps)'; return 1; }
   build_project "$site_project" && gcc -O2 -o "$work/auctionload" "$here/wire/auctionload.c" -lm || return 1
   (umask 077; head -c 32 /dev/urandom | base64 >"$work/site.secret")

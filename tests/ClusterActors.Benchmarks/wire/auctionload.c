@@ -2,9 +2,10 @@
  * auctionload.c - the pages of an auction site: hub connections that watch a price and raise it.
  *
  * Build:  gcc -O2 -Wall -Wextra -o auctionload auctionload.c -lm
- * Usage:  auctionload rooms|grains PAGES AUCTIONS PORT...
+ * Usage:  auctionload rooms|grains|plain PAGES AUCTIONS PORT...
  *
- * Opens the pages, spread over the ports, and prints a line when each shows its price. Then it answers each line of its input with one of key=value:
+ * Opens the pages, spread over the ports. With plain, the pages of an auction share a port.
+ * It prints a line when each page shows its price. Then it answers each line of its input with one of key=value:
  *   run RATE SECONDS   random pages click at random times, RATE times a second
  *   crash RATE PID     the same, but it kills PID after two seconds, and clicks until a newer bid has reached every page
  *
@@ -32,6 +33,8 @@ enum { MAX_SERVERS = 16, BUFFER = 4096, MAX_MESSAGE = 512, SEPARATOR = 0x1e, NON
 
 /* In seconds. The loop sleeps between ticks, so that no server pays for waking it. */
 static const double TICK = 0.001, TIMER_INTERVAL = 0.01, PING_INTERVAL = 15, MAX_BACKLOG = 0.5, KILL_AFTER = 2, TIMEOUT = 90;
+
+enum hub { ROOMS, GRAINS, PLAIN };
 
 enum phase { DISCONNECTED, UPGRADING, CONNECTED };
 
@@ -69,7 +72,8 @@ struct click {
 static struct page *pages;
 static struct auction *auctions;
 static struct click *clicks;
-static int page_count, auction_count, ports[MAX_SERVERS], server_count, has_rooms, poller;
+static int page_count, auction_count, ports[MAX_SERVERS], server_count, poller;
+static enum hub hub;
 static long waiting, messages, failures;
 static double now, killed_at;
 static char last_failure[MAX_MESSAGE];
@@ -172,18 +176,20 @@ static void send_watch(struct page *page)
 {
     page->watch.due = INFINITY;
     page->streamed = NONE;
-    send_message(page, "{\"type\":%d,\"invocationId\":\"w\",\"target\":\"Watch\",\"arguments\":[\"lot-%d\"]}", has_rooms ? 4 : 1, lot_of(page));
+    send_message(page, "{\"type\":%d,\"invocationId\":\"w\",\"target\":\"Watch\",\"arguments\":[\"lot-%d\"]}", hub == ROOMS ? 4 : 1, lot_of(page));
 }
 
 static void send_bid(struct page *page)
 {
-#define BID "{\"type\":1,\"invocationId\":\"b\",\"target\":\"Bid\",\"arguments\":[\"lot-%d\",1,"
+#define BID "{\"type\":1,\"invocationId\":\"b\",\"target\":\"Bid\",\"arguments\":[\"lot-%d\",1"
     page->bid.due = INFINITY;
     if (page->phase != CONNECTED || page->first_click == NONE) return;
-    if (has_rooms)
-        send_message(page, BID "\"command(%016x%016x,%ld,%ld)\"]}", lot_of(page), getpid(), number_of(page), page->bid_number, page->bid_number);
+    if (hub == ROOMS)
+        send_message(page, BID ",\"command(%016x%016x,%ld,%ld)\"]}", lot_of(page), getpid(), number_of(page), page->bid_number, page->bid_number);
+    else if (hub == GRAINS)
+        send_message(page, BID ",\"%016x%016x\",%ld]}", lot_of(page), getpid(), number_of(page), page->bid_number);
     else
-        send_message(page, BID "\"%016x%016x\",%ld]}", lot_of(page), getpid(), number_of(page), page->bid_number);
+        send_message(page, BID "]}", lot_of(page));
 }
 
 /* ------------------------------------------------------------ receiving */
@@ -202,7 +208,7 @@ static void show(struct page *page, long price)
     const struct auction *auction = page->auction;
     messages++;
     if (price > auction->base + auction->clicked) die("lot %d shows %ld after %ld bids", lot_of(page), price, auction->base + auction->clicked);
-    if (has_rooms && price <= page->streamed) die("a stream of lot %d has %ld after %ld", lot_of(page), price, page->streamed);
+    if (hub == ROOMS && price <= page->streamed) die("a stream of lot %d has %ld after %ld", lot_of(page), price, page->streamed);
     page->streamed = price;
     for (; page->price < price; page->price++)
         if (page->price >= auction->base) page->shown_at[page->price - auction->base] = now;
@@ -236,7 +242,7 @@ static void receive_message(struct page *page, const char *message)
         if (strstr(message, "\"error\":")) retry(&page->bid, message);
         else confirm(page, number_after(message, "\"result\":"));
     } else if (begins(message, "{\"type\":3,\"invocationId\":\"w\"")) {
-        if (has_rooms || strstr(message, "\"error\":")) retry(&page->watch, message);
+        if (hub == ROOMS || strstr(message, "\"error\":")) retry(&page->watch, message);
         else show(page, number_after(message, "\"result\":"));
     } else if (strcmp(message, "{}") == 0) {
         page->phase = CONNECTED;
@@ -425,7 +431,8 @@ static void open_pages(void)
     poller = epoll_create1(0);
     read_clock();
     for (int i = 0; i < page_count; i++) {
-        pages[i] = (struct page){ .server = i % server_count, .auction = &auctions[(long)i * auction_count / page_count], .price = NONE, .bid_number = 1,
+        int lot = (int)((long)i * auction_count / page_count);
+        pages[i] = (struct page){ .server = (hub == PLAIN ? lot : i) % server_count, .auction = &auctions[lot], .price = NONE, .bid_number = 1,
                                   .first_click = NONE, .connect.due = now + i * TICK, .watch.due = INFINITY, .bid.due = INFINITY };
     }
     settle();
@@ -438,8 +445,8 @@ int main(int argc, char **argv)
     char command[16];
     double rate, argument;
     if (argc < 5 || argc > 4 + MAX_SERVERS || (auction_count = atoi(argv[3])) < 1 || (page_count = atoi(argv[2])) < auction_count)
-        die("usage: auctionload rooms|grains PAGES AUCTIONS PORT..., with at least one page for each auction");
-    has_rooms = strcmp(argv[1], "rooms") == 0;
+        die("usage: auctionload rooms|grains|plain PAGES AUCTIONS PORT..., with at least one page for each auction");
+    hub = strcmp(argv[1], "rooms") == 0 ? ROOMS : strcmp(argv[1], "grains") == 0 ? GRAINS : PLAIN;
     for (int i = 4; i < argc; i++) ports[server_count++] = atoi(argv[i]);
     getrlimit(RLIMIT_NOFILE, &files);
     files.rlim_cur = files.rlim_max;
