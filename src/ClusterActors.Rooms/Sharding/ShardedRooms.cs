@@ -93,10 +93,11 @@ internal sealed class ShardedRooms(RoomRuntime runtime) : IRoomRouter
         return done.Task;
     }
 
-    /// <summary>The settings that register <see cref="RoomSerializer"/>.</summary>
+    /// <summary>The settings that register <see cref="RoomSerializer"/> and <see cref="OrderedShardingSerializer"/>.</summary>
     public static Config Serializers() => ConfigurationFactory.ParseString($$"""
         akka.actor {
           serializers.rooms = "{{typeof(RoomSerializer).FullName}}, ClusterActors.Rooms"
+          serializers.akka-sharding = "{{typeof(OrderedShardingSerializer).FullName}}, ClusterActors.Rooms"
           serialization-bindings { "{{typeof(IRoomMessage).FullName}}, ClusterActors.Rooms" = rooms }
         }
         """);
