@@ -93,9 +93,14 @@ internal sealed class RoomDepartureActor : UntypedActor, IWithTimers
 /// <summary>The workers that have recently announced their stop. An announcement expires, because the worker may return at its address. Thread-safe.</summary>
 internal sealed class StoppingHosts
 {
+    private sealed record Known(ClusterEvent.CurrentClusterState State, RoomHosts Hosts);
+
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<Address, long> _announcedAt = [];
+
+    // The last result in which no worker was stopping.
+    private volatile Known? _steady;
 
     public void Add(Address worker)
     {
@@ -104,20 +109,31 @@ internal sealed class StoppingHosts
         _announcedAt[worker] = Stopwatch.GetTimestamp();
     }
 
+    /// <summary>Returns the workers. That is the same object while the cluster's state is the same and no worker stops.</summary>
     public RoomHosts HostsOf(Cluster cluster)
     {
         var state = cluster.State;
+        if (_steady is { } known && ReferenceEquals(known.State, state) && !_announcedAt.Any(announcement => IsRecent(announcement.Value)))
+            return known.Hosts;
+        var hosts = HostsOf(state, cluster.SelfAddress);
+        if (hosts.Stopping.IsEmpty)
+            _steady = new Known(state, hosts);
+        return hosts;
+    }
+
+    private static bool IsRecent(long timestamp) => Stopwatch.GetElapsedTime(timestamp) < Lifetime;
+
+    private RoomHosts HostsOf(ClusterEvent.CurrentClusterState state, Address self)
+    {
         var up = state.Members.Where(member => member.Status == MemberStatus.Up && member.HasRole(ShardedRooms.Role))
             .Order(Member.AgeOrdering)
             .Select(member => member.Address)
             .ToList();
         var stopping = up.Where(worker => _announcedAt.TryGetValue(worker, out var at) && IsRecent(at)).ToImmutableHashSet();
         up.RemoveAll(stopping.Contains);
-        return new RoomHosts(cluster.SelfAddress, [.. up], stopping, !state.Unreachable.Any(member => member.HasRole(ShardedRooms.Role)))
+        return new RoomHosts(self, [.. up], stopping, !state.Unreachable.Any(member => member.HasRole(ShardedRooms.Role)))
         {
             Youngest = up.LastOrDefault(),
         };
     }
-
-    private static bool IsRecent(long timestamp) => Stopwatch.GetElapsedTime(timestamp) < Lifetime;
 }

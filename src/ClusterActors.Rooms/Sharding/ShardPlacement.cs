@@ -23,13 +23,20 @@ namespace ClusterActors.Rooms.Sharding;
 /// <param name="busy">The shards with running jobs.</param>
 internal sealed class ShardPlacement(IShardAllocationStrategy balancer, Func<RoomHosts> hosts, BusyShards busy) : IActorSystemDependentAllocationStrategy
 {
+    private sealed record Balanced(Regions Regions, RoomHosts Hosts);
+
     /// <summary>How many shards move concurrently.</summary>
     public const int MaxMoves = 2;
 
     // A moved job may wait this long for its previous attempt. Its shard counts as busy meanwhile.
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(30);
 
+    private static readonly Task<IImmutableSet<string>> NoMoves = Task.FromResult<IImmutableSet<string>>([]);
+
     private readonly ConcurrentDictionary<string, long> _movedWithJobsAt = [];
+
+    // What the balancer last found nothing to move in. The coordinator asks ten times a second, and nearly always about the same objects.
+    private volatile Balanced? _balanced;
 
     public void Start(ActorSystem system) => (balancer as IActorSystemDependentAllocationStrategy)?.Start(system);
 
@@ -45,15 +52,16 @@ internal sealed class ShardPlacement(IShardAllocationStrategy balancer, Func<Roo
     public Task<IImmutableSet<string>> Rebalance(Regions currentShardAllocations, IImmutableSet<string> rebalanceInProgress)
     {
         var current = hosts();
-        var staying = Staying(currentShardAllocations, current);
+        if (_balanced is { } balanced && ReferenceEquals(balanced.Regions, currentShardAllocations) && ReferenceEquals(balanced.Hosts, current))
+            return NoMoves;
         var leaving = currentShardAllocations.Where(region => current.Stopping.Contains(current.AddressOf(region.Key)))
             .SelectMany(region => region.Value, (region, shard) => (Shard: shard, IsBusy: IsBusy(current, region.Key, shard)))
             .ToList();
         if (leaving.Count == 0)
-            return BalanceAsync(staying, current, rebalanceInProgress);
+            return BalanceAsync(currentShardAllocations, current, rebalanceInProgress);
         foreach (var (shard, _) in leaving.Where(each => each.IsBusy))
             _movedWithJobsAt[shard] = Stopwatch.GetTimestamp();
-        var canMove = staying.Count > 0 && current.AreReachable && rebalanceInProgress.Count == 0;
+        var canMove = Staying(currentShardAllocations, current).Count > 0 && current.AreReachable && rebalanceInProgress.Count == 0;
         return Task.FromResult<IImmutableSet<string>>(canMove ? [.. leaving.OrderBy(each => !each.IsBusy).Take(MaxMoves).Select(each => each.Shard)] : []);
     }
 
@@ -65,9 +73,12 @@ internal sealed class ShardPlacement(IShardAllocationStrategy balancer, Func<Roo
     private bool IsBusy(RoomHosts current, IActorRef region, string shard) => busy.Contains(current.AddressOf(region), shard) || IsSettling(shard);
 
     /// <summary>Returns the balancer's choice. If that has running jobs, it chooses a shard without any, or has the workers free some.</summary>
-    private async Task<IImmutableSet<string>> BalanceAsync(Regions regions, RoomHosts current, IImmutableSet<string> inProgress)
+    private async Task<IImmutableSet<string>> BalanceAsync(Regions all, RoomHosts current, IImmutableSet<string> inProgress)
     {
+        var regions = Staying(all, current);
         var chosen = await balancer.Rebalance(regions, inProgress).ConfigureAwait(false);
+        if (chosen.Count == 0 && inProgress.Count == 0)
+            _balanced = new Balanced(all, current);
         if (chosen.Count == 0 || !regions.Any(region => region.Value.Any(shard => chosen.Contains(shard) && IsBusy(current, region.Key, shard))))
             return chosen;
         var fewest = regions.Min(region => region.Value.Count);

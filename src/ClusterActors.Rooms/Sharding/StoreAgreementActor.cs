@@ -18,6 +18,8 @@ internal sealed class StoreAgreementActor(RoomHosting hosting, StoppingHosts sto
 {
     private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    private sealed record Settled(ClusterEvent.CurrentClusterState Cluster, HostingState Hosting);
+
     /// <summary>The actor's name, which is the same on all workers.</summary>
     public const string Name = "room-store-agreement";
 
@@ -38,6 +40,9 @@ internal sealed class StoreAgreementActor(RoomHosting hosting, StoppingHosts sto
     private readonly Dictionary<UniqueAddress, StoreClaim> _claims = [];
     private long? _upSince;
     private int _ticks;
+
+    // The states in which the last tick had nothing to ask or announce. Null after a reply.
+    private Settled? _settled;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -60,8 +65,9 @@ internal sealed class StoreAgreementActor(RoomHosting hosting, StoppingHosts sto
                 Sender.Tell($"{(own.IsAccepted ? '+' : '-')}{own.StoreId}");
                 break;
             case string and ['+' or '-', .. var id] reply:
-                if (Workers().Find(worker => worker.Address.Equals(Sender.Path.Address)) is { } sender)
+                if (WorkersOf(_cluster.State).Find(worker => worker.Address.Equals(Sender.Path.Address)) is { } sender)
                     _claims[sender.UniqueAddress] = new StoreClaim(id.Length == 0 ? null : id, reply[0] == '+');
+                _settled = null;
                 Decide(asks: false);
                 break;
             case ClusterEvent.MemberRemoved removed:
@@ -69,6 +75,8 @@ internal sealed class StoreAgreementActor(RoomHosting hosting, StoppingHosts sto
                 break;
             case ClusterEvent.MemberUp:
                 Timers.StartSingleTimer(nameof(StateLag), new Tick(), StateLag);
+                break;
+            case Tick when _settled is { } settled && ReferenceEquals(settled.Cluster, _cluster.State) && settled.Hosting == hosting.State:
                 break;
             case Tick:
                 Decide(asks: true);
@@ -79,12 +87,13 @@ internal sealed class StoreAgreementActor(RoomHosting hosting, StoppingHosts sto
         }
     }
 
-    private List<Member> Workers() =>
-        [.. _cluster.State.Members.Where(member => member.HasRole(Role) && member.Status is MemberStatus.Up or MemberStatus.Leaving).Order(Member.AgeOrdering)];
+    private static List<Member> WorkersOf(ClusterEvent.CurrentClusterState cluster) =>
+        [.. cluster.Members.Where(member => member.HasRole(Role) && member.Status is MemberStatus.Up or MemberStatus.Leaving).Order(Member.AgeOrdering)];
 
     private void Decide(bool asks)
     {
-        var workers = Workers();
+        var before = new Settled(_cluster.State, hosting.State);
+        var workers = WorkersOf(before.Cluster);
         var self = workers.FindIndex(worker => worker.UniqueAddress.Equals(_cluster.SelfUniqueAddress));
         if (self < 0)
             return;
@@ -101,6 +110,8 @@ internal sealed class StoreAgreementActor(RoomHosting hosting, StoppingHosts sto
             Context.ActorSelection(new RootActorPath(worker.Address) / "user" / Name).Tell(Query, Self);
         if (state.Problem is not null || (!state.IsAccepted && Stopwatch.GetElapsedTime(_upSince.Value) > JoinTolerance))
             RoomDepartureActor.Announce(Context, stopping);
+        else if (state.IsAccepted && unsettled.Count == 0 && state == before.Hosting)
+            _settled = before;
     }
 
     private (string Node, StoreClaim? Claim) ClaimOf(Member worker) =>

@@ -98,6 +98,34 @@ public sealed class ShardPlacementSpecs : IShardAllocationStrategy
         Assert.Same(C, await placement.AllocateShard(A, "1", shards));
     }
 
+    [Fact]
+    public async Task Balanced_shards_are_examined_again_when_they_or_the_workers_have_changed()
+    {
+        var hosts = new RoomHosts(A.Path.Address, [A.Path.Address, B.Path.Address], [], AreReachable: true);
+        var placement = new ShardPlacement(this, () => hosts, _busy);
+        _choice = [];
+        Assert.Empty(await placement.Rebalance(Shards, None));
+
+        _choice = ["4"];
+        Assert.Empty(await placement.Rebalance(Shards, None));
+        Assert.Equal(["4"], await placement.Rebalance(Shards.SetItem(A, []), None));
+
+        hosts = hosts with { Staying = hosts.Staying.Add(C.Path.Address) };
+        Assert.Equal(["4"], await placement.Rebalance(Shards, None));
+    }
+
+    [Fact]
+    public async Task Shards_do_not_count_as_balanced_while_one_moves()
+    {
+        var hosts = new RoomHosts(A.Path.Address, [A.Path.Address, B.Path.Address], [], AreReachable: true);
+        var placement = new ShardPlacement(this, () => hosts, _busy);
+        _choice = [];
+        Assert.Empty(await placement.Rebalance(Shards, ["1"]));
+
+        _choice = ["4"];
+        Assert.Equal(["4"], await placement.Rebalance(Shards, None));
+    }
+
     private ShardPlacement Placement(IActorRef[] stopping, bool areReachable = true)
     {
         var leaving = stopping.Select(region => region.Path.Address).ToImmutableHashSet();
