@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Globalization;
+using System.Text;
 using ClusterActors.Actors.Metrics;
 
 namespace ClusterActors.Worker.Metrics;
@@ -98,40 +100,59 @@ internal static class MemInfo
     /// <summary>Returns the total and the unavailable memory in bytes, or null for a missing figure.</summary>
     public static MemoryReading Read(SystemFiles files)
     {
-        var total = files.Number(Path, "MemTotal") * KiB;
-        var used = total - (files.Number(Path, "MemAvailable") * KiB);
+        var text = files.Text(Path);
+        var total = SystemFiles.NumberAfter("MemTotal", text) * KiB;
+        var used = total - (SystemFiles.NumberAfter("MemAvailable", text) * KiB);
         return new MemoryReading(total, used >= 0 ? used : null);
     }
 }
 
 /// <summary>Reads small text files in /proc and /sys. A missing, forbidden or malformed file reads as empty.</summary>
+/// <remarks>A node reads about ten of them each second. A <see cref="StreamReader"/> would allocate 12 KB of buffers for each.</remarks>
 internal sealed class SystemFiles(string root)
 {
+    // On a large machine only /proc/stat is longer, and its lines for the cores come first.
+    private const int MaxBytes = 128 * 1024;
+
     public bool HasDirectory(string path) => Directory.Exists(Full(path));
 
     public bool HasFile(string path) => File.Exists(Full(path));
 
-    public IReadOnlyList<string> Lines(string path)
+    public string Text(string path)
     {
+        var buffer = ArrayPool<byte>.Shared.Rent(MaxBytes);
         try
         {
-            return File.ReadAllLines(Full(path));
+            using var file = File.OpenHandle(Full(path));
+            var length = 0;
+            while (length < buffer.Length && RandomAccess.Read(file, buffer.AsSpan(length), length) is > 0 and var count)
+                length += count;
+            return Encoding.UTF8.GetString(buffer, 0, length);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
-            return [];
+            return "";
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
         }
     }
 
-    /// <summary>Reads a file that holds one number.</summary>
-    public long? Number(string path) => Lines(path) is [var line, ..] ? Parse(line) : null;
+    public string[] Lines(string path) => Text(path).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>The number after a name, in a file of lines <c>name number</c> or <c>name: number unit</c>.</summary>
-    public long? Number(string path, string name)
+    /// <summary>Reads a file that holds one number.</summary>
+    public long? Number(string path) => Parse(Text(path));
+
+    /// <summary>Reads the <see cref="NumberAfter"/> a name.</summary>
+    public long? Number(string path, string name) => NumberAfter(name, Text(path));
+
+    /// <summary>The number after a name, in lines <c>name number</c> or <c>name: number unit</c>.</summary>
+    public static long? NumberAfter(string name, string text)
     {
-        foreach (var line in Lines(path))
+        foreach (var line in text.AsSpan().EnumerateLines())
         {
-            if (Fields(line) is [var first, var number, ..] && first.TrimEnd(':') == name)
+            if (line.StartsWith(name, StringComparison.Ordinal) && Fields(line.ToString()) is [var first, var number, ..] && first.TrimEnd(':') == name)
             {
                 return Parse(number);
             }
