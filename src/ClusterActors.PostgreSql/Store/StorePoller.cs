@@ -213,12 +213,16 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
 
     private void NoteQuestion() => Interlocked.CompareExchange(ref _askedAt, Stopwatch.GetTimestamp(), 0);
 
+    // A wake-up shortens the pause, but not below the minimum. An idle instance needs one timer for it, and each timer wakes the thread pool.
     private async Task PauseAsync(TimeSpan pause)
     {
-        await Task.Delay(MinPause).ConfigureAwait(false);
-        using var elapsed = new CancellationTokenSource(pause - MinPause);
-        using var wakeUp = elapsed.Token.Register(WakeUp);
-        await _wakeUps.Reader.ReadAsync().ConfigureAwait(false);
+        var begun = Stopwatch.GetTimestamp();
+        using (var elapsed = new CancellationTokenSource(pause))
+        using (elapsed.Token.Register(WakeUp))
+            await _wakeUps.Reader.WaitToReadAsync().ConfigureAwait(false);
+        if (MinPause - Stopwatch.GetElapsedTime(begun) is { Ticks: > 0 } left)
+            await Task.Delay(left).ConfigureAwait(false);
+        _wakeUps.Reader.TryRead(out _);
     }
 
     /// <summary>Returns whether the store has changed for the watches.</summary>
