@@ -13,7 +13,9 @@ launch() { # ARGUMENT... : starts an instance, and sets server_pid, http_port an
   next_port
   http_port=$last_port begun=$EPOCHREALTIME
   mkfifo "$work/output-$http_port"
-  (cd "$work" && exec dotnet "$application" "--urls=http://127.0.0.1:$http_port" "$@") >"$work/output-$http_port" 2>&1 &
+
+  # A host watches its content root, and would wake for each write of the database in $work.
+  (cd "$work" && exec dotnet "$application" "--contentRoot=${application%/*}" "--urls=http://127.0.0.1:$http_port" "$@") >"$work/output-$http_port" 2>&1 &
   server_pid=$!
   running+=("$server_pid")
   tee "$work/instance-$http_port.log" <"$work/output-$http_port" | while IFS= read -r line; do
@@ -84,12 +86,17 @@ idle_fleet() { # INSTANCES : grows the fleet to that size, and sets percent to t
   statements=$("${sql[@]}" "SELECT round(sum(calls) / $WEIGHT_IDLE) FROM pg_stat_statements")
 }
 
+count_unreachable() { cat "$work"/instance-*.log 2>/dev/null | grep -c ' cannot be reached (was '; } # how often the instances have logged a lost member
+
 weight_many() {
-  local few percent statements ratio
+  local few percent statements ratio unreachable
+  unreachable=$(count_unreachable)
   idle_fleet 3 && few=$percent && idle_fleet "$WEIGHT_INSTANCES" || return 1
   ratio=$(quotient "$percent" "$few")
   record weight "idle CPU of one of $WEIGHT_INSTANCES instances on PostgreSQL, $percent %, against one of 3, $few %" \
     "$(printf '%.2fx' "$ratio")" '<= 1.2x' "$(verdict "$ratio" 1.2 0)"
+  unreachable=$(($(count_unreachable) - unreachable))
+  record weight "members that they have found unreachable" "$unreachable" 0 "$(verdict "$unreachable" 0 0)"
   record weight "their statements" "$statements a second" '<= 50' "$(verdict "$statements" 50 0)"
 }
 
