@@ -88,7 +88,8 @@ internal sealed class FleetStoreFeature : INodeFeature
         var (system, settings, router) = (node.System, node.Settings, node.Get<StoreRouter>());
         var (readiness, gate, loop) = (Readiness.Of(system), node.Get<LeadershipGate>(), node.Get<StoreLoopDispatcher>());
         var stores = StoreWiring.OptionsOf(node);
-        var links = system.ActorOf(SharedLinksActor.Props(settings.Node, node.GetActor<GatewayActor>(), node.Get<ReplicaLease>(), BootClock.Instance), "store-links");
+        var links = system.ActorOf(
+            SharedLinksActor.Props(settings.Node, node.GetActor<GatewayActor>(), node.Get<ReplicaLease>(), BootClock.Instance), "store-links");
         loop.Attach(node.Loops);
         if (router.Partitions.IsUsed && settings.ClustersSwitch)
             readiness.StoreProblem = "this server is waiting for the leader to send the placement of the fleet store";
