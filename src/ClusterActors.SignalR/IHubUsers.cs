@@ -62,6 +62,7 @@ internal class HubUsers<THub>(FleetHub hub) : IHubUsers<THub>
                 nameof(reason));
         }
 
+        cancellation.ThrowIfCancellationRequested();
         await hub.WhenStartedAsync(cancellation).ConfigureAwait(false);
         var unconfirmed = await hub.GroupService.CloseAsync(GroupName.OfGroup(hub.Names.OfUser(user)), "", reason, cancellation)
             .WaitAsync(cancellation).ConfigureAwait(false);
@@ -80,6 +81,7 @@ internal class HubUsers<THub>(FleetHub hub) : IHubUsers<THub>
     {
         ArgumentNullException.ThrowIfNull(user);
         ArgumentNullException.ThrowIfNull(group);
+        cancellation.ThrowIfCancellationRequested();
         await hub.WhenStartedAsync(cancellation).ConfigureAwait(false);
         var (groups, name) = (hub.GroupService, hub.Names.OfUser(user));
         var listing = groups.WhoIsInAsync(name);
