@@ -179,7 +179,10 @@ public class ProjectionSpecs
         rig.Table.IsDown = true;
         await rig.Rooms.Room.CallAsync(new Increment());
 
+        // The attempt in flight still has the long limit, so it must not be the one that hangs.
         rig.Rooms.Runtime.Options.CallTimeout = TimeSpan.FromMilliseconds(100);
+        var attempts = rig.Table.Batches.Count;
+        await Eventually.HoldsAsync(() => rig.Table.Batches.Count > attempts + 1, "a later attempt begins");
         rig.Table.Before = _ => RoomHarness.Gate().Task;
         await Eventually.HoldsAsync(() => rig.Projection.Backlog.Examples.Any(room => room.Problem.Contains("RoomOptions.CallTimeout")), "it times out");
         rig.Table.Before = _ => Task.CompletedTask;
