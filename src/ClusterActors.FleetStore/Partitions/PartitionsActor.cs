@@ -459,6 +459,13 @@ internal sealed class PartitionsActor : PartActor
         catch (Exception failure)
             when (failure is IOException or InvalidDataException or UnauthorizedAccessException or StartupException or EntriesLibraryException)
         {
+            // This comes before any report of the failure. A prompt repair would otherwise count as the damaged state, and never be noticed.
+            if (!Timers.IsTimerActive(nameof(Reopen)))
+            {
+                _state = _state with { Repair = failure is InvalidDataException ? RepairWatch.OfDamaged(Fingerprint()) : default };
+                Timers.StartSingleTimer(nameof(Reopen), new Reopen(), RepairWatch.Interval);
+            }
+
             var problem = $"{_options.Stores.Node} cannot use the fleet store: {failure.Message}";
             const string Template = "This server cannot use the fleet store: {Reason}";
 
@@ -469,10 +476,6 @@ internal sealed class PartitionsActor : PartActor
                 Log.Error(Template, failure.Message);
             Publish(new PartitionEvents.Placed(_state.Table, problem, IsRefused: true));
             _options.SetReadiness(_options.Partitions.IsUsed ? _state.Placed.Problem : null);
-            if (Timers.IsTimerActive(nameof(Reopen)))
-                return;
-            _state = _state with { Repair = failure is InvalidDataException ? RepairWatch.OfDamaged(Fingerprint()) : default };
-            Timers.StartSingleTimer(nameof(Reopen), new Reopen(), RepairWatch.Interval);
         }
     }
 
