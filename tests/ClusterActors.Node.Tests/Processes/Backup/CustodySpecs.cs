@@ -21,6 +21,9 @@ public sealed class CustodySpecs
         await first.RemoveAsync();
         await third.StartAsync();
         await fleet.ExpectAsync(1, "the replica on worker-2 is needed", "can-stop", second.Node);
+
+        // A worker is ready before the manager has its first report. Until then, a stopping worker finds no successor and does not wait.
+        await fleet.ShowsAsync(data => data.LocalStores.Any(store => store.Name == third.Node), "the manager knows the store of worker-3");
         await second.RemoveAsync();
         await fourth.StartAsync();
         Assert.False((first.Output + second.Output).Contains("stops with the last complete copy", StringComparison.Ordinal), fleet.Context);
@@ -39,7 +42,7 @@ public sealed class CustodySpecs
         await fleet.ExpectAsync(1, "only a store whose worker is gone", "backup", "retire", first.Node, "--yes");
         await fleet.ExpectAsync(0, "is retired", "backup", "retire", second.Node, "--yes", "--timeout", "60");
         await fleet.ShowsAsync(data => data.LocalStores.Count == 3 && data.LocalStores.All(store => store.State == OriginState.Serving), "all stores are healthy");
-        await fleet.ExpectAsync(0, "3 origins: 3 serving", "backup", "status");
+        await fleet.ReportsAsync("3 origins: 3 serving", "backup", "status");
     }
 
     [Fact]

@@ -14,7 +14,7 @@ public sealed class DecommissionSpecs
         await fleet.StartAsync(workers: 2);
         await fleet.FillAsync();
         await fleet.ExpectAsync(1, "quorum: 0 of 1 voters", "can-stop", fleet.Manager.Node);
-        await fleet.ExpectAsync(0, "worker-1 can stop.", "can-stop", leaving.Node);
+        await fleet.ReportsAsync("worker-1 can stop.", "can-stop", leaving.Node);
 
         // In a fleet of two, the replicas have nowhere to go.
         await fleet.ExpectAsync(0, "started", "decommission", leaving.Node, "--no-wait");
@@ -32,8 +32,7 @@ public sealed class DecommissionSpecs
         await leaving.RemoveAsync();
         var moved = await fleet.ShowsAsync(leaving, store => store.State == OriginState.Serving, "the store is served");
         await fleet.ReadBackAtAsync(fleet.Workers.Single(worker => worker.Node == moved.Primary));
-        var (code, output) = await fleet.RunAsync("backup", "status");
-        Assert.True(code == 0 && !output.Contains("moves it back", StringComparison.Ordinal), output);
+        Assert.DoesNotContain("moves it back", await fleet.ReportsAsync("serving", "backup", "status"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -44,7 +43,7 @@ public sealed class DecommissionSpecs
         await using var client = await Data.DataClient.ConnectAsync(fleet.Workers[1].BusinessPort);
         await Fleet.HoldsAsync(async () => (await client.PutAsync("key", "value")).IsOk, () => $"the fleet store accepts a write\n{fleet.Context}");
         await fleet.ShowsAsync(data => data.Partitions.Count(partition => partition is { State: OriginState.Serving, Move: null }) == 3, "every partition has its replica");
-        await fleet.ExpectAsync(0, "of 3, serving", "locate", "key");
+        await fleet.ReportsAsync("of 3, serving", "locate", "key");
 
         await fleet.ExpectAsync(0, "delete its disk", "decommission", fleet.Owner.Node);
         await fleet.Owner.KillAsync();
@@ -53,6 +52,6 @@ public sealed class DecommissionSpecs
         Assert.Equal("value", await client.GetTextAsync("key"));
         await using var manager = new ManagerClient([fleet.Manager.Address]);
         await manager.RecordBackupAsync();
-        await fleet.ExpectAsync(0, "3 partitions: 3 serving  (last backup", "backup", "status");
+        await fleet.ReportsAsync("3 partitions: 3 serving  (last backup", "backup", "status");
     }
 }

@@ -69,6 +69,18 @@ internal static class InventoryFleet
         Assert.True(result.Code == code && result.Output.Contains(text, StringComparison.Ordinal), $"{string.Join(' ', arguments)}: {result}\n{fleet.Context}");
     }
 
+    /// <summary>
+    /// Repeats a command that changes nothing until it succeeds with a text, and returns its output. A store is degraded whenever a replica is late.
+    /// </summary>
+    public static async Task<string> ReportsAsync(this DataFleet fleet, string text, params string[] arguments)
+    {
+        var result = (Code: 0, Output: "");
+        await Fleet.HoldsAsync(
+            async () => (result = await fleet.RunAsync(arguments)).Code == 0 && result.Output.Contains(text, StringComparison.Ordinal),
+            () => $"{string.Join(' ', arguments)}: {result}\n{fleet.Context}");
+        return result.Output;
+    }
+
     /// <summary>Writes to the store of the first worker, and records the history.</summary>
     public static async Task FillAsync(this DataFleet fleet)
     {

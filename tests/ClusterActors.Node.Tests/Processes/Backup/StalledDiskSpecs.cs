@@ -35,7 +35,9 @@ public sealed class StalledDiskSpecs
         var heir = fleet.Workers[1];
         var adopted = new DataPlace(heir.Address.Host, heir.BusinessPort, fleet.Owner.Node);
         await using var client = await DataClient.ConnectAsync(fleet.Place);
-        Assert.True((await client.PutAsync("acknowledged", "value")).IsOk);
+        await Fleet.HoldsAsync(
+            async () => await client.PutAsync("acknowledged", "value") is { IsOk: true, Acks: AckLevel.One },
+            () => $"the replica confirms a write\n{fleet.Context}");
         Task<DataReply>? blocked = null;
 
         await disk.WhileFrozenAsync(async () =>

@@ -40,7 +40,7 @@ public sealed class AdoptedDataSpecs
         var again = await OrderAsync(manager, "backup", "import", file, "--origin", "worker-3", "--missing-only");
         Assert.Contains("done, no entry written, 1,202 already present", again, StringComparison.Ordinal);
         await using (var data = await ConnectAsync(manager, "worker-3"))
-            Assert.Equal("newer", (await data.GetAsync("key-7"))?.Text);
+            Assert.Equal("newer", (await ReadAsync(() => data.GetAsync("key-7")))?.Text);
     }
 
     /// <summary>Writes to <c>worker-1</c> what its copy is to have.</summary>
@@ -50,8 +50,12 @@ public sealed class AdoptedDataSpecs
         await using var data = await ConnectAsync(manager, "worker-1");
         await Fleet.HoldsAsync(async () => (await data.PutAsync("bytes", new byte[] { 0, 255, 10 })).Acks == AckLevel.One, () => "a write has a copy");
         await data.PutAsync("ends", "later", lifetime: TimeSpan.FromHours(1));
-        var written = await Task.WhenAll(Enumerable.Range(0, Entries).Select(i => data.PutAsync($"key-{i}", $"value-{i}")));
-        Assert.All(written, write => Assert.Equal(AckLevel.One, write.Acks));
+
+        // The primary continues alone while its replica is silent for 30 % of a lease.
+        await Fleet.HoldsAsync(
+            async () => (await Task.WhenAll(Enumerable.Range(0, Entries).Select(i => data.PutAsync($"key-{i}", $"value-{i}"))))
+                .All(write => write.Acks == AckLevel.One),
+            () => "all writes have a copy");
     }
 
     /// <summary>A worker is ready before the manager has its first report, and until then the manager refuses clients for its store.</summary>
@@ -74,10 +78,31 @@ public sealed class AdoptedDataSpecs
         var connection = await new FleetClient(managers).ConnectAsync(origin: origin);
         Assert.Equal(owner, connection.Allocation.Node);
         await using var data = new ClusterActors.Client.DataClient(connection);
-        var read = await Task.WhenAll(Enumerable.Range(0, Entries).Select(i => data.GetAsync($"key-{i}")));
+        var read = await ReadAsync(() => Task.WhenAll(Enumerable.Range(0, Entries).Select(i => data.GetAsync($"key-{i}"))));
         Assert.Equal(Enumerable.Range(0, Entries).Select(i => $"value-{i}"), read.Select(entry => entry?.Text));
-        Assert.Equal([0, 255, 10], (await data.GetAsync("bytes"))?.Value.ToArray());
-        Assert.Equal("later", (await data.GetAsync("ends"))?.Text);
+        Assert.Equal([0, 255, 10], (await ReadAsync(() => data.GetAsync("bytes")))?.Value.ToArray());
+        Assert.Equal("later", (await ReadAsync(() => data.GetAsync("ends")))?.Text);
+    }
+
+    /// <summary>Repeats a read that the primary refuses because its replica is late with the read lease.</summary>
+    private static async Task<T> ReadAsync<T>(Func<Task<T>> read)
+    {
+        T result = default!;
+        await Fleet.HoldsAsync(
+            async () =>
+            {
+                try
+                {
+                    result = await read();
+                    return true;
+                }
+                catch (DataRefusedException refused) when (refused.Code == DataCode.NotReady)
+                {
+                    return false;
+                }
+            },
+            () => "the store serves reads");
+        return result;
     }
 
     private static async Task<ClusterActors.Client.DataClient> ConnectAsync(NodeProcess manager, string origin)
