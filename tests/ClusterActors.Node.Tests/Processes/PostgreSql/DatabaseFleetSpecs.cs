@@ -46,7 +46,8 @@ public sealed class DatabaseFleetSpecs(PostgreSqlServer server) : IClassFixture<
         var replaced = await AgreeAsync([.. nodes.Except([frozen])], after: handedOver);
         frozen.Send(Signal.Continue);
         Assert.InRange((await AgreeAsync(nodes, after: handedOver)).Epoch, replaced.Epoch, long.MaxValue);
-        Assert.Contains($"lost management authority at epoch {handedOver.Epoch}", frozen.Output, StringComparison.Ordinal);
+        await Fleet.HoldsAsync(
+            () => Task.FromResult(frozen.Output.Contains($"lost management authority at epoch {handedOver.Epoch}", StringComparison.Ordinal)), Context);
         await RunAsync(0, frozen, "command", follower, "add-workers", "1");
     }
 
@@ -94,7 +95,7 @@ public sealed class DatabaseFleetSpecs(PostgreSqlServer server) : IClassFixture<
     public async Task In_a_fleet_of_eight_a_young_node_has_few_links_and_still_shows_reaches_and_leads_all()
     {
         var database = await server.CreateSchemaAsync();
-        string[] settings = ["postgreSql.schema=eight", "worker.handler=chat", "authority.lease=3s"];
+        string[] settings = ["postgreSql.schema=eight", "worker.handler=chat"];
         var older = await StartAsync(5, database, settings);
         await AgreeAsync(older);
         var young = await StartAsync(3, database, settings);

@@ -153,7 +153,11 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
     {
         Skip.If(await IsolatedNetwork.WhyNotAsync() is not null, await IsolatedNetwork.WhyNotAsync());
         await using var network = await IsolatedNetwork.CreateAsync(3);
-        await using var fleet = new IncidentFleet(output, workers: 3, voters, network.Hosts, "security.insecure=on", "links.timeout=2s", "connection.handshakeTimeout=2s");
+
+        // The cuts depend on which node is the leader, so a short stall must not elect another one.
+        var lease = voters == 1 ? "authority.lease=2s" : "authority.lease=5s";
+        await using var fleet = new IncidentFleet(
+            output, workers: 3, voters, network.Hosts, lease, "security.insecure=on", "links.timeout=2s", "connection.handshakeTimeout=2s");
         foreach (var (index, node) in fleet.Nodes.Index())
             node.Outer = network.Within(index);
         await fleet.StartAsync();
