@@ -34,8 +34,10 @@ public sealed class JobOperatorSpecs(PostgreSqlServer server) : IClassFixture<Po
         var listed = await ShowsAsync("next run ", "  running for ", "  failing, age ", "  set aside, age ", "call invoice unbooked ");
         Assert.Contains($"job invoice {Invoicing.Markup} ", listed, StringComparison.Ordinal);
         Assert.Contains("<i>No bank</i>?[2J", listed, StringComparison.Ordinal);
-        var setAside = await second.Client.GetFromJsonAsync<JsonNode>("/fleet/api/v1/jobs?state=set-aside");
-        Assert.Equal(2, setAside!["jobs"]!.AsArray().Count);
+        JsonNode? setAside = null;
+        await Fleet.HoldsAsync(
+            async () => (setAside = await second.Client.GetFromJsonAsync<JsonNode>("/fleet/api/v1/jobs?state=set-aside"))!["jobs"]!.AsArray().Count == 2,
+            () => $"the job and the call are set aside\n{setAside}");
 
         invoicing.Mend();
         Assert.Contains("  paused, ", await OrderAsync(0, "pause", "Billing"), StringComparison.Ordinal);
@@ -48,7 +50,8 @@ public sealed class JobOperatorSpecs(PostgreSqlServer server) : IClassFixture<Po
         await OrderAsync(0, "cancel", "invoice", "hung", "print");
         Assert.StartsWith("""{"count":1}""", await OrderAsync(0, "drop", "invoice", "hung", "print", "--yes", "--json"), StringComparison.Ordinal);
 
-        Assert.DoesNotContain("last success none", await ShowsAsync("No jobs."), StringComparison.Ordinal);
+        await Fleet.HoldsAsync(
+            async () => !(await ShowsAsync("No jobs.")).Contains("last success none", StringComparison.Ordinal), () => "the schedule has succeeded");
         await Eventually.EqualsAsync("billing charge mail post", () => string.Join(' ', invoicing.Done.Order(StringComparer.Ordinal)), "the work that is done");
         await invoicing.LogsAsync("audit: jobs cancel invoice/hung print by alice@ops-1: 1 changed");
 

@@ -80,19 +80,21 @@ public sealed class RoomOperatorSpecs
         await using var manager = await NodeProcess.RunManagerAsync();
         await using var first = await RunAsync("t1");
         await using var ann = await TextClient.ConnectAsync(first);
-        Assert.Equal("Ticket 1 for post, from t1", await AskAsync(ann, "take post"));
+        var ticket = await TakeAsync(ann, "t1", after: 0);
         await using var second = await RunAsync("t2");
         await using var bo = await TextClient.ConnectAsync(second);
-        Assert.Equal("The board on t1 shows: post 1", await AskAsync(bo, "board"));
-        Assert.Equal("Ticket 2 for post, from t1", await AskAsync(bo, "take post"));
+        var board = "";
+        await Fleet.HoldsAsync(
+            async () => (board = await bo.AskAsync("board")) == $"The board on t1 shows: post {ticket}", () => $"the board shows ticket {ticket}: {board}");
+        await TakeAsync(bo, "t1", after: ticket);
 
         await first.PauseAsync();
         await Fleet.HoldsAsync(() => Task.FromResult(second.Output.Contains("is gone from the Akka.Cluster", StringComparison.Ordinal)), () => $"t1 is removed\n{second.Output}");
-        Assert.Equal("Ticket 1 for post, from t2", await AskAsync(bo, "take post"));
+        await TakeAsync(bo, "t2", after: 0);
 
         // The frozen worker rejoins with a new actor system, behind the same handles.
         first.Send(Signal.Continue);
-        Assert.StartsWith("The board on t2", await AskAsync(ann, "board"), StringComparison.Ordinal);
+        Assert.StartsWith("The board on t2", (await AskAsync(ann, "board")).Reply, StringComparison.Ordinal);
         await Fleet.SeesAsync(manager.Manager, "t1", ServerState.Up);
         first.Send(Signal.Terminate);
         Assert.Equal(0, await first.EndAsync());
@@ -100,11 +102,26 @@ public sealed class RoomOperatorSpecs
         Task<NodeProcess> RunAsync(string node) => NodeProcess.RunHostAsync(
             Tickets, $"node={node}", "port=[0]", "clustersRole=1", "clustersPort=0", $"clustersServer=[\"{manager.Manager}\"]");
 
-        static async Task<string> AskAsync(TextClient client, string command)
+        // A request that has timed out may still wait in the buffer of the shard region, and then takes a number too.
+        static async Task<int> TakeAsync(TextClient client, string node, int after)
         {
-            var reply = "";
-            await Fleet.HoldsAsync(async () => (reply = await client.AskAsync(command)) != "No reply. Try again.", () => $"a reply to {command}");
-            return reply;
+            var (reply, attempts) = await AskAsync(client, "take post");
+            var expected = Enumerable.Range(after + 1, attempts).Select(number => $"Ticket {number} for post, from {node}").ToList();
+            Assert.Contains(reply, expected);
+            return after + 1 + expected.IndexOf(reply);
+        }
+
+        static async Task<(string Reply, int Attempts)> AskAsync(TextClient client, string command)
+        {
+            var (reply, attempts) = ("", 0);
+            await Fleet.HoldsAsync(
+                async () =>
+                {
+                    attempts++;
+                    return (reply = await client.AskAsync(command)) != "No reply. Try again.";
+                },
+                () => $"a reply to {command}");
+            return (reply, attempts);
         }
     }
 }
