@@ -181,7 +181,8 @@ public static class CommandSpecs
         private Task RefusesAsync(string code, string words, params string[] command) => servers.RefusesAsync(code, words, command);
 
         private Task ReportsAsync(Func<ServerReport, bool> expected) => Fleet.HoldsAsync(
-            async () => expected((await Fleet.ViewAsync(_manager.Manager))!.Nodes.Single().Report), () => "the report says what the worker is by now");
+            async () => await Fleet.ViewAsync(_manager.Manager) is { } view && expected(view.Nodes.Single().Report),
+            () => "the report says what the worker is by now");
 
         private Task ClientIsServedAsync()
         {

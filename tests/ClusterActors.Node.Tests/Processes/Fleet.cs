@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestSupport;
@@ -38,12 +39,14 @@ public static class Fleet
     /// <summary>Waits until something that has to be asked for holds.</summary>
     public static async Task HoldsAsync(Func<Task<bool>> condition, Func<string> expectation)
     {
-        using var limit = new CancellationTokenSource(Eventually.Limit);
+        var waited = Stopwatch.StartNew();
         while (!await condition())
         {
-            if (limit.IsCancellationRequested)
+            if (waited.Elapsed > Eventually.Limit)
                 throw new TimeoutException($"not within {Eventually.Limit.TotalSeconds} s: {expectation()}");
-            await Task.Delay(20);
+
+            // Most conditions cost a connection or a script in a browser, so a long wait checks less often.
+            await Task.Delay(Math.Clamp((int)waited.ElapsedMilliseconds / 20, 20, 100));
         }
     }
 

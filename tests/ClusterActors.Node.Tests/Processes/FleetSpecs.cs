@@ -35,7 +35,7 @@ public static class FleetSpecs
 
             // Claimed leases have become clients: nobody is counted twice, nobody is lost.
             await Fleet.HoldsAsync(
-                async () => (await Fleet.ViewAsync(manager.Manager))!.Nodes.Sum(server => server.Report.ClientCount) == 20,
+                async () => (await Fleet.ViewAsync(manager.Manager))?.Nodes.Sum(server => server.Report.ClientCount) == 20,
                 () => "the reports show 20 clients");
             var report = (await Fleet.SeesAsync(manager.Manager, "worker-2", ServerState.Up)).Report;
             Assert.Equal(3, report.WorkerCount);
@@ -78,7 +78,8 @@ public static class FleetSpecs
         [Trait("Category", "Slow")]
         public async Task A_paused_worker_is_not_allocated_and_is_up_again_when_it_resumes()
         {
-            await using var manager = await NodeProcess.RunManagerAsync();
+            // The worker must be late well before Akka.Cluster finds it unreachable.
+            await using var manager = await NodeProcess.RunManagerAsync("report.interval=1s");
             await using var stays = await NodeProcess.RunWorkerAsync("stays", [manager.ClusterPort]);
             await using var pauses = await NodeProcess.RunWorkerAsync("pauses", [manager.ClusterPort]);
             await Fleet.SeesAsync(manager.Manager, "stays", ServerState.Up);

@@ -30,8 +30,10 @@ public sealed class MoveClientsSpecs : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _fleet = await TestFleet.StartAsync<PayingHandler>(workers: 1, settings: ["akkaMember=off"]);
+        // After three of its own intervals without a report, the manager leaves a worker out of a rebalance and sends it no clients.
+        _fleet = await TestFleet.StartAsync<PayingHandler>(workers: 0, settings: ["akkaMember=off", "report.interval=2s"]);
         _crowd = new Crowd([Manager]);
+        await AddWorkerAsync();
     }
 
     public async Task DisposeAsync()
@@ -49,7 +51,7 @@ public sealed class MoveClientsSpecs : IAsyncLifetime
         _crowd.Add("free", 30);
         await ConnectedAsync(40);
         await ExpectAsync(1, "the other workers have room for 0. Nothing was changed.", "drain", "worker-1", "--over", "1s");
-        await _fleet.AddWorkerAsync();
+        await AddWorkerAsync();
         await Fleet.SeesAsync(Manager, "worker-2", ServerState.Up);
 
         await ExpectAsync(0, "worker-1  40 clients, share 20, move 20", "rebalance", "--dry-run");
@@ -70,7 +72,7 @@ public sealed class MoveClientsSpecs : IAsyncLifetime
     {
         _crowd.Add("free", 120);
         await ConnectedAsync(120);
-        await _fleet.AddWorkerAsync();
+        await AddWorkerAsync();
         await Fleet.SeesAsync(Manager, "worker-2", ServerState.Up);
 
         using (var interrupt = new CancellationTokenSource())
@@ -93,6 +95,8 @@ public sealed class MoveClientsSpecs : IAsyncLifetime
         Assert.All(_crowd.Closes.DistinctBy(close => close.Client), close =>
             Assert.EndsWith("code 1001: this server is leaving; reconnect-within=100.", close.Reason, StringComparison.Ordinal));
     }
+
+    private Task<TestFleetWorker> AddWorkerAsync() => _fleet.AddWorkerAsync("report.interval=250ms");
 
     private async Task ConnectedAsync(int count)
     {

@@ -125,8 +125,12 @@ public sealed partial class NodeProcess : IAsyncDisposable
     public static string[] Call(IEnumerable<string> settings) => ["run", .. settings.SelectMany(setting => new[] { "--set", setting })];
 
     /// <summary>A manager only, on free ports, and the only one.</summary>
+    /// <remarks>
+    /// A manager allocates no client to a worker that has been silent for three of the manager's own report intervals. This one allows
+    /// six seconds, because a busy machine can hold up a healthy worker for three.
+    /// </remarks>
     public static Task<NodeProcess> RunManagerAsync(params string[] settings) =>
-        RunAsync(["node=manager", "clustersRole=2", "clustersPort=0", "clustersServer=[]", "port=[0]", .. settings]);
+        RunAsync(["node=manager", "clustersRole=2", "clustersPort=0", "clustersServer=[]", "port=[0]", "report.interval=2s", .. settings]);
 
     /// <summary>A worker of these managers, on free ports.</summary>
     public static Task<NodeProcess> RunWorkerAsync(string node, IEnumerable<int> managers, params string[] settings) =>

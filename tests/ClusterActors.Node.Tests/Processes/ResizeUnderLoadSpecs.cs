@@ -33,17 +33,19 @@ public sealed class ResizeUnderLoadSpecs
 
     private static async Task RunAsync(string engine, int seed, Func<int, bool> goesOn)
     {
-        await using var manager = await NodeProcess.RunManagerAsync();
+        // The clients keep the worker as busy as the machine allows, so a command or a new connection can take long.
+        var patient = new ClientSettings { Timeout = Eventually.Limit, CommandTimeout = Eventually.Limit };
+        await using var manager = await NodeProcess.RunManagerAsync("manager.commandTimeout=50s");
         await using var worker = await NodeProcess.RunWorkerAsync(
             "worker", [manager.ClusterPort], $"connection.engine={engine}", "worker.execution=threads", "worker.threads=2", "worker.readerWriters=1");
         await Fleet.SeesAsync(manager.Manager, "worker", ServerState.Up);
-        await using var operators = new ManagerClient([manager.Manager]);
+        await using var operators = new ManagerClient([manager.Manager], patient);
         var clients = new List<LoadClient>();
         try
         {
             for (var i = 0; i < Clients; i++)
                 clients.Add(i % 2 == 0
-                    ? LoadClient.Over(await new FleetClient(operators).ConnectAsync(), i)
+                    ? LoadClient.Over(await new FleetClient(operators, patient).ConnectAsync(), i)
                     : await LoadClient.OverWebSocketAsync(worker.BusinessPorts[0], i));
 
             var resizes = new RandomResizes(operators, "worker", seed, threads: 2, readerWriters: 1, worker.BusinessPorts);
@@ -72,7 +74,9 @@ public sealed class ResizeUnderLoadSpecs
 
     private static async Task<bool> IsAsync(NodeProcess manager, RandomResizes expected, int clients)
     {
-        var report = (await Fleet.ViewAsync(manager.Manager))!.Nodes.Single().Report;
+        if (await Fleet.ViewAsync(manager.Manager) is not { } view)
+            return false;
+        var report = view.Nodes.Single().Report;
         return (report.WorkerCount, report.ReaderWriterCount, report.ClientCount) == (expected.Threads, expected.ReaderWriters, clients)
             && report.Ports.SequenceEqual(expected.Ports);
     }

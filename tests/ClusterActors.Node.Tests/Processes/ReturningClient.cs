@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ClusterActors.Client;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Processes;
 
@@ -20,8 +21,9 @@ public sealed class ReturningClient : IAsyncDisposable
     /// <param name="requests">How many things it asks before it leaves.</param>
     public ReturningClient(ServerAddress manager, int requests)
     {
-        _managers = new ManagerClient([manager]);
-        _fleet = new FleetClient(_managers);
+        var settings = new ClientSettings { Timeout = Eventually.Limit };
+        _managers = new ManagerClient([manager], settings);
+        _fleet = new FleetClient(_managers, settings);
         _requests = requests;
         _run = RunAsync();
     }
@@ -84,6 +86,6 @@ public sealed class ReturningClient : IAsyncDisposable
         Answers.AddOrUpdate(connection.Allocation.Node!, 1, (_, count) => count + 1);
 
         // A fleet is not kept at its limit; this leaves the processor to the restarts.
-        await Task.Delay(2);
+        await Task.Delay(10);
     }
 }

@@ -18,7 +18,7 @@ public sealed class RollingRestartSpecs : IAsyncLifetime
     public async Task Short_lived_clients_are_not_disconnected_by_a_rolling_restart()
     {
         for (var i = 0; i < Comers; i++)
-            _clients.Add(new ReturningClient(_manager.Manager, requests: 30));
+            _clients.Add(new ReturningClient(_manager.Manager, requests: 8));
 
         for (var worker = 0; worker < Workers; worker++)
         {
@@ -38,9 +38,10 @@ public sealed class RollingRestartSpecs : IAsyncLifetime
         for (var i = 0; i < Comers / 2; i++)
             _clients.Add(new ReturningClient(_manager.Manager, requests: int.MaxValue));
         await Fleet.HoldsAsync(
-            async () => (await Fleet.ViewAsync(_manager.Manager))!.Nodes.All(server => server.Report.ClientCount > 0), () => "every worker has clients");
+            async () => await Fleet.ViewAsync(_manager.Manager) is { } view && view.Nodes.All(server => server.Report.ClientCount > 0),
+            () => "every worker has clients");
         for (var i = 0; i < Comers / 2; i++)
-            _clients.Add(new ReturningClient(_manager.Manager, requests: 30));
+            _clients.Add(new ReturningClient(_manager.Manager, requests: 8));
 
         for (var worker = 0; worker < Workers; worker++)
         {

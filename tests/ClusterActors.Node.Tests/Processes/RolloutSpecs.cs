@@ -16,7 +16,7 @@ public sealed class RolloutSpecs
     {
         await using var fleet = new VotingFleet(
             managers: 2, workers: 2, hasWitness: true,
-            settings: ["akkaMember=off", "report.interval=250ms", "worker.handler=data", "store.segmentSize=1MiB", "store.memory=8MiB", "store.reserve=1MiB"]);
+            settings: ["akkaMember=off", "worker.handler=data", "store.segmentSize=1MiB", "store.memory=8MiB", "store.reserve=1MiB"]);
         await fleet.HealAsync();
         await using var crowd = new Crowd(fleet.Addresses);
         crowd.Add("client", Clients);

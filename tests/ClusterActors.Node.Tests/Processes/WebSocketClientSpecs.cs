@@ -69,7 +69,7 @@ public class WebSocketClientSpecs
 
         // The page connects to the worker with its lease and says hello: the worker's report has one client.
         await Fleet.HoldsAsync(
-            async () => (await Fleet.ViewAsync(manager.Manager))!.Nodes.Single().Report.ClientCount == 1,
+            async () => (await Fleet.ViewAsync(manager.Manager))?.Nodes.Single().Report.ClientCount == 1,
             () => "the browser is a client of the worker");
     }
 
