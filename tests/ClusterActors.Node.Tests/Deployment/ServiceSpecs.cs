@@ -47,7 +47,8 @@ public sealed class ServiceSpecs : IDisposable
         await using var node = NodeProcess.StartWithin(
             ["env", $"NOTIFY_SOCKET={path}"], NodeProcess.Call(["node=one", "clustersSwitch=0", $"port={port}", "fleetStore.handOverTimeout=100s"]));
 
-        Assert.Equal("READY=1\nSTATUS=Node one is running", await ReceiveAsync(systemd, "READY"));
+        // A start that takes ten seconds first sends the status "Not ready yet".
+        Assert.Equal("READY=1\nSTATUS=Node one is running", await ReceiveAsync(systemd, "READY=1\nSTATUS=Node"));
         using (var client = new TcpClient())
             await client.ConnectAsync("127.0.0.1", port);
         node.Send(Signal.Terminate);

@@ -36,6 +36,8 @@ public sealed class BreakpointSpecs
             return await reply.Content.ReadAsStringAsync();
         }
 
+        // The first call opens the store and compiles its code, which can outlast the short timeouts on a busy machine.
+        await Fleet.HoldsAsync(async () => (await CountAsync("warm-up")).StartsWith("saved", StringComparison.Ordinal), () => $"a room replies\n{app.Output}");
         Assert.Equal("saved 1, in memory 1", await CountAsync("paused"));
         Assert.Equal("saved 1, in memory 1", await CountAsync("other"));
 

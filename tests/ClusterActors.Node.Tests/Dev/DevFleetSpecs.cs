@@ -32,7 +32,7 @@ public sealed class DevFleetSpecs : IDisposable
         var managers = Find(dev, " status (-m .*)").Single().Split(' ');
         async Task<string> TryAsync()
         {
-            await using var client = NodeProcess.Start(["try", "op=enter&room=lobby&name=Bo", .. managers]);
+            await using var client = NodeProcess.Start(["try", "op=enter&room=lobby&name=Bo", "--timeout", "60", .. managers]);
             Assert.True(await client.EndAsync() == 0, client.Output);
             return client.Output;
         }

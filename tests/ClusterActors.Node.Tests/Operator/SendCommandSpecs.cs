@@ -44,7 +44,7 @@ public class SendCommandSpecs
 
         async Task<(string Output, string Error)> SendAsync(params string[] arguments)
         {
-            var console = new CapturedConsole();
+            var console = CapturedConsole.WithRealTime();
             Assert.True(await console.RunAsync(["send", "--manager", $"127.0.0.1:{fleet.ManagerPort}", "--timeout", "60", .. arguments]) == 0, console.Errors);
             return (console.Output, console.Errors);
         }

@@ -21,7 +21,7 @@ internal sealed partial class PrometheusServer : IAsyncDisposable
     {
         var targets = new Queue<int[]>([instances, nodes]);
         var config = Targets().Replace(File.ReadAllText(PathOf("prometheus.yml")), _ => Format(targets.Dequeue()))
-            .Replace("15s", "500ms", StringComparison.Ordinal)
+            .Replace("15s", "1s", StringComparison.Ordinal)
             .Replace("alerts.yml", PathOf("alerts.yml"), StringComparison.Ordinal);
         _process = NodeProcess.StartTool(
             "prometheus",

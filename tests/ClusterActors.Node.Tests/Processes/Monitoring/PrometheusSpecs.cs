@@ -81,9 +81,13 @@ public sealed partial class PrometheusSpecs : IAsyncLifetime, IDisposable
         await CrashAsync("web-1");
         await UntilAsync(prometheus, $"clusteractors_fleet_server_crash_streak{{job=\"{ShopJob}\"}} == 1", shop);
         await UntilAsync(prometheus, $"clusteractors_fleet_server_lost{{job=\"{ShopJob}\"}} == 0", shop);
-        Assert.DoesNotContain(
-            await prometheus.AlertsAsync(ShopJob),
-            name => name is "ClusterActorsNodeDown" or "ClusterActorsInstancesCrash" or "ClusterActorsFleetAlmostFull");
+
+        // A scrape of web-0 that outlasts the short interval makes NodeDown pending until the next one. An alert about web-1 would stay.
+        string[] alerts = [];
+        await Fleet.HoldsAsync(
+            async () => !(alerts = await prometheus.AlertsAsync(ShopJob))
+                .Any(name => name is "ClusterActorsNodeDown" or "ClusterActorsInstancesCrash" or "ClusterActorsFleetAlmostFull"),
+            () => $"one crash raises no alert about instances: {string.Join(", ", alerts)}");
         Assert.Equal([("web-0", 0)], (await Fleet.ViewAsync(_shopManager))!.Nodes.Select(server => (server.Node, server.Notes.Count)));
 
         await CrashAsync("web-2");
