@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
+using System.Reflection;
 using System.Security.Cryptography;
 using ClusterActors.Node.Tests.Manual;
 using ClusterActors.Node.Tests.Page;
@@ -19,6 +20,8 @@ internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
     public const string AdminPassword = "a-password-for-this-test";
 
     private const string Name = "shop.example.com";
+
+    private static readonly Lazy<Task> Published = new(PublishAsync);
 
     private readonly TemporaryFiles _files = new();
     private readonly ECDsa _siteKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -39,7 +42,7 @@ internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
     private static ManualPage Manual => ManualPage.At("docs/operate/three-machines.md");
 
     /// <summary>The folder of the published application.</summary>
-    public string Application => Path.Combine(_files.Root, "webshop");
+    private static string Application => Path.Combine(AppContext.BaseDirectory, "webshop");
 
     public static string NodeOf(int machine) => $"127.0.0.{machine}";
 
@@ -48,7 +51,9 @@ internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
     /// <summary>Returns the machine to which the home page is connected. A connection id starts with the id of its node.</summary>
     public static async Task<int> MachineOfAsync(BrowserTab home)
     {
-        var id = await home.RunAsync("hub.connectionId");
+        // A gap in a stream can close the connection at any time, and the page has no id until it has reconnected.
+        var id = "";
+        await Fleet.HoldsAsync(async () => (id = await home.RunAsync("hub.connectionId")) != "null", () => "the page has a connection");
         return All.Single(machine => id.StartsWith(NodeOf(machine), StringComparison.Ordinal));
     }
 
@@ -69,10 +74,7 @@ internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
 
     public async Task StartAsync()
     {
-        var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-        var (exitCode, output) = await Tools.RunAsync(
-            "dotnet", NodeProcess.Root, "publish", "samples/WebShop", "--no-build", "-c", configuration, "-o", Application);
-        Assert.True(exitCode == 0, output);
+        await Published.Value;
         _files.Write("fleet.secret", RandomNumberGenerator.GetHexString(64));
         WriteCertificate();
         _balancer = balancer == "nginx"
@@ -128,7 +130,7 @@ internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
     public async Task DrainAsync(Browser browser, int machine)
     {
         using var dashboard = await browser.OpenAsync($"{Site}/fleet");
-        await PageSpecs.PressAsync(dashboard, ".server button", NodeOf(machine));
+        await PageSpecs.PressAsync(dashboard, ".servers .server button", NodeOf(machine));
         await PageSpecs.PressAsync(dashboard, ".actions button", "Drain");
         await PageSpecs.PressAsync(dashboard, "dialog .first", "Drain");
         await dashboard.HoldsAsync("document.querySelector('.events').textContent.includes('ann@127.0.0.1')");
@@ -167,6 +169,24 @@ internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
         _http.Dispose();
         _siteKey.Dispose();
         _files.Dispose();
+    }
+
+    private static async Task PublishAsync()
+    {
+        if (Directory.Exists(Application))
+            Directory.Delete(Application, recursive: true);
+        var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
+        var (exitCode, output) = await Tools.RunAsync(
+            "dotnet", NodeProcess.Root, "publish", "samples/WebShop", "--no-build", "-c", configuration, "-o", Application);
+        Assert.True(exitCode == 0, output);
+
+        // CI puts precompiled builds of the same assemblies beside the tests. An instance starts faster with them.
+        foreach (var file in Directory.GetFiles(Application, "*.dll"))
+        {
+            var ofTests = Path.Combine(AppContext.BaseDirectory, Path.GetFileName(file));
+            if (File.Exists(ofTests) && AssemblyName.GetAssemblyName(ofTests).FullName == AssemblyName.GetAssemblyName(file).FullName)
+                File.Copy(ofTests, file, overwrite: true);
+        }
     }
 
     private Process Run(string label, string program, string folder, params string[] arguments)
