@@ -35,6 +35,7 @@ public sealed class JobApiSpecs : IAsyncLifetime, IDisposable
 
         var waiting = (await GetAsync("jobs?state=waiting", reply => reply["jobs"]!.AsArray().Count == 1))["jobs"]![0]!;
         var failing = Assert.Single((await GetAsync("jobs?state=failing&type=invoice"))["jobs"]!.AsArray())!;
+        var rooms = await GetAsync("rooms", reply => reply["setAside"]!.AsArray().Count > 0);
         var paged = new List<string>();
         for (var after = ""; after is not null;)
         {
@@ -50,7 +51,7 @@ public sealed class JobApiSpecs : IAsyncLifetime, IDisposable
         Assert.Contains("<i>No bank</i>", (string?)failing["problem"], StringComparison.Ordinal);
         Assert.Equal([Invoicing.Markup, "hung", "queued", "unbooked", "unpaid"], paged.Order(StringComparer.Ordinal));
         Assert.Empty((await GetAsync("jobs?type=other"))["jobs"]!.AsArray());
-        Assert.Equal("""[{"type":"invoice","jobs":1,"calls":1,"alarms":0}]""", (await GetAsync("rooms"))["setAside"]!.ToJsonString());
+        Assert.Equal("""[{"type":"invoice","jobs":1,"calls":1,"alarms":0}]""", rooms["setAside"]!.ToJsonString());
         Assert.Superset(new HashSet<string> { "invoice job 1", "invoice call 1", "invoice alarm 0" }, Measure("clusteractors.rooms.set_aside"));
     }
 
@@ -66,7 +67,8 @@ public sealed class JobApiSpecs : IAsyncLifetime, IDisposable
         await PostAsync("jobs/drop", hung, HttpStatusCode.Conflict);
         await PostAsync("jobs/cancel", hung);
         await GetAsync("jobs", reply => reply["jobs"]!.AsArray() is [var only] && (string?)only!["state"] == "set-aside");
-        Assert.Equal("set-aside", (string?)(await GetAsync("rooms/show?type=invoice&id=hung"))["jobs"]![0]!["state"]);
+        var room = await GetAsync("rooms/show?type=invoice&id=hung", reply => reply["problem"] is null);
+        Assert.Equal("set-aside", (string?)room["jobs"]![0]!["state"]);
         await PostAsync("jobs/drop", new { type = "invoice", id = "hung", all = true });
 
         Assert.Contains("has no job print", (string?)(await PostAsync("jobs/retry", hung, HttpStatusCode.Conflict))["detail"], StringComparison.Ordinal);
@@ -85,10 +87,10 @@ public sealed class JobApiSpecs : IAsyncLifetime, IDisposable
         await GetAsync("schedules", reply => reply["schedules"]![0]!["next"] is not null);
 
         Assert.Equal("paused", (string?)(await PostAsync("schedules/pause", billing))["state"]);
-        Assert.Equal(["Billing 1"], Measure("clusteractors.rooms.schedule.paused"));
+        await Eventually.EqualsAsync("Billing 1", () => string.Join(", ", Measure("clusteractors.rooms.schedule.paused")), "the gauge");
         await PostAsync("schedules/run", billing);
         var failed = (await GetAsync("schedules", reply => (bool)reply["schedules"]![0]!["hasFailed"]!))["schedules"]![0]!;
-        var forViewers = (await GetAsync("rooms"))["schedules"]![0]!;
+        var forViewers = (await GetAsync("rooms", reply => (bool)reply["schedules"]![0]!["hasFailed"]!))["schedules"]![0]!;
         _invoicing.Mend();
         Assert.NotNull((await PostAsync("schedules/resume", billing))["next"]);
         await PostAsync("schedules/run", billing);
@@ -143,8 +145,12 @@ public sealed class JobApiSpecs : IAsyncLifetime, IDisposable
         using var limit = new CancellationTokenSource(Eventually.Limit);
         while (true)
         {
-            var reply = (await _app.Client.GetFromJsonAsync<JsonNode>($"/fleet/api/v1/{path}"))!;
-            if (isComplete?.Invoke(reply) ?? true)
+            using var response = await _app.Client.GetAsync($"/fleet/api/v1/{path}");
+            var reply = (await response.Content.ReadFromJsonAsync<JsonNode>())!;
+
+            // A listing gives up after seven seconds, and the store can take longer to open.
+            Assert.True(response.StatusCode is HttpStatusCode.OK or HttpStatusCode.ServiceUnavailable, $"{path}: {response.StatusCode} {reply}");
+            if (response.IsSuccessStatusCode && (isComplete?.Invoke(reply) ?? true))
                 return reply;
             Assert.False(limit.IsCancellationRequested, $"{path} stays {reply}");
             await Task.Delay(20);
