@@ -329,7 +329,7 @@ public class HistorySpecs
         await using var rooms = new RoomHarness();
         var room = new RoomKey("script", "50% {of/it");
         await rooms[room.Id].CallAsync(rooms.Script.Step(each => Append(each, 200)));
-        await Eventually.HoldsAsync(() => !rooms.Runtime.IsBusy, "the history is stored");
+        await SettleAsync(rooms);
 
         var segments = await rooms.Store.ListRoomsAsync(SegmentStore.Type, "", null, default)
             .Select(each => new RoomKey(SegmentStore.Type, each.Key))
@@ -351,7 +351,12 @@ public class HistorySpecs
 
     internal static Task<string> AppendAsync(RoomHarness rooms, int count) => rooms.RunAsync(room => Append(room, count));
 
-    internal static Task SettleAsync(RoomHarness rooms) => Eventually.HoldsAsync(() => !rooms.Runtime.IsBusy, "the history is stored");
+    internal static async Task SettleAsync(RoomHarness rooms)
+    {
+        // A room counts as busy with its first entries only after it has replied.
+        await rooms.FinishMessagesAsync();
+        await Eventually.HoldsAsync(() => !rooms.Runtime.IsBusy, "the history is stored");
+    }
 
     private static IEnumerable<long> Numbers(long first, long last) => Enumerable.Sequence(first, last, 1);
 

@@ -47,7 +47,7 @@ public sealed class ProjectionRecipeSpecs(PostgreSqlServer server) : IClassFixtu
         await PostgreSqlServer.ExecuteAsync(database, """ALTER TABLE "Accounts" ADD CONSTRAINT covered CHECK ("Balance" >= 0)""");
         await using var room = TestRoom.Start<AccountRoom>(
             "ann", services => services.AddDbContext<BankDb>(db => db.UseNpgsql(database)).AddRoomProjection<AccountRoom, AccountRows>());
-        await room.CallAsync(new Deposit(10));
+        await room.CallAsync(new Deposit(100));
         await room.WaitForProjectionsAsync();
 
         await server.StopAsync();

@@ -11,6 +11,7 @@ using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Turns;
 using ClusterActors.Testing;
+using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Tests;
@@ -148,6 +149,10 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
         System.ActorOf(RoomKeeperActor.Props(Runtime));
         return this;
     }
+
+    /// <summary>Waits until each room has handled its current message. A reply or a write can be seen before that.</summary>
+    public Task FinishMessagesAsync() => Task.WhenAll(
+        Runtime.Types.SelectMany(type => type.Live.Values).Select(room => room.Actor.Ask<ActorIdentity>(new Identify(null), Eventually.Limit)));
 
     public Task StopRoomsAsync()
     {

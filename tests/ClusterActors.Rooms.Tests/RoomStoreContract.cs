@@ -23,7 +23,7 @@ public abstract class RoomStoreContract
         await using var rooms = new RoomHarness(await CreateAsync());
         var room = rooms[new string('%', 256)];
         await room.CallAsync(rooms.Script.Step(each => HistorySpecs.Append(each, 200)));
-        await Eventually.HoldsAsync(() => !rooms.Runtime.IsBusy, "the history is stored");
+        await HistorySpecs.SettleAsync(rooms);
 
         Assert.Equal(Enumerable.Range(1, 200).Reverse(), (await room.ReadHistoryAsync<int>(limit: 200)).Select(entry => entry.Value));
         await room.DeleteAsync();
@@ -246,7 +246,9 @@ public abstract class RoomStoreContract
         await using var after = new RoomHarness(store, script: script).WithKeeper();
 
         await Eventually.EqualsAsync(1, () => script.CountOf("job good 2"), "the second attempts");
-        Assert.Equal(1, (await WorkListing.CountSetAsideAsync(after.Runtime, default))["script"].Jobs);
+
+        // If the room has yet to learn of the failure, its marker is replaced now, and one count can miss it.
+        await JobRig.UntilAsync(async () => (await WorkListing.CountSetAsideAsync(after.Runtime, default)).GetValueOrDefault("script").Jobs == 1);
     }
 
     protected abstract Task<IRoomStore> CreateAsync();

@@ -129,5 +129,8 @@ public class SetAsideJobSpecs
         rig.Script.OnJob = (_, _) => throw new PermanentJobException("Down.");
         await rig.StartJobAsync("a");
         await JobRig.UntilAsync(async () => !(await rig.ReadAsync()).HasActiveJobs);
+
+        // The room removes its earlier index entries after that write.
+        await rig.Rooms.FinishMessagesAsync();
     }
 }

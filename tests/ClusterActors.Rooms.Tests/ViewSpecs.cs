@@ -48,9 +48,16 @@ public class ViewSpecs
     [Fact]
     public async Task The_view_runs_once_for_each_distinct_viewer_and_only_while_there_are_watchers()
     {
-        await using var rooms = new RoomHarness();
+        await using var host = new RoomHarness();
+        var removed = new ConcurrentDictionary<long, bool>();
+        await using var rooms = new RoomHarness(route: _ => new Relay(request =>
+        {
+            host.Router.Send(request);
+            foreach (var topic in request.Body is WatchRequest ? request.Body.Wire.ReadJson<WatchPoll>().Removed : [])
+                removed[topic] = true;
+        }));
         var runs = new ConcurrentQueue<string?>();
-        rooms.Script.OnView = (room, viewer) =>
+        host.Script.OnView = (room, viewer) =>
         {
             runs.Enqueue(viewer);
             return new Tally { Count = room.State.Count, Text = viewer ?? "nobody" };
@@ -74,7 +81,7 @@ public class ViewSpecs
         foreach (var reader in readers)
             await reader.DisposeAsync();
         await Eventually.HoldsAsync(() => rooms.Runtime.Feeds.Watchers.Count == 0, "the watchers have left");
-        await rooms.Room.CallAsync(new Count());
+        await Eventually.EqualsAsync(3, () => removed.Count, "the topics whose removal is sent to the room");
         await rooms.Room.CallAsync(new Count());
         runs.Clear();
         await rooms.Room.CallAsync(new Increment());
