@@ -30,7 +30,7 @@ public sealed class AccessFleetSpecs(PostgreSqlServer server) : IClassFixture<Po
     {
         await using var fleet = await TestFleet.StartAsync<ClubHandler>(3, AddTo);
         await fleet.Workers[0].Rooms.Get<ClubRoom>("a").AsServer().CallAsync(new Add("ann", "bob"));
-        var host = fleet.WorkerOf<ClubRoom>("a");
+        var host = await fleet.HostOfAsync(new RoomKey("club", "a"));
         var worker = fleet.Workers.First(each => each != host);
         var room = worker.Rooms.Get<ClubRoom>("a");
         await room.As("ann").CallAsync(new Say("hello"));

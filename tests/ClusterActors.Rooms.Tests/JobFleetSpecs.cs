@@ -12,13 +12,16 @@ public class JobFleetSpecs
     private readonly Script _script = new();
     private readonly ConcurrentDictionary<string, int> _running = [];
     private readonly ConcurrentDictionary<string, int> _attempts = [];
+    private int _uncancelled;
     private int _overlaps;
 
     [Fact]
     public async Task A_rolling_deployment_restarts_each_job_at_most_twice_and_no_two_attempts_overlap()
     {
         _script.OnJob = RunAsync;
-        await using var fleet = await TestFleet.StartAsync(_script.AddTo);
+
+        // A lease that lapses on a busy machine would restart the jobs too.
+        await using var fleet = await TestFleet.StartAsync(3, _script.AddTo, "authority.lease=10s");
         var start = _script.Step(room => room.Jobs.Start("a", new Work()));
         await Task.WhenAll(Enumerable.Range(0, Jobs).Select(id => fleet.Workers[0].Rooms.Get<ScriptRoom>($"{id}").CallAsync(start)));
         await AllRunAsync();
@@ -36,14 +39,16 @@ public class JobFleetSpecs
         Assert.Equal(0, _overlaps);
     }
 
-    private Task AllRunAsync() => Eventually.EqualsAsync(Jobs, () => _running.Values.Sum(), "the running jobs");
+    private Task AllRunAsync() => Eventually.EqualsAsync(Jobs, () => Volatile.Read(ref _uncancelled), "the running jobs");
 
     private async Task RunAsync(RoomJobContext job, CancellationToken cancel)
     {
         _attempts.AddOrUpdate(job.Room.Id, 1, (_, count) => count + 1);
         if (_running.AddOrUpdate(job.Room.Id, 1, (_, count) => count + 1) > 1)
             Interlocked.Increment(ref _overlaps);
+        Interlocked.Increment(ref _uncancelled);
         await Task.Delay(Timeout.Infinite, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Interlocked.Decrement(ref _uncancelled);
 
         // The job rolls back for longer than its room needs to move.
         await Task.Delay(TimeSpan.FromSeconds(2), CancellationToken.None);

@@ -8,6 +8,8 @@ public class KeyFleetSpecs
 {
     private const int Clients = 16;
 
+    private static readonly RoomKey Product = new("script", "product");
+
     private readonly Script _script = new();
     private int _completed;
 
@@ -24,11 +26,11 @@ public class KeyFleetSpecs
         var clients = Enumerable.Range(0, Clients).Select(client => OrderAsync(fleet, client, order, end.Token)).ToList();
 
         await ProgressAsync();
-        var victim = fleet.WorkerOf<ScriptRoom>("product");
+        var victim = await fleet.HostOfAsync(Product);
         await victim.KillAsync();
         await victim.RestartAsync();
         await ProgressAsync();
-        await fleet.WorkerOf<ScriptRoom>("product").StopAsync();
+        await (await fleet.HostOfAsync(Product)).StopAsync();
         await ProgressAsync();
         await end.CancelAsync();
         await Task.WhenAll(clients);

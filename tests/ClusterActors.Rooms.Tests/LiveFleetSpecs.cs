@@ -26,24 +26,33 @@ public class LiveFleetSpecs
             }
         };
         await using var fleet = await TestFleet.StartAsync(services => script.AddTo(services.AddSingleton(runs).AddFleetSchedule<Cleanup>("* * * * * *")));
-        await fleet.Workers[0].Rooms.Get<ScriptRoom>("a").CallAsync(new Count());
-        var host = fleet.WorkerOf<ScriptRoom>("a");
+        await fleet.Workers[0].Rooms.Get<ScriptRoom>("a").CallAsync(script.Step(each => each.Jobs.Start("count", new Work())));
+        await halfway.Task.WaitAsync(Eventually.Limit);
+
+        // The room can move for balance until its job runs.
+        var host = await fleet.HostOfAsync(RoomHarness.Key);
         var room = fleet.Workers.First(worker => worker != host).Rooms.Get<ScriptRoom>("a");
         await using var views = room.WatchAsync<Tally>("ann").Read();
-        var entries = room.WatchHistoryAsync<int>().Take(Steps).Select(entry => entry.Value).ToListAsync().AsTask();
-        await room.CallAsync(script.Step(each => each.Jobs.Start("count", new Work())));
-        await views.UntilAsync(view => view.Count == Steps / 2);
-        await halfway.Task.WaitAsync(Eventually.Limit);
+        await using var entries = room.WatchHistoryAsync<int>().Read();
+        await views.UntilAsync(view => view.Count >= Steps / 2);
+        await FollowAsync(1, Steps / 2);
 
         await (isKilled ? host.KillAsync(loseDisk: true) : host.StopAsync());
 
+        await FollowAsync((Steps / 2) + 1, Steps);
         await views.UntilAsync(view => view.Count == Steps);
-        Assert.Equal(Enumerable.Range(1, Steps), await entries.WaitAsync(Eventually.Limit));
         Assert.Equal(Enumerable.Range(1, Steps).Reverse(), (await room.ReadHistoryAsync<int>(limit: 1000)).Select(entry => entry.Value));
         Assert.Equal(1, script.CountOf("job count 1"));
         var before = runs.Times.Count;
         await Eventually.HoldsAsync(() => runs.Times.Count > before, "the schedule runs again");
-        Assert.Equal(runs.Times.Order(), runs.Times);
+        var times = runs.Times.ToArray();
+        Assert.Equal(times.Order(), times);
+
+        async Task FollowAsync(int first, int last)
+        {
+            for (var value = first; value <= last; value++)
+                Assert.Equal(value, (await entries.NextAsync()).Value);
+        }
     }
 
     [Fact]
@@ -52,7 +61,7 @@ public class LiveFleetSpecs
         var script = new Script();
         await using var fleet = await TestFleet.StartAsync(script.AddTo);
         await fleet.Workers[0].Rooms.Get<ScriptRoom>("a").CallAsync(script.Step(each => HistorySpecs.Append(each, 200)));
-        var host = fleet.WorkerOf<ScriptRoom>("a");
+        var host = await fleet.HostOfAsync(RoomHarness.Key);
         var room = fleet.Workers.First(worker => worker != host).Rooms.Get<ScriptRoom>("a");
         await using var changes = room.WatchHistoryChangesAsync<long>(after: -1).Read();
         await changes.NextAsync();

@@ -1,0 +1,21 @@
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Testing;
+using ClusterActors.TestSupport;
+
+namespace ClusterActors.Rooms.Tests;
+
+internal static class FleetRooms
+{
+    /// <summary>Returns the worker of a room. A room that is moving for balance, or whose lease has lapsed, is started again first.</summary>
+    public static async Task<TestFleetWorker> HostOfAsync(this TestFleet fleet, RoomKey room)
+    {
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        var workers = fleet.Workers.Where(worker => worker.IsRunning).ToList();
+        while (true)
+        {
+            if (workers.Find(worker => ((RoomRuntime)worker.Rooms).IsLive(room)) is { } host)
+                return host;
+            await ((RoomRuntime)workers[0].Rooms).WakeAsync(room, token: 0).WaitAsync(limit.Token);
+        }
+    }
+}
