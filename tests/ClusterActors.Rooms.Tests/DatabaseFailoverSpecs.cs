@@ -44,9 +44,6 @@ public sealed class DatabaseFailoverSpecs(IncidentDatabase database) : IClassFix
     private const string CancelWait = "count(pg_cancel_backend(pid)) > 0 FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
     private const string WaitForStandby = "PERFORM set_config('synchronous_commit', 'on', true)";
 
-    // Nothing may time out on a busy machine where a test expects a certain failure.
-    private const string Patient = "Timeout=120;Command Timeout=120";
-
     private readonly PostgreSqlServer _standby = new() { Primary = database.Server, Options = "-c fsync=off" };
     private readonly List<ServiceProvider> _containers = [];
     private string _schema = "";

@@ -25,7 +25,7 @@ public sealed class DatabaseLeaseSpecs : IAsyncLifetime
     [SkippableFact]
     public async Task A_crash_restart_with_asynchronous_commits_loses_no_write_of_the_lease()
     {
-        var connection = await _server.CreateSchemaAsync();
+        var connection = $"{await _server.CreateSchemaAsync()};{PostgreSqlServer.Patient}";
         using var database = new FleetDatabase(new PostgreSqlSettings(connection, "fleet", 10));
         var lease = new PostgreSqlLeaseDatabase(database, "fleet", () => null);
         var server = (await ExchangeAsync(lease, change: null)).Server;

@@ -19,7 +19,7 @@ public sealed class FleetDatabaseSpecs(PostgreSqlServer server) : IClassFixture<
     [Fact]
     public async Task Twenty_instances_that_start_together_create_the_schema_once()
     {
-        var settings = new PostgreSqlSettings(await server.CreateSchemaAsync(), "Fleet \"A\"; --", 10);
+        var settings = new PostgreSqlSettings($"{await server.CreateSchemaAsync()};{PostgreSqlServer.Patient}", "Fleet \"A\"; --", 10);
 
         await Task.WhenAll(Enumerable.Range(0, 20).Select(async _ =>
         {

@@ -8,6 +8,9 @@ namespace ClusterActors.Rooms.Tests;
 /// <summary>A PostgreSQL server in a temporary directory, on a free loopback port. It starts on first use.</summary>
 public sealed class PostgreSqlServer : IAsyncLifetime
 {
+    /// <summary>Settings for a connection on which nothing may time out on a busy machine.</summary>
+    public const string Patient = "Timeout=120;Command Timeout=120";
+
     private const string DebianFolder = "/usr/lib/postgresql";
 
     /// <summary>The folder that <c>CLUSTERACTORS_POSTGRESQL</c> names, or that of Debian's newest version.</summary>

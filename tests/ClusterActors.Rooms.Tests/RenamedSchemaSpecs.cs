@@ -39,7 +39,7 @@ public sealed class RenamedSchemaSpecs(PostgreSqlServer server) : IClassFixture<
 
     private static async Task OpenAsync(string connection, string schema)
     {
-        using var database = new FleetDatabase(new PostgreSqlSettings(connection, schema, 10));
+        using var database = new FleetDatabase(new PostgreSqlSettings($"{connection};{PostgreSqlServer.Patient}", schema, 10));
         await database.OpenAsync(default);
     }
 }

@@ -175,7 +175,7 @@ public sealed class SchemaMigrationSpecs(IncidentDatabase database) : IClassFixt
 
     private async Task OpenAsync()
     {
-        using var fleet = new FleetDatabase(new PostgreSqlSettings(_schema, Name, 10));
+        using var fleet = new FleetDatabase(new PostgreSqlSettings($"{_schema};{Patient}", Name, 10));
         await fleet.OpenAsync(default);
     }
 }

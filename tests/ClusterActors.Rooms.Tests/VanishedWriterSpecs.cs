@@ -26,6 +26,7 @@ public sealed class VanishedWriterSpecs(IncidentDatabase database) : IClassFixtu
     {
         await using var node = await DatabaseNode.StartAsync(_schema);
         await node.Store.PutAsync("a", "1");
+        var linesOfStart = node.Log.Count;
         using var cable = await VanishAsync(
             $"SELECT * FROM \"{Name}\".clusteractors_store_write($1, $2, $3, $4, $5, $6)",
             [One("put"), One("a"u8.ToArray()), One("2"u8.ToArray()), One<long?>(null), One(0L), One(0L)]);
@@ -34,7 +35,7 @@ public sealed class VanishedWriterSpecs(IncidentDatabase database) : IClassFixtu
 
         await HoldsAsync(_schema, "count(*) = 1 FROM clusteractors_store");
         Assert.Equal("1", await node.Store.GetTextAsync("a"));
-        await AssertHealedAsync(node);
+        await AssertHealedAsync(node, linesOfStart);
 
         static NpgsqlParameter One<T>(T value) => new NpgsqlParameter<T[]> { TypedValue = [value] };
     }
@@ -44,6 +45,7 @@ public sealed class VanishedWriterSpecs(IncidentDatabase database) : IClassFixtu
     {
         await using var node = await DatabaseNode.StartAsync(_schema);
         await node.Store.PutAsync("a", "1");
+        var linesOfStart = node.Log.Count;
         using var cable = await VanishAsync(
             $"UPDATE \"{Name}\".clusteractors_store_clock SET watched_until = greatest(watched_until, now() + interval '15 s') WHERE id = 1", []);
 
@@ -51,13 +53,15 @@ public sealed class VanishedWriterSpecs(IncidentDatabase database) : IClassFixtu
         Assert.True(await changes.MoveNextAsync().AsTask().WaitAsync(Eventually.Limit));
 
         await HoldsAsync(_schema, "watched_until > now() FROM clusteractors_store_clock");
-        await AssertHealedAsync(node);
+        await AssertHealedAsync(node, linesOfStart);
     }
 
-    private static async Task AssertHealedAsync(DatabaseNode node)
+    private static async Task AssertHealedAsync(DatabaseNode node, int linesOfStart)
     {
         await Eventually.HoldsAsync(() => node.Log.Any(line => line.Contains("Ended the PostgreSQL session", StringComparison.Ordinal)), "it has warned");
-        Assert.DoesNotContain(node.Log, line => line.Contains("PostgreSQL is unavailable", StringComparison.Ordinal));
+
+        // A slow creation of the schema causes that warning too.
+        Assert.DoesNotContain(node.Log.Skip(linesOfStart), line => line.Contains("PostgreSQL is unavailable", StringComparison.Ordinal));
         await node.Store.PutAsync("b", "1");
     }
 
