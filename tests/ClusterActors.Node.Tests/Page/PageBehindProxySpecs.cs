@@ -52,7 +52,7 @@ public sealed partial class PageBehindProxySpecs : IDisposable
             await PageSpecs.PressAsync(page, ".top button", "Sign in");
             await page.HoldsAsync("document.querySelector('dialog form') !== null");
             await page.RunAsync($"(form => (form.elements.name.value = 'bo', form.secret.value = '{Secret}', form.requestSubmit()))(document.querySelector('dialog form'))");
-            await PageSpecs.PressAsync(page, ".server button", "first");
+            await PageSpecs.PressAsync(page, ".servers .server button", "first");
             await PageSpecs.PressAsync(page, ".actions button", "Drain");
             await PageSpecs.PressAsync(page, "dialog .first", "Drain");
 

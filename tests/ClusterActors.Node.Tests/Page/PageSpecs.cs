@@ -45,7 +45,7 @@ public class PageSpecs
         Assert.Equal("true", await page.RunAsync("document.querySelector('.servers').offsetTop < document.querySelector('.plots').offsetTop"));
         Assert.Contains("leader elected or lost", await page.RunAsync("document.querySelector('.plots-head .keys').textContent"), StringComparison.Ordinal);
         await RebalanceAndFindAsync(page, manager);
-        await PressAsync(page, ".server button", "first");
+        await PressAsync(page, ".servers .server button", "first");
         await PressAsync(page, ".actions button", "Drain");
         await PressAsync(page, "dialog .first", "Drain");
         await Fleet.SeesAsync(manager.Manager, "first", ServerState.Draining);
@@ -168,10 +168,7 @@ public class PageSpecs
 
     private static Task ShowsAsync(BrowserTab page, string text) => page.HoldsAsync($"document.querySelector('.summary')?.textContent.includes('{text}')");
 
-    internal static async Task PressAsync(BrowserTab page, string selector, string text)
-    {
-        var button = $"[...document.querySelectorAll('{selector}')].find(button => button.textContent.startsWith('{text}'))";
-        await page.HoldsAsync($"{button} !== undefined");
-        await page.RunAsync($"{button}.click()");
-    }
+    // One script finds and presses the button, because the page can change between two.
+    internal static Task PressAsync(BrowserTab page, string selector, string text) => page.HoldsAsync(
+        $"[...document.querySelectorAll('{selector}')].some(button => button.textContent.startsWith('{text}') && !button.disabled && !button.click())");
 }
