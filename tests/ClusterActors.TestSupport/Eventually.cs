@@ -12,17 +12,27 @@ public static class Eventually
     /// <param name="condition">Asked again and again; must not change anything.</param>
     /// <param name="expectation">The condition in words, for the failure.</param>
     /// <exception cref="TimeoutException">It never held.</exception>
-    public static async Task HoldsAsync(Func<bool> condition, string expectation)
+    public static Task HoldsAsync(Func<bool> condition, string expectation) => HoldsAsync(condition, () => expectation);
+
+    /// <summary>Waits until <paramref name="condition"/> holds.</summary>
+    /// <param name="condition">Asked again and again; must not change anything.</param>
+    /// <param name="expectation">Describes the failure when it happens, so it can include a log.</param>
+    /// <exception cref="TimeoutException">It never held.</exception>
+    public static async Task HoldsAsync(Func<bool> condition, Func<string> expectation)
     {
         ArgumentNullException.ThrowIfNull(condition);
+        ArgumentNullException.ThrowIfNull(expectation);
         var watch = Stopwatch.StartNew();
         while (!condition())
         {
             if (watch.Elapsed > Limit)
-                throw new TimeoutException($"not within {Limit.TotalSeconds} s: {expectation}");
-            await Task.Delay(5).ConfigureAwait(false);
+                throw new TimeoutException($"not within {Limit.TotalSeconds} s: {expectation()}");
+            await Task.Delay(PauseAfter(watch.Elapsed)).ConfigureAwait(false);
         }
     }
+
+    /// <summary>The pause before the next check. It grows with the wait, so that polling leaves the CPU to the work that is awaited.</summary>
+    public static TimeSpan PauseAfter(TimeSpan waited) => TimeSpan.FromMilliseconds(Math.Clamp(waited.TotalMilliseconds / 20, 5, 50));
 
     /// <summary>Waits until <paramref name="actual"/> gives <paramref name="expected"/>.</summary>
     /// <exception cref="TimeoutException">It never did; names the last value.</exception>
