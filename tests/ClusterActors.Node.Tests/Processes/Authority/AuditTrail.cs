@@ -25,6 +25,14 @@ public static partial class AuditTrail
         return count;
     }
 
+    /// <summary>The highest epoch at which the worker took a command; 0 when it took none.</summary>
+    public static long NewestEpoch(IEnumerable<string> lines) => lines
+        .Select(line => Command().Match(line))
+        .Where(command => command.Success)
+        .Select(command => long.Parse(command.Groups["epoch"].Value, CultureInfo.InvariantCulture))
+        .DefaultIfEmpty()
+        .Max();
+
     /// <summary>Who passed a command on, and at which epoch; <see langword="null"/> when the worker has no line about it.</summary>
     /// <param name="seq">What its operator called it.</param>
     /// <param name="lines">The log of a worker.</param>

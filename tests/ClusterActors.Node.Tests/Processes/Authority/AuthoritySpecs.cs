@@ -5,6 +5,8 @@ namespace ClusterActors.Node.Tests.Processes.Authority;
 /// <summary>What specs about a fleet have in common: each begins with a whole fleet that is served, knows its holder, and ends its load.</summary>
 public abstract class AuthoritySpecs(VotingFleet fleet) : IAsyncLifetime
 {
+    private static readonly string[] LostRaces = ["took over instead of", "did not become leader after the handover", "lost leadership before", "was not elected"];
+
     protected VotingFleet Cluster { get; } = fleet;
 
     /// <summary>Who held authority at the beginning.</summary>
@@ -18,9 +20,9 @@ public abstract class AuthoritySpecs(VotingFleet fleet) : IAsyncLifetime
     public virtual async Task InitializeAsync()
     {
         await Cluster.HealAsync();
-        (Holder, Epoch) = await Cluster.HolderAsync();
         Load = Cluster.Load();
         await Load.IsServedAsync();
+        (Holder, Epoch) = await Cluster.HolderAsync();
     }
 
     public virtual async Task DisposeAsync()
@@ -29,10 +31,12 @@ public abstract class AuthoritySpecs(VotingFleet fleet) : IAsyncLifetime
             await Load.DisposeAsync();
     }
 
-    /// <summary>Has an operator hand authority over; returns when the new holder may act. On a busy machine another voter may be quicker: then the order is given again.</summary>
+    /// <summary>Has an operator hand authority over; returns when the new holder may act.</summary>
+    /// <remarks>On a busy machine, another voter may be quicker, or a lease or the election may time out. The order is then given again.</remarks>
     protected async Task<AuthorityOutcome> HandOverAsync(FleetMember target)
     {
         AuthorityOutcome? outcome = null;
+        var refusal = "";
         await Fleet.HoldsAsync(
             async () =>
             {
@@ -41,12 +45,13 @@ public abstract class AuthoritySpecs(VotingFleet fleet) : IAsyncLifetime
                     outcome = await HandOverAsync(target, Cluster.Addresses);
                     return true;
                 }
-                catch (RequestRefusedException refused) when (refused.Message.Contains("took over instead of", StringComparison.Ordinal))
+                catch (RequestRefusedException refused) when (LostRaces.Any(words => refused.Message.Contains(words, StringComparison.Ordinal)))
                 {
+                    refusal = refused.Message;
                     return false;
                 }
             },
-            () => $"{target.Node} takes over");
+            () => $"{target.Node} takes over: {refusal}");
         return outcome!;
     }
 

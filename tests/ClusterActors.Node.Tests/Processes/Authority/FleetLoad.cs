@@ -29,7 +29,7 @@ public sealed class FleetLoad : IAsyncDisposable
         var now = Stopwatch.GetTimestamp();
         await Eventually.HoldsAsync(
             () => _chronicle.HasSince(now, newerThan, AllocationLoad.What),
-            $"an allocation after epoch {newerThan}, not {_chronicle.NewestEpoch}; refused for the last time: {_allocations.Refusal}");
+            () => $"an allocation after epoch {newerThan}, not {_chronicle.NewestEpoch}; refused for the last time: {_allocations.Refusal}");
 
         // One may have been on its way.
         var done = _commands.Done;

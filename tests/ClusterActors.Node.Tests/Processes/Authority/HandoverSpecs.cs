@@ -89,7 +89,7 @@ public sealed class HandoverSpecs(HandoverSpecs.Fixture fleet) : AuthoritySpecs(
             var (holder, epoch) = await Cluster.HolderAsync();
             var order = HandOverAsync(target, [holder.Address]);
             long? released = null;
-            await Eventually.HoldsAsync(() => (released = Released(target, epoch)) is not null || order.IsCompleted, $"authority is released after epoch {epoch}\n{holder.Newest}");
+            await Eventually.HoldsAsync(() => (released = Released(target, epoch)) is not null || order.IsCompleted, () => $"authority is released after epoch {epoch}\n{holder.Newest}");
             if ((released ?? Released(target, epoch)) is { } last)
                 return (order, last);
             await Assert.ThrowsAnyAsync<FleetException>(() => order);

@@ -20,9 +20,9 @@ public sealed class PartitionSpecs(PartitionSpecs.Fixture fixture) : IClassFixtu
         var (fleet, network) = (fixture.Fleet!, fixture.Network!);
         await network.MendAsync();
         await fleet.HealAsync();
-        var (holder, epoch) = await fleet.HolderAsync();
         await using var load = fleet.Load();
         await load.IsServedAsync();
+        var (holder, epoch) = await fleet.HolderAsync();
 
         var place = fleet.Voters.ToList().IndexOf(holder);
         foreach (var other in Enumerable.Range(0, fleet.Voters.Count).Where(other => other != place))
@@ -31,9 +31,8 @@ public sealed class PartitionSpecs(PartitionSpecs.Fixture fixture) : IClassFixtu
                 await network.CutAsync(from, to);
         }
 
-        await load.IsServedAsync(epoch);
-        var (next, newer) = await fleet.HolderAsync(epoch);
-        Assert.NotEqual(holder, next);
+        var (_, newer) = await fleet.HolderAsync(epoch, otherThan: holder);
+        await load.IsServedAsync(newer - 1);
         await network.MendAsync();
         await fleet.HealAsync();
         await load.IsServedAsync(newer - 1);

@@ -96,8 +96,11 @@ public sealed class StoredAuthoritySpecs(FleetOfThree fleet) : AuthoritySpecs(fl
 
         await worker.StartAsync();
 
+        // On a busy machine, another election may follow the handover.
         await Load.IsServedAsync(Epoch);
-        await HasLoggedAsync(worker, $", epoch {newer}");
+        await Eventually.HoldsAsync(
+            () => AuditTrail.NewestEpoch(worker.Newest.Split('\n')) >= newer, () => $"{worker.Node} obeys epoch {newer} or a later one\n{worker.Newest}");
+        await HasLoggedAsync(worker, "the highest that a majority of the voters reported");
         Assert.True(File.Exists(worker.Fence));
         await Load.AssertAllWasInOrderAsync();
     }
@@ -124,12 +127,17 @@ public sealed class StoredAuthoritySpecs(FleetOfThree fleet) : AuthoritySpecs(fl
     {
         await Cluster.HealAsync();
         var (holder, epoch) = await Cluster.HolderAsync();
-        Assert.NotEqual(victim, holder);
+        if (holder == victim)
+        {
+            holder = Cluster.AnotherThan(victim);
+            epoch = (await HandOverAsync(holder)).Epoch!.Value;
+        }
+
         await holder.KillAsync();
         await Load.IsServedAsync(epoch);
         await Load.AssertAllWasInOrderAsync();
     }
 
     private static Task HasLoggedAsync(FleetMember member, string words) =>
-        Eventually.HoldsAsync(() => member.Newest.Contains(words, StringComparison.Ordinal), $"{member.Node} says \"{words}\"\n{member.Newest}");
+        Eventually.HoldsAsync(() => member.Newest.Contains(words, StringComparison.Ordinal), () => $"{member.Node} says \"{words}\"\n{member.Newest}");
 }

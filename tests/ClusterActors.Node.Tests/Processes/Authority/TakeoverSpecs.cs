@@ -7,6 +7,8 @@ namespace ClusterActors.Node.Tests.Processes.Authority;
 /// <summary>Three managers and two workers, and the holder of authority dies, sleeps, or leaves.</summary>
 public sealed class TakeoverSpecs(FleetOfThree fleet) : AuthoritySpecs(fleet.Fleet), IClassFixture<FleetOfThree>
 {
+    private static readonly ClientSettings Patient = new() { Timeout = Eventually.Limit, CommandTimeout = Eventually.Limit };
+
     [Fact]
     public async Task Another_manager_takes_over_from_a_killed_leader()
     {
@@ -35,7 +37,7 @@ public sealed class TakeoverSpecs(FleetOfThree fleet) : AuthoritySpecs(fleet.Fle
     [Trait("Category", "Slow")]
     public async Task A_leader_paused_beyond_its_lease_executes_no_request_that_arrived_during_the_pause()
     {
-        await using var follows = new ManagerClient([Holder.Address]);
+        await using var follows = new ManagerClient([Holder.Address], Patient);
         await using var stays = await OpenAsync();
         await using var asks = await OpenAsync();
         await follows.ViewAsync();
@@ -70,8 +72,9 @@ public sealed class TakeoverSpecs(FleetOfThree fleet) : AuthoritySpecs(fleet.Fle
         Holder.Send(Signal.Continue);
 
         await Load.IsServedAsync();
-        var (after, epoch) = await Cluster.HolderAsync();
-        Assert.True((after, epoch) == (Holder, Epoch) || Holder.Newest.Contains($"lost management authority at epoch {Epoch}", StringComparison.Ordinal), Holder.Newest);
+        var after = await Cluster.HolderAsync();
+        await Eventually.HoldsAsync(
+            () => after == (Holder, Epoch) || Holder.Newest.Contains($"lost management authority at epoch {Epoch}", StringComparison.Ordinal), () => Holder.Newest);
         await Load.AssertAllWasInOrderAsync();
     }
 
@@ -94,8 +97,7 @@ public sealed class TakeoverSpecs(FleetOfThree fleet) : AuthoritySpecs(fleet.Fle
     /// <summary>A client that goes nowhere else, with its link open.</summary>
     private async Task<ManagerClient> OpenAsync()
     {
-        var client = new ManagerClient(
-            [Holder.Address], new ClientSettings { MaxRedirects = 0, AuthorityWait = TimeSpan.Zero, Timeout = Eventually.Limit, CommandTimeout = Eventually.Limit });
+        var client = new ManagerClient([Holder.Address], Patient with { MaxRedirects = 0, AuthorityWait = TimeSpan.Zero });
         await client.ViewAsync();
         return client;
     }

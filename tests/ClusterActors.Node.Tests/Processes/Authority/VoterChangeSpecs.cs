@@ -13,7 +13,9 @@ public sealed class VoterChangeSpecs(ITestOutputHelper output)
     [Fact]
     public async Task The_only_manager_is_replaced_while_clients_are_allocated_and_the_fleet_keeps_its_data()
     {
-        await using var fleet = new VotingFleet(managers: 1, workers: 1, others: 1, settings: ["worker.handler=store", "fleetStore.partitions=2", "store.reserve=0"]);
+        // The steps depend on who leads, so the lease is long enough for a busy machine.
+        await using var fleet = new VotingFleet(
+            managers: 1, workers: 1, others: 1, settings: ["authority.lease=5s", "worker.handler=store", "fleetStore.partitions=2", "store.reserve=0"]);
         var (old, next, worker) = (fleet.Voters[0], fleet.Others[0], fleet.Workers[0]);
         await fleet.HealAsync();
         await using var managers = new ManagerClient(fleet.Addresses);

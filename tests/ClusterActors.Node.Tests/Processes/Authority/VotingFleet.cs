@@ -59,13 +59,14 @@ public sealed class VotingFleet : IAsyncDisposable
 
     /// <summary>Waits until one server says that it holds authority.</summary>
     /// <param name="newerThan">At a later epoch than this.</param>
-    public async Task<(FleetMember Member, long Epoch)> HolderAsync(long newerThan = 0)
+    /// <param name="otherThan">And is not this server.</param>
+    public async Task<(FleetMember Member, long Epoch)> HolderAsync(long newerThan = 0, FleetMember? otherThan = null)
     {
         (FleetMember Member, long Epoch)? holder = null;
         await Fleet.HoldsAsync(
             async () =>
             {
-                foreach (var member in All.Where(member => member.IsAwake))
+                foreach (var member in All.Where(member => member.IsAwake && member != otherThan))
                 {
                     if (await Fleet.ViewAsync(member.Address) is { Holder: { } address } view && address == member.Address.ToString() && view.Epoch > newerThan)
                         holder = (member, view.Epoch);
