@@ -11,8 +11,7 @@ namespace ClusterActors.Manager.Registry;
 /// <remarks>
 /// The link that reported last owns the entry. A duplicate node id never closes a link, because a reconnecting server has two
 /// links for a while. Servers that share a node id are distinguished by their run ids (<see cref="DuplicateServers"/>). Without run
-/// ids, a
-/// duplicate is detected only when an older link is still alive and takes the id back.
+/// ids, a duplicate is detected only when an older link is still alive and takes the id back.
 /// </remarks>
 internal static class ReportIntake
 {
@@ -44,7 +43,7 @@ internal static class ReportIntake
 
         if (DuplicateServers.Judge(next, known, message, now) is { } namesake)
             return namesake;
-        next = NoteOwner(next, known, link, now, out var contestLoggedAt);
+        next = NoteOwner(next, known, message, now, out var contestLoggedAt);
         var isOnTime = known is { Presence: Presence.Linked } && known.Silence(now) <= next.Settings.LateAfter(known.Server.Kind);
         var entry = (known ?? Create(next, node, message, now)) with
         {
@@ -102,15 +101,19 @@ internal static class ReportIntake
     }
 
     private static ManagerState NoteOwner(
-        ManagerState state, ServerEntry? known, LinkId link, TimeSpan now, out TimeSpan? contestLoggedAt)
+        ManagerState state, ServerEntry? known, ServerReported message, TimeSpan now, out TimeSpan? contestLoggedAt)
     {
+        var link = message.Server.Link;
         contestLoggedAt = known?.ContestLoggedAt;
         if (known is not { Presence: Presence.Linked } || known.Server.Link == link)
             return state;
         var before = known.Server.Link;
         if (state.Registry.NodeOf(link) != known.Node)
             return state.Note(new ManagerNotice.TakenOver(known.Node, link, before));
-        if (!IsDue(contestLoggedAt, now))
+
+        // After a pause, a manager reads the waiting reports of a server's old and new link in any order.
+        var isSameServer = message.Report.Run is { } run && run == known.Report.Run;
+        if (isSameServer || !IsDue(contestLoggedAt, now))
             return state;
         contestLoggedAt = now;
         return state.Note(new ManagerNotice.Contested(known.Node, link, before));

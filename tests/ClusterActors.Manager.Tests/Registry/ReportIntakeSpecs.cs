@@ -139,6 +139,16 @@ public class ReportIntakeSpecs
         }
 
         [Fact]
+        public void No_conflict_is_noted_when_the_reports_of_one_run_arrive_on_both_links_in_turn()
+        {
+            foreach (var link in (int[])[3, 4, 3, 4])
+                _manager.Report(link, AWorker("b") with { Run = "only" });
+
+            Assert.Equal(ServerState.Up, _manager.StateOf("b"));
+            Assert.DoesNotContain(_manager.TakeNotices(), notice => notice is ManagerNotice.Contested);
+        }
+
+        [Fact]
         public void Is_warned_about_once_a_minute()
         {
             for (var second = 0; second < 120; second++)
