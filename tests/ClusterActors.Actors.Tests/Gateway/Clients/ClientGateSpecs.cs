@@ -1,5 +1,6 @@
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients;
 
@@ -87,23 +88,27 @@ public class ClientGateSpecs
     [Fact]
     public async Task A_slow_gate_call_times_out_without_delaying_other_clients()
     {
+        var time = new FakeTimeProvider();
+        var entered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var node = await TestNode.StartAsync(
             "clustersSwitch = 0, connection.handshakeTimeout = 1s, worker.maxClientCount = 3",
             new Gated(
                 async (request, cancellation) =>
                 {
-                    if (request.Path == "/slow")
+                    if (request.Path == "/slow" && entered.TrySetResult())
                         await Task.Delay(Timeout.Infinite, cancellation);
                     return ClientAdmission.Accept("ann");
                 },
-                neverBlocks: true));
+                neverBlocks: true),
+            time);
         var slow = AnswerAsync(node, Wire.Upgrade("/slow"));
+        await entered.Task.WaitAsync(Eventually.Limit);
 
         using var quick = await FramePeer.UpgradeAsync(node.BusinessPort);
         await quick.SendAsync(Wire.Masked("who am I"));
 
         Assert.Equal("ann ", await quick.ReadTextAsync());
-        Assert.Matches("^HTTP/1.1 (503|408) ", await slow);
+        Assert.Matches("^HTTP/1.1 (503|408) ", await time.UntilAsync(slow));
     }
 
     [Fact]

@@ -6,6 +6,7 @@ using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
 using FsCheck;
 using FsCheck.Xunit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Actors.Tests.Gateway.Java;
 
@@ -15,17 +16,19 @@ public sealed class JavaManagerSpecs
     private static readonly string[] FirstRow =
         ["action", "coreCount", "readerWriterCount", "workerCount", "clientCount", "clustersCount", "port", "localCount"];
 
-    private const string Hasty = "connection.handshakeTimeout = 200ms";
+    // No test waits for this in real time. The stub closes the first connection itself, or the test moves the clock.
+    private const string Patient = "connection.handshakeTimeout = 30s";
 
     [Fact]
     public async Task A_manager_that_ignores_the_Clusters_handshake_is_redialed_with_the_legacy_handshake()
     {
         using var java = new ManagerStub();
-        await using var node = await TestNode.StartWorkerAsync([java.Port], Hasty);
+        var time = new FakeTimeProvider();
+        await using var node = await TestNode.StartWorkerAsync([java.Port], Patient, time: time);
         using (var first = await java.AcceptAsync())
         {
             Assert.Equal("Clusters", ManagerStub.Header(await ManagerStub.ReadRequestAsync(first), "Protocol"));
-            Assert.True(await first.IsEndedAsync());
+            Assert.True(await time.UntilAsync(first.IsEndedAsync(), TimeSpan.FromSeconds(5)));
         }
 
         using var second = await java.AcceptAsync();
@@ -37,7 +40,7 @@ public sealed class JavaManagerSpecs
     public async Task A_Java_manager_gets_reports_with_only_the_legacy_fields()
     {
         using var java = new ManagerStub();
-        await using var node = await TestNode.StartWorkerAsync([java.Port], Hasty);
+        await using var node = await TestNode.StartWorkerAsync([java.Port], Patient);
         using var link = await LinkAsync(java);
 
         for (var i = 0; i < 3; i++)
@@ -55,7 +58,7 @@ public sealed class JavaManagerSpecs
     public async Task A_Java_manager_gets_no_report_until_a_client_port_is_open()
     {
         using var java = new ManagerStub();
-        await using var node = await TestNode.StartWorkerAsync([java.Port], $"port = []\n{Hasty}");
+        await using var node = await TestNode.StartWorkerAsync([java.Port], $"port = []\n{Patient}");
         using var link = await LinkAsync(java);
         await node.HasLoggedAsync("until a client port is open, because it would send clients to port 0");
         var port = FreePort.Next();
@@ -74,7 +77,7 @@ public sealed class JavaManagerSpecs
     public async Task A_worker_with_only_a_Java_manager_serves_its_local_store()
     {
         using var java = new ManagerStub();
-        var starting = TestNode.StartWorkerAsync([java.Port], $"worker.handler = data, authority.lease = 2s\n{Hasty}");
+        var starting = TestNode.StartWorkerAsync([java.Port], $"worker.handler = data, authority.lease = 2s\n{Patient}");
         using var link = await LinkAsync(java);
         await using var node = await starting;
 
@@ -88,7 +91,7 @@ public sealed class JavaManagerSpecs
     public async Task Replies_to_a_Java_manager_are_never_127_bytes_long()
     {
         using var java = new ManagerStub();
-        await using var node = await TestNode.StartWorkerAsync([java.Port], $"report.interval = 1h\n{Hasty}");
+        await using var node = await TestNode.StartWorkerAsync([java.Port], $"report.interval = 1h\n{Patient}");
         using var link = await LinkAsync(java);
         await ManagerStub.TakeReportAsync(link);
         var lengths = new List<int>();
@@ -108,7 +111,7 @@ public sealed class JavaManagerSpecs
     {
         using var java = new ManagerStub();
         using var ours = new ManagerStub();
-        await using var node = await TestNode.StartWorkerAsync([java.Port, ours.Port], "connection.handshakeTimeout = 30s");
+        await using var node = await TestNode.StartWorkerAsync([java.Port, ours.Port], Patient);
         using (var first = await java.AcceptAsync())
             _ = await ManagerStub.ReadRequestAsync(first);
         using var tcp = await java.AcceptAsync();
@@ -128,7 +131,7 @@ public sealed class JavaManagerSpecs
     public async Task A_failure_from_a_Java_manager_is_logged_readably_and_gets_no_reply()
     {
         using var java = new ManagerStub();
-        await using var node = await TestNode.StartWorkerAsync([java.Port], Hasty);
+        await using var node = await TestNode.StartWorkerAsync([java.Port], Patient);
         using var link = await LinkAsync(java);
         Assert.Equal(FirstRow, new Parameters(await link.ReadTextAsync()).Names);
 
@@ -142,7 +145,7 @@ public sealed class JavaManagerSpecs
     public async Task A_slow_manager_mistaken_for_a_Java_manager_is_redialed_and_gets_full_reports()
     {
         using var manager = new ManagerStub();
-        await using var node = await TestNode.StartWorkerAsync([manager.Port], Hasty);
+        await using var node = await TestNode.StartWorkerAsync([manager.Port], Patient);
         using (var slow = await manager.AcceptAsync())
             _ = await ManagerStub.ReadRequestAsync(slow);
         using (var mistaken = await manager.AcceptAsync())
@@ -165,7 +168,7 @@ public sealed class JavaManagerSpecs
     public async Task An_explicit_refusal_does_not_trigger_the_legacy_handshake()
     {
         using var manager = new ManagerStub();
-        await using var node = await TestNode.StartWorkerAsync([manager.Port], "connection.handshakeTimeout = 30s");
+        await using var node = await TestNode.StartWorkerAsync([manager.Port], Patient);
         using (var full = await manager.AcceptAsync())
         {
             _ = await ManagerStub.ReadRequestAsync(full);

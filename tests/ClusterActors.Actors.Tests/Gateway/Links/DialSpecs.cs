@@ -155,11 +155,12 @@ public sealed class DialSpecs
     public async Task A_manager_that_never_answers_the_handshake_is_disconnected_and_redialed()
     {
         using var manager = new ManagerStub();
-        await using var node = await TestNode.StartWorkerAsync([manager.Port], "connection.handshakeTimeout = 200ms");
+        var time = new FakeTimeProvider();
+        await using var node = await TestNode.StartWorkerAsync([manager.Port], "connection.handshakeTimeout = 30s", time: time);
         using var silent = await manager.AcceptAsync();
         await ManagerStub.ReadRequestAsync(silent);
 
-        Assert.True(await silent.IsEndedAsync());
+        Assert.True(await time.UntilAsync(silent.IsEndedAsync(), TimeSpan.FromSeconds(5)));
         using var next = await manager.AcceptAsync();
         await ManagerStub.ReadRequestAsync(next);
     }

@@ -3,15 +3,18 @@ using System.Net.Sockets;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Core.Certificates;
 using ClusterActors.Protocol.Access;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 
 /// <summary>A worker with a secret, and the managers it dials (PROTOCOL.md section 6).</summary>
 public sealed class ProofSpecs : IDisposable
 {
-    private const string Hasty = "connection.handshakeTimeout = 200ms";
+    // The tests move the clock. A request that waits for TLS must not count as blocked output meanwhile.
+    private const string Patient = "connection { handshakeTimeout = 30s, slowConsumerTimeout = 1h }";
 
     private readonly Guard _guard = new();
+    private readonly FakeTimeProvider _time = new();
 
     public void Dispose() => _guard.Dispose();
 
@@ -83,7 +86,8 @@ public sealed class ProofSpecs : IDisposable
     public async Task A_worker_reports_to_a_Java_manager_listed_in_compat_peers()
     {
         using var java = new ManagerStub();
-        await using var worker = await TestNode.StartWorkerAsync([java.Port], $"{_guard.Settings}\ncompat.peers = [\"10.0.0.0/8\", \"127.0.0.0/8\"]\n{Hasty}");
+        await using var worker = await TestNode.StartWorkerAsync(
+            [java.Port], $"{_guard.Settings}\ncompat.peers = [\"10.0.0.0/8\", \"127.0.0.0/8\"]\n{Patient}", time: _time);
         using (var first = await java.AcceptAsync())
             await LeavesUnansweredAsync(first);
         using var second = await java.AcceptAsync();
@@ -99,7 +103,7 @@ public sealed class ProofSpecs : IDisposable
     public async Task A_manager_not_listed_in_compat_peers_is_always_dialed_with_TLS()
     {
         using var silent = new ManagerStub();
-        await using var worker = await TestNode.StartWorkerAsync([silent.Port], $"{_guard.Settings}\n{Hasty}");
+        await using var worker = await TestNode.StartWorkerAsync([silent.Port], $"{_guard.Settings}\n{Patient}", time: _time);
 
         for (var i = 0; i < 3; i++)
         {
@@ -120,10 +124,10 @@ public sealed class ProofSpecs : IDisposable
         Assert.Equal("not-authorized", (await java.AskAsync("action=2&count=1&node=w"))["code"]);
     }
 
-    private static async Task LeavesUnansweredAsync(TcpPeer link)
+    private async Task LeavesUnansweredAsync(TcpPeer link)
     {
         // It makes nothing of what begins with TLS.
         Assert.Equal(22, (await link.ReadExactlyAsync(1))[0]);
-        await link.ReadToEndAsync();
+        await _time.UntilAsync(link.ReadToEndAsync(), TimeSpan.FromSeconds(5));
     }
 }
