@@ -26,6 +26,20 @@ internal static class Fleet
     public static async Task<string> StateAsync(int clusterPort, string node) =>
         (await FindAsync(clusterPort, node))?.GetProperty("state").GetString() ?? "unknown";
 
+    /// <summary>Asks for a worker until there is one. With the tests' report interval, a pause of 300 ms makes every worker late.</summary>
+    public static async Task<Parameters> AllocateAsync(FramePeer asker)
+    {
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        while (true)
+        {
+            var reply = await asker.AskAsync("action=0");
+            if (reply.Find("code") != "no-capacity")
+                return reply;
+            Assert.False(limit.IsCancellationRequested, reply.Text);
+            await Task.Delay(10);
+        }
+    }
+
     /// <summary>Waits until a manager sees a server in a state.</summary>
     public static async Task ShowsAsync(int clusterPort, string node, string state)
     {

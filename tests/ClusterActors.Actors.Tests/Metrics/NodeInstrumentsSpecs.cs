@@ -111,7 +111,7 @@ public sealed class NodeInstrumentsSpecs
         await ofWorker.ShowsAsync("authority.held", 0);
         await ofWorker.ShowsAsync("authority.epoch", ofManager.Read()["clusteractors.authority.epoch"]);
         using var asking = await FramePeer.OpenAsync(manager.BusinessPort);
-        Assert.Equal("worker", (await asking.AskAsync("action=0&seq=1"))["node"]);
+        Assert.Equal("worker", (await Fleet.AllocateAsync(asking))["node"]);
         await ofManager.ShowsAsync("manager.allocations granted", 1);
         await ofManager.ShowsAsync("manager.unclaimed_leases", 1);
         Assert.DoesNotContain("clusteractors.fleet.client.count", ofWorker.Read().Keys);

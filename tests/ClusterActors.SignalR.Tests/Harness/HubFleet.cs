@@ -75,9 +75,10 @@ public sealed class HubFleet : HubServers
 
     public override IServiceProvider ServicesOf(int worker) => Fleet.Workers[worker].Services;
 
+    // The manager sends no client to a worker that has missed three reports, so these must outlast a pause of the process.
     public override async Task InitializeAsync() => Fleet = await TestFleet.StartAsync<HubHandler>(
         2, services => AddServices(services.AddHubHandler(MapHubs), Events),
-        "akkaMember=off", "connection.handshakeTimeout=1m", "connection.slowConsumerTimeout=1h", "authority.lease=10s");
+        "akkaMember=off", "connection.handshakeTimeout=1m", "connection.slowConsumerTimeout=1h", "authority.lease=10s", "report.interval=2s");
 
     public override Task DisposeAsync() => Fleet.DisposeAsync().AsTask();
 }

@@ -13,7 +13,8 @@ public sealed class PortalSpecs : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _manager = await TestNode.StartManagerAsync("worker.maxClientCount = 3");
+        // The worker reports once, and gets no clients after three intervals.
+        _manager = await TestNode.StartManagerAsync("worker.maxClientCount = 3, report.interval = 20s");
         _worker = await FramePeer.OpenAsync(_manager.ClusterPort, host: "127.0.0.1:9999");
         await _worker.AskAsync("action=1&node=w-1&port=7070&ports=7070&maxClientCount=100");
         await Fleet.ShowsAsync(_manager.ClusterPort, "w-1", "up");

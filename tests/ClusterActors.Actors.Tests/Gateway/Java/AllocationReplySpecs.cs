@@ -8,7 +8,8 @@ public sealed class AllocationReplySpecs
     [Fact]
     public async Task A_request_without_seq_gets_the_legacy_reply_format_and_a_request_with_seq_the_current_one()
     {
-        await using var manager = await TestNode.StartManagerAsync("compat.allocationReply = cshbbrain");
+        // The worker reports once, and gets no clients after three intervals.
+        await using var manager = await TestNode.StartManagerAsync("compat.allocationReply = cshbbrain, report.interval = 20s");
         using var worker = await FramePeer.OpenAsync(manager.ClusterPort, host: "127.0.0.1:9999");
         await worker.AskAsync("action=1&node=w-1&port=7070&ports=7070&maxClientCount=100");
         await Fleet.ShowsAsync(manager.ClusterPort, "w-1", "up");

@@ -17,7 +17,9 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
         {
             // The secrets are read once.
             using var guard = new Guard();
-            Node = await TestNode.StartManagerAsync(guard.Settings);
+
+            // The workers that the tests play report once, and are late after three intervals.
+            Node = await TestNode.StartManagerAsync($"{guard.Settings}\nreport.interval = 20s");
         }
 
         public async Task DisposeAsync() => await Node.DisposeAsync();

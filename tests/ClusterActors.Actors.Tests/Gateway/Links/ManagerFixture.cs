@@ -11,7 +11,8 @@ public sealed class ManagerFixture : IAsyncLifetime
 
     internal TestNode Node => _node!;
 
-    public async Task InitializeAsync() => _node = await TestNode.StartManagerAsync("worker.handler = echo");
+    // The workers that the tests play report once, and get no clients after three intervals.
+    public async Task InitializeAsync() => _node = await TestNode.StartManagerAsync("worker.handler = echo, report.interval = 20s");
 
     public async Task DisposeAsync() => await _node!.DisposeAsync();
 }

@@ -44,7 +44,7 @@ public sealed class SelfReportSpecs
         await Fleet.ShowsAsync(node.ClusterPort, "node-1", "up");
         using var client = await FramePeer.OpenAsync(node.ClusterPort);
 
-        var reply = await client.AskAsync("action=0");
+        var reply = await Fleet.AllocateAsync(client);
 
         Assert.Equal(("node-1", $"{node.BusinessPort}"), (reply["node"], reply["port"]));
         using var served = await FramePeer.OpenAsync(node.BusinessPort, lease: reply["lease"]);
