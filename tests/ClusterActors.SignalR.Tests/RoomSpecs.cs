@@ -57,7 +57,8 @@ public sealed class RoomFleet : IAsyncLifetime
         services => services.AddRoom<LotRoom>().AddHubHandler(hubs => hubs.MapHub<LotHub>("/lots"))
             .AddSignalR(options => options.EnableDetailedErrors = true).AddMessagePackProtocol()
             .AddJsonProtocol(json => json.PayloadSerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower),
-        "connection.handshakeTimeout=1m");
+        "connection.handshakeTimeout=1m",
+        "authority.lease=10s");
 
     public Task DisposeAsync() => Fleet.DisposeAsync().AsTask();
 

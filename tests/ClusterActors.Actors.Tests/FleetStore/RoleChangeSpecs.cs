@@ -19,7 +19,7 @@ public sealed class RoleChangeSpecs : TestKit
     [Fact]
     public async Task A_planned_move_copies_no_entries_and_the_old_primary_continues_as_a_replica()
     {
-        await using var fleet = await TestFleet.StartAsync(workers: 2, Settings);
+        await using var fleet = await TestFleet.StartAsync(workers: 2, [.. Settings, "authority.lease=10s"]);
         var (primary, replica) = await ReplicateAsync(fleet);
 
         await primary.StopAsync();

@@ -15,7 +15,8 @@ public sealed class RegistersOverSocketsSpecs : IAsyncLifetime
 
     private TestNode Worker => _nodes[^1];
 
-    private string Common => $"authority.lease = 3s, clustersServer = [{string.Join(", ", _ports.Select(port => $"\"127.0.0.1:{port}\""))}]";
+    // The tests expect that only they change the leader, so its lease must outlast a pause of the process.
+    private string Common => $"authority.lease = 10s, clustersServer = [{string.Join(", ", _ports.Select(port => $"\"127.0.0.1:{port}\""))}]";
 
     public async Task InitializeAsync()
     {
