@@ -42,6 +42,9 @@ public sealed class ActivitySpecs
     {
         await using var fleet = new TillFleet { Settings = ["akkaMember=on", "fleetStore:partitions=1", "store:reserve=0"] };
         await fleet.InitializeAsync();
+
+        // A room counts as busy for only ten seconds, so the cluster forms before the calls.
+        await ActivityOfBothAsync(fleet.Worker(0));
         await using var first = await fleet.ConnectAsync(0);
         await using var second = await fleet.ConnectAsync(1);
         await using var till = await HubClient.ConnectAsync($"{fleet.Worker(1)}/till");
@@ -54,7 +57,7 @@ public sealed class ActivitySpecs
 
         foreach (var instance in new[] { fleet.Worker(0), fleet.Worker(1) })
         {
-            var activity = await GetAsync($"{instance}/fleet/api/v1/activity", reply => reply["workers"]!.AsArray().Count == 2);
+            var activity = await ActivityOfBothAsync(instance);
             var echo = Named(Named(activity["hubs"], "TestHub")["methods"], "Echo")["calls"]!;
             var room = Assert.Single(activity["rooms"]!.AsArray())!["calls"]!;
             var (ofHub, ofRoom) = (Named(activity["errors"], "TillHub"), Named(activity["errors"], "till"));
@@ -72,6 +75,9 @@ public sealed class ActivitySpecs
     }
 
     private static JsonNode Named(JsonNode? items, string name) => Assert.Single(items!.AsArray(), item => (string?)item!["name"] == name)!;
+
+    private static Task<JsonNode> ActivityOfBothAsync(string instance) =>
+        GetAsync($"{instance}/fleet/api/v1/activity", reply => reply["workers"]!.AsArray().Count == 2);
 
     private static async Task<JsonNode> GetAsync(string url, Func<JsonNode, bool> condition)
     {

@@ -159,8 +159,11 @@ public sealed class HostingSpecs : IDisposable
         await client.SendAsync(new { type = 6 });
         await Task.Delay(2 * timeout);
 
+        // The timeout runs again once the reply is sent, and parsing the reply can take longer.
+        await client.SendAsync(new { type = 1, invocationId = "2", target = "Echo", arguments = new List<string> { "still here" } });
+
         Assert.Equal(24_000_000, (await client.ReceiveAsync()).GetProperty("result").GetString()!.Length);
-        Assert.Equal("still here", await client.CallAsync("Echo", "still here"));
+        Assert.Equal("still here", (await client.ReceiveAsync()).GetProperty("result").GetString());
         await host.StopAsync();
     }
 

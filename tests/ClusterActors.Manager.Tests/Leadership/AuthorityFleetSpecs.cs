@@ -38,6 +38,9 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     public async Task The_voters_adopt_a_new_lease_when_the_last_one_has_restarted_with_it(int seconds)
     {
         var (nodes, before) = (await ManagersAsync(), _fleet.Lease);
+
+        // A first leader that ends before a majority has its registers looks like a loss of disks to the next one.
+        await _fleet.PassUntilAsync(() => nodes.Any(node => node.Gate.Registers is not null), "the leader serves the registers");
         _fleet.Lease = TimeSpan.FromSeconds(seconds);
 
         for (var i = nodes.Length - 1; i >= 0; i--)

@@ -51,6 +51,9 @@ public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarg
         other.Join(own.SelfAddress);
         _otherMember = (await ReceiveNAsync(2, Eventually.Limit).ToListAsync())
             .Select(up => ((Akka.Cluster.ClusterEvent.MemberUp)up).Member).Single(member => member.Address == other.SelfAddress);
+
+        // The test can get this event before the link does.
+        _link.Tell(new Akka.Cluster.ClusterEvent.MemberUp(_otherMember));
     }
 
     public Task DisposeAsync() => _other.Terminate();
