@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net;
+using System.Text.Json.Nodes;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestSupport;
@@ -48,6 +50,22 @@ public static class Fleet
             // Most conditions cost a connection or a script in a browser, so a long wait checks less often.
             await Task.Delay(Math.Clamp((int)waited.ElapsedMilliseconds / 20, 20, 100));
         }
+    }
+
+    /// <summary>Repeats a request to the HTTP API until its reply meets a condition. Of the errors, only 503 is repeated, which means "try again".</summary>
+    public static async Task<JsonNode> ApiReplyAsync(Func<Task<HttpResponseMessage>> send, Func<JsonNode, bool>? condition = null)
+    {
+        var body = "";
+        await HoldsAsync(
+            async () =>
+            {
+                using var reply = await send();
+                body = await reply.Content.ReadAsStringAsync();
+                Assert.True(reply.StatusCode is HttpStatusCode.OK or HttpStatusCode.ServiceUnavailable, $"{reply.StatusCode}: {body}");
+                return reply.StatusCode == HttpStatusCode.OK && (condition?.Invoke(JsonNode.Parse(body)!) ?? true);
+            },
+            () => $"another reply than {body}");
+        return JsonNode.Parse(body)!;
     }
 
     /// <summary>Asks for one allocation.</summary>

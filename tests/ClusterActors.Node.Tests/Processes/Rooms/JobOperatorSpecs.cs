@@ -1,5 +1,3 @@
-using System.Net.Http.Json;
-using System.Text.Json.Nodes;
 using ClusterActors.Node.Tests.Operator;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Tests;
@@ -34,10 +32,7 @@ public sealed class JobOperatorSpecs(PostgreSqlServer server) : IClassFixture<Po
         var listed = await ShowsAsync("next run ", "  running for ", "  failing, age ", "  set aside, age ", "call invoice unbooked ");
         Assert.Contains($"job invoice {Invoicing.Markup} ", listed, StringComparison.Ordinal);
         Assert.Contains("<i>No bank</i>?[2J", listed, StringComparison.Ordinal);
-        JsonNode? setAside = null;
-        await Fleet.HoldsAsync(
-            async () => (setAside = await second.Client.GetFromJsonAsync<JsonNode>("/fleet/api/v1/jobs?state=set-aside"))!["jobs"]!.AsArray().Count == 2,
-            () => $"the job and the call are set aside\n{setAside}");
+        await Fleet.ApiReplyAsync(() => second.Client.GetAsync("/fleet/api/v1/jobs?state=set-aside"), reply => reply["jobs"]!.AsArray().Count == 2);
 
         invoicing.Mend();
         Assert.Contains("  paused, ", await OrderAsync(0, "pause", "Billing"), StringComparison.Ordinal);

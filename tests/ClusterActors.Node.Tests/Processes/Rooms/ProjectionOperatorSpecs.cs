@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
-using System.Net;
 using System.Net.Http.Json;
-using System.Text.Json.Nodes;
 using ClusterActors.Node.Tests.Operator;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Tests;
@@ -63,7 +61,7 @@ public sealed class ProjectionOperatorSpecs(PostgreSqlServer server) : IClassFix
 
         await first.Get<IRooms>().Get<StockRoom>("bad").CallAsync(new Add(-1));
         await ShowsAsync(0, ": FormatException: Negative?[2J.", "projections", "list");
-        var listed = await AnsweredAsync(() => second.Client.GetAsync("/fleet/api/v1/projections"));
+        var listed = await Fleet.ApiReplyAsync(() => second.Client.GetAsync("/fleet/api/v1/projections"), reply => reply["silent"]!.AsArray().Count == 0);
         Assert.Equal("bad", (string?)listed["projections"]![0]!["failingRooms"]![0]!["id"]);
         await ShowsAsync(0, "", "backup", "export", backup);
 
@@ -80,7 +78,7 @@ public sealed class ProjectionOperatorSpecs(PostgreSqlServer server) : IClassFix
         await RowsHaveAsync(1);
 
         rows.Clear();
-        await AnsweredAsync(() => second.Client.PostAsJsonAsync("/fleet/api/v1/projections/rebuild", new { name = Name }));
+        await Fleet.ApiReplyAsync(() => second.Client.PostAsJsonAsync("/fleet/api/v1/projections/rebuild", new { name = Name }));
         await RowsHaveAsync(1);
 
         WebApp Create(string[] own) => database is null
@@ -111,21 +109,5 @@ public sealed class ProjectionOperatorSpecs(PostgreSqlServer server) : IClassFix
                 () => $"{string.Join(' ', arguments)} shows {text}\n{output}");
             return output;
         }
-    }
-
-    /// <summary>Returns the first reply that covers all workers. An instance replies 503 while it joins, and leaves out a worker that is late.</summary>
-    private static async Task<JsonNode> AnsweredAsync(Func<Task<HttpResponseMessage>> send)
-    {
-        var body = "";
-        await Fleet.HoldsAsync(
-            async () =>
-            {
-                using var reply = await send();
-                body = await reply.Content.ReadAsStringAsync();
-                Assert.True(reply.StatusCode is HttpStatusCode.OK or HttpStatusCode.ServiceUnavailable, body);
-                return reply.StatusCode == HttpStatusCode.OK && JsonNode.Parse(body)!["silent"]!.AsArray().Count == 0;
-            },
-            () => $"a complete reply, not {body}");
-        return JsonNode.Parse(body)!;
     }
 }
