@@ -161,7 +161,9 @@ public sealed class DialSpecs
         await ManagerStub.ReadRequestAsync(silent);
 
         Assert.True(await time.UntilAsync(silent.IsEndedAsync(), TimeSpan.FromSeconds(5)));
-        using var next = await manager.AcceptAsync();
+
+        // The manager does not close its end either, so the worker redials only after its close timeout.
+        using var next = await time.UntilAsync(manager.AcceptAsync(), TimeSpan.FromMilliseconds(100));
         await ManagerStub.ReadRequestAsync(next);
     }
 
