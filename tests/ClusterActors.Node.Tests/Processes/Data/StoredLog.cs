@@ -64,7 +64,10 @@ public sealed class StoredLog
     {
         foreach (var segment in Segments.Reverse())
         {
+            // A server that was killed right after it began a segment leaves that one empty.
             var items = segment.Items().ToList();
+            if (items.Count == 0)
+                continue;
             var record = items.FindLastIndex(Math.Max(0, items.FindLastIndex(item => item.Length == MarkBytes)), item => item.Length != MarkBytes);
             if (record < 0)
                 continue;
