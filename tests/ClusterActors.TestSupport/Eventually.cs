@@ -31,9 +31,6 @@ public static class Eventually
         }
     }
 
-    /// <summary>The pause before the next check. It grows with the wait, so that polling leaves the CPU to the work that is awaited.</summary>
-    public static TimeSpan PauseAfter(TimeSpan waited) => TimeSpan.FromMilliseconds(Math.Clamp(waited.TotalMilliseconds / 20, 5, 50));
-
     /// <summary>Waits until <paramref name="actual"/> gives <paramref name="expected"/>.</summary>
     /// <exception cref="TimeoutException">It never did; names the last value.</exception>
     public static async Task EqualsAsync<T>(T expected, Func<T> actual, string what)
@@ -49,4 +46,7 @@ public static class Eventually
             throw new TimeoutException($"{what}: expected {expected}, still {last} after {Limit.TotalSeconds} s");
         }
     }
+
+    /// <summary>The pause before the next check. It grows with the wait, so that polling leaves the CPU to the work that is awaited.</summary>
+    private static TimeSpan PauseAfter(TimeSpan waited) => TimeSpan.FromMilliseconds(Math.Clamp(waited.TotalMilliseconds / 20, 5, 50));
 }
