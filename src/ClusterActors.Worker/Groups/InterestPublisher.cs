@@ -32,6 +32,9 @@ internal sealed class InterestPublisher
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
+    // What the first question about withheld messages allows for its round trip.
+    private static readonly TimeSpan ExpectedRoundTrip = TimeSpan.FromMilliseconds(250);
+
     // A worker of version 0.5 may have been upgraded by then.
     private static readonly TimeSpan OldWorkerInterval = TimeSpan.FromSeconds(60);
 
@@ -263,12 +266,26 @@ internal sealed class InterestPublisher
     private void Confirmed(GroupPeer peer, TimeSpan now)
     {
         peer.ConfirmedAt = now;
-        if (peer.LateJoins is not { IsQueryPending: false } late || peer.InterestSender.ConfirmedVersion < late.Version)
-            return;
+        if (peer.LateJoins is { IsQueryPending: false } late && peer.InterestSender.ConfirmedVersion >= late.Version)
+            AskForWithheld(peer, late, late.Version, ExpectedRoundTrip);
+    }
+
+    // The other worker counts the age back from when the question reaches it, so the age includes an allowance for the way there.
+    // An answer that took longer may leave out the oldest messages, and is discarded.
+    private void AskForWithheld(GroupPeer peer, LateJoins late, long version, TimeSpan allowance)
+    {
         late.IsQueryPending = true;
-        var version = late.Version;
-        _fleet.Ask(peer, new GroupContent.Withheld(WireAge.Of(now - late.Since), late.Groups.IsAll, late.Groups.Hashes), RequestTimeout, reply =>
+        var askedAt = _options.Now();
+        var question = new GroupContent.Withheld(WireAge.Of(askedAt - late.Since + allowance), late.Groups.IsAll, late.Groups.Hashes);
+        _fleet.Ask(peer, question, RequestTimeout, reply =>
         {
+            var roundTrip = _options.Now() - askedAt;
+            if (reply.IsAnswered && roundTrip >= allowance)
+            {
+                AskForWithheld(peer, late, version, 2 * roundTrip);
+                return;
+            }
+
             // Version 0.6 rejects the question as out of range. After any other failure it is repeated.
             late.IsQueryPending = false;
             if ((reply.IsAnswered || reply.Code == FailureCode.OutOfRange) && late.Version == version)

@@ -159,8 +159,10 @@ public sealed class GroupRecoverySpecs
         await fleet.AgreesAsync("tea", 0);
     }
 
-    [RelayFact]
-    public async Task A_member_that_joined_while_its_worker_was_cut_off_learns_of_the_gap()
+    [RelayTheory]
+    [InlineData(0)]
+    [InlineData(400)]
+    public async Task A_member_that_joined_while_its_worker_was_cut_off_learns_of_the_gap(int latencyMs)
     {
         await using var fleet = await RelayedFleet.StartAsync();
         var witness = await fleet.Two.JoinAsync("coffee");
@@ -172,11 +174,13 @@ public sealed class GroupRecoverySpecs
         fleet.One.Host.SendToGroup("tea", "withheld");
         fleet.One.Host.SendToGroup("coffee", "arrives");
         await ExpectAsync(witness, "arrives");
+        fleet.One.Relay.Latency = TimeSpan.FromMilliseconds(latencyMs);
         fleet.One.Relay.Heal();
 
         // A list of wanted groups expires, so on a very slow machine the message is sent after all.
         var frame = await member.ReadAsync();
-        Assert.True(frame.Opcode == Wire.CloseOpcode ? frame.CloseCode == 3010 : frame.Text == "withheld");
+        Assert.True(frame.Opcode == Wire.CloseOpcode ? frame.CloseCode == 3010 : frame.Text == "withheld", $"the member got {frame}");
+        fleet.One.Relay.Latency = TimeSpan.Zero;
         await fleet.AgreesAsync("quiet", 1);
         fleet.One.Host.SendToGroup("quiet", "still here");
         await ExpectAsync(quiet, "still here");

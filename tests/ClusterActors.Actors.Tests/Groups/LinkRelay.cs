@@ -28,6 +28,9 @@ internal sealed class LinkRelay : IDisposable
         _ = AcceptAsync();
     }
 
+    /// <summary>How long a request takes to pass.</summary>
+    public TimeSpan Latency { get; set; }
+
     /// <summary>Holds back requests. The links stay open.</summary>
     public void Hold() => _requestsPass = (_held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
@@ -99,7 +102,7 @@ internal sealed class LinkRelay : IDisposable
         while (await source.ReadAsync(buffer) is > 0 and var count)
         {
             if (isRequests)
-                await _requestsPass;
+                await Task.WhenAll(_requestsPass, Task.Delay(Latency));
             if (isRequests || !_dropsReplies)
                 await target.WriteAsync(buffer.AsMemory(0, count));
         }
