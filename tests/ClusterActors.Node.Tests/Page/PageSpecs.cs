@@ -89,6 +89,30 @@ public class PageSpecs
 
     [SkippableFact]
     [Trait("Category", "Slow")]
+    public async Task A_script_error_replaces_the_status_until_its_cause_is_gone()
+    {
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        await using var fleet = new MockFleet();
+        fleet.AddWorker("worker-1");
+        var http = FreePort.Next();
+        await using var dashboard = NodeProcess.Start("dashboard", "--manager", fleet.Manager.ToString(), "--port", $"{http}");
+        await Eventually.HoldsAsync(() => dashboard.Output.Contains($":{http}", StringComparison.Ordinal), "the dashboard listens");
+        await using var browser = Browser.Start();
+        using var page = await browser.OpenAsync($"http://127.0.0.1:{http}/");
+        await ShowsAsync(page, "All is well");
+
+        // The page calls the first while it renders, and the second when a view arrives.
+        foreach (var function in new[] { "window.matchMedia", "performance.now" })
+        {
+            await page.RunAsync($"window.original = {function}, {function} = () => {{ throw new Error('{function} is broken'); }}");
+            await ShowsAsync(page, $"{function} is broken");
+            await page.RunAsync($"{function} = window.original");
+            await ShowsAsync(page, "All is well");
+        }
+    }
+
+    [SkippableFact]
+    [Trait("Category", "Slow")]
     public async Task Rooms_are_counted_by_type_and_a_room_is_found_with_its_current_state()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");

@@ -41,9 +41,10 @@ export const remove = path => request("DELETE", path);
  * Subscribes to the fleet, and reconnects when the connection is lost.
  * @param onFleet Called with each view.
  * @param onState Called with "open", with "lost" after 4 s of silence, or with "unknown" and a reason if no manager replies.
+ * @param onFailure Called with the error if a view cannot be read or applied.
  * @returns A function that unsubscribes.
  */
-export function watch(onFleet, onState) {
+export function watch(onFleet, onState, onFailure) {
   let source, silence;
   let ended = false;
 
@@ -57,7 +58,11 @@ export function watch(onFleet, onState) {
     source.addEventListener("fleet", event => {
       resetSilence();
       onState("open");
-      onFleet(JSON.parse(event.data));
+      try {
+        onFleet(JSON.parse(event.data));
+      } catch (error) {
+        onFailure(error);
+      }
     });
     source.addEventListener("lost", event => {
       resetSilence();

@@ -6,6 +6,7 @@ import { get, remove, watch } from "./api.js";
 import { Data, useData } from "./data.js";
 import { Errors } from "./errors.js";
 import { Events } from "./events.js";
+import { Guarded } from "./guarded.js";
 import { count, isStandalone, Level, rates, servers, totals, troubles } from "./fleet.js";
 import { History, ranges } from "./history.js";
 import { Hubs } from "./hubs.js";
@@ -27,7 +28,7 @@ import { Summary } from "./summary.js";
 // Commands and leader changes are marked in the plots, because they explain changes in load.
 const marked = ["command", "authority", "no-authority"];
 
-function Page() {
+function Page({ onFailure }) {
   const [session, setSession] = useState();
   const [fleet, setFleet] = useState();
   const [link, setLink] = useState({ state: "open" });
@@ -61,7 +62,7 @@ function Page() {
       setFleet(view);
     };
     loadHistory();
-    return watch(onView, (state, why) => setLink(link => link.state === state && link.why === why ? link : { state, why }));
+    return watch(onView, (state, why) => setLink(link => link.state === state && link.why === why ? link : { state, why }), onFailure);
   }, [session]);
 
   if (session && !session.maySee) return html`<${SignIn} onDone=${loadSession}/>`;
@@ -153,4 +154,4 @@ function Top({ session, fleet, sections, onSession }) {
   </header>`;
 }
 
-render(html`<${Page}/>`, document.querySelector("#page"));
+render(html`<${Guarded} page=${Page}/>`, document.querySelector("#page"));
