@@ -15,7 +15,7 @@ public class AuthorityOrderSpecs
             await using var holder = ScriptedServer.Start(connection => AnswerAsync(connection, "^action=6&seq=[0-9a-f]{24}&node=w-2&by=alice$", Moved));
             await using var other = ScriptedServer.Start(connection => AnswerAsync(
                 connection, "^action=6&", $"action=2000&code=not-authority&msg=ask&ip={holder.Address.Host}&port={holder.Address.Port}&epoch=7"));
-            await using var client = new ManagerClient([other.Address]);
+            await using var client = Managers.ClientOf(other.Address);
 
             var outcome = await client.HandOverAsync("w-2", "alice");
 
@@ -27,7 +27,7 @@ public class AuthorityOrderSpecs
         {
             await using var server = ScriptedServer.Start(
                 connection => Managers.Reply(connection, "action=2000&code=not-authority&msg=no holder"), connection => Managers.Reply(connection, Moved));
-            await using var client = new ManagerClient([server.Address]);
+            await using var client = Managers.ClientOf(server.Address);
 
             Assert.Equal("w-2", (await client.HandOverAsync("w-2")).Node);
         }
@@ -37,7 +37,7 @@ public class AuthorityOrderSpecs
         {
             var seen = new List<string>();
             await using var server = ScriptedServer.Start(connection => BreakAsync(connection, seen), connection => AnswerAsync(connection, seen, Moved));
-            await using var client = new ManagerClient([server.Address]);
+            await using var client = Managers.ClientOf(server.Address);
 
             Assert.Equal(8, (await client.HandOverAsync("w-2")).Epoch);
 
@@ -49,7 +49,7 @@ public class AuthorityOrderSpecs
         public async Task A_handover_that_gets_no_reply_reports_that_the_leader_may_have_changed()
         {
             await using var server = ScriptedServer.Start(connection => BreakAsync(connection, []), connection => BreakAsync(connection, []));
-            await using var client = new ManagerClient([server.Address]);
+            await using var client = Managers.ClientOf(server.Address);
 
             var failure = await Assert.ThrowsAsync<AuthorityUncertainException>(() => client.HandOverAsync("w-2"));
 
@@ -67,7 +67,7 @@ public class AuthorityOrderSpecs
         {
             Task Script(ScriptedConnection connection) => AnswerAsync(connection, [], "action=1000&" + values);
             await using var server = ScriptedServer.Start(Script, Script);
-            await using var client = new ManagerClient([server.Address]);
+            await using var client = Managers.ClientOf(server.Address);
 
             var failure = await Assert.ThrowsAsync<AuthorityUncertainException>(() => client.HandOverAsync("w-2"));
 
@@ -80,7 +80,7 @@ public class AuthorityOrderSpecs
         [InlineData("w-2", "")]
         public async Task A_request_with_invalid_arguments_is_not_sent(string node, string by)
         {
-            var client = new ManagerClient([ScriptedServer.Nobody()]);
+            var client = Managers.ClientOf(ScriptedServer.Nobody());
 
             await Assert.ThrowsAsync<ArgumentException>(() => client.HandOverAsync(node, by));
         }
@@ -95,7 +95,7 @@ public class AuthorityOrderSpecs
         {
             await using var server = ScriptedServer.Start(connection => AnswerAsync(
                 connection, @"^action=71&seq=[0-9a-f]{24}&voters=10\.0\.0\.7:9292,\[::1\]:9292&confirm=1&by=alice$", "action=1000&epoch=1048580"));
-            await using var client = new ManagerClient([server.Address]);
+            await using var client = Managers.ClientOf(server.Address);
 
             Assert.Equal(new AuthorityOutcome(null, null, 1048580, null), await client.ForceAuthorityAsync(Voters, "alice"));
         }
@@ -105,7 +105,7 @@ public class AuthorityOrderSpecs
         {
             await using var server = ScriptedServer.Start(connection => AnswerAsync(
                 connection, "^action=72&seq=[0-9a-f]{24}&by=alice$", "action=1000&node=m-3&epoch=9&took=5100"));
-            await using var client = new ManagerClient([server.Address]);
+            await using var client = Managers.ClientOf(server.Address);
 
             Assert.Equal(new AuthorityOutcome("m-3", null, 9, TimeSpan.FromMilliseconds(5100)), await client.ReadmitAsync("alice"));
         }
@@ -138,7 +138,7 @@ public class AuthorityOrderSpecs
             var seen = new List<string>();
             await using var server = ScriptedServer.Start(
                 connection => BreakAsync(connection, seen), connection => BreakAsync(connection, seen), connection => BreakAsync(connection, seen));
-            await using var client = new ManagerClient([server.Address, server.Address]);
+            await using var client = Managers.ClientOf(server.Address, server.Address);
 
             var force = await Assert.ThrowsAsync<AuthorityUncertainException>(() => client.ForceAuthorityAsync(Voters));
             var readmit = await Assert.ThrowsAsync<AuthorityUncertainException>(() => client.ReadmitAsync());
@@ -151,7 +151,7 @@ public class AuthorityOrderSpecs
         [Fact]
         public async Task A_refused_connection_is_reported_as_unreachable_and_not_as_uncertain()
         {
-            var client = new ManagerClient([ScriptedServer.Nobody()]);
+            var client = Managers.ClientOf(ScriptedServer.Nobody());
 
             await Assert.ThrowsAsync<ManagerUnreachableException>(() => client.ForceAuthorityAsync(Voters));
         }
@@ -162,7 +162,7 @@ public class AuthorityOrderSpecs
         [InlineData(-1)] // one twice
         public async Task An_invalid_set_of_voters_is_not_sent(int count)
         {
-            var client = new ManagerClient([ScriptedServer.Nobody()]);
+            var client = Managers.ClientOf(ScriptedServer.Nobody());
             ServerAddress[] voters = count < 0 ? [Voters[0], Voters[0]] : [.. Enumerable.Range(1, count).Select(port => new ServerAddress("a", port))];
 
             await Assert.ThrowsAsync<ArgumentException>(() => client.ForceAuthorityAsync(voters));

@@ -17,7 +17,7 @@ public class DataClientSpecs
             await worker(connection);
         });
         await using var manager = ScriptedServer.Start(connection => Managers.Allocate(connection, server.Address));
-        await using var managers = new ManagerClient([manager.Address]);
+        await using var managers = Managers.ClientOf(manager.Address);
         await using (var data = new DataClient(await new FleetClient(managers).ConnectAsync()))
             await client(data);
         await server.PlayedAsync();
@@ -75,7 +75,7 @@ public class DataClientSpecs
             await connection.SendTextAsync($"action=1000&seq=1&ip={worker.Address.Host}&port={worker.Address.Port}&node=w-2&lease=tok_1&expires=10");
             await connection.FinishAsync();
         });
-        await using (var managers = new ManagerClient([manager.Address]))
+        await using (var managers = Managers.ClientOf(manager.Address))
         await using (var data = new DataClient(await new FleetClient(managers).ConnectAsync(origin: "w-1")))
         {
             await data.PutAsync("k", "v");

@@ -22,7 +22,7 @@ public class FleetClientSpecs
             await connection.FinishAsync();
         });
         await using var manager = ScriptedServer.Start(connection => Managers.Allocate(connection, worker.Address));
-        await using var managers = new ManagerClient([manager.Address]);
+        await using var managers = Managers.ClientOf(manager.Address);
 
         await using (var connection = await new FleetClient(managers).ConnectAsync())
         {
@@ -51,7 +51,7 @@ public class FleetClientSpecs
     {
         var nobody = ScriptedServer.Nobody();
         await using var manager = ScriptedServer.Start(connection => Managers.Allocate(connection, nobody));
-        await using var managers = new ManagerClient([manager.Address]);
+        await using var managers = Managers.ClientOf(manager.Address);
 
         var failure = await Assert.ThrowsAsync<WorkerUnreachableException>(() => new FleetClient(managers).ConnectAsync());
 
@@ -68,7 +68,7 @@ public class FleetClientSpecs
             await connection.SendAsync([.. "CshBBrain\r\nError:the server is full\r\n"u8]);
         });
         await using var manager = ScriptedServer.Start(connection => Managers.Allocate(connection, worker.Address));
-        await using var managers = new ManagerClient([manager.Address]);
+        await using var managers = Managers.ClientOf(manager.Address);
 
         var failure = await Assert.ThrowsAsync<WorkerUnreachableException>(() => new FleetClient(managers).ConnectAsync());
 
@@ -108,7 +108,7 @@ public class FleetClientSpecs
                 await connection.SendTextAsync(string.Create(CultureInfo.InvariantCulture, $"action=1000&ip={address.Host}&port={address.Port}&node={node}&lease=t&expires=10"));
             }
         });
-        await using var managers = new ManagerClient([manager.Address]);
+        await using var managers = Managers.ClientOf(manager.Address);
         var client = new FleetClient(managers);
 
         await Assert.ThrowsAsync<WorkerUnreachableException>(() => client.ConnectAsync());
@@ -139,7 +139,7 @@ public class FleetClientSpecs
 
         await using var worker = ScriptedServer.Start(connection => connection.ReadHandshakeAsync(), Serve, Serve);
         await using var manager = ScriptedServer.Start(connection => Managers.Allocate(connection, worker.Address), connection => Managers.Allocate(connection, worker.Address));
-        await using var managers = new ManagerClient([manager.Address]);
+        await using var managers = Managers.ClientOf(manager.Address);
         var client = new FleetClient(managers);
 
         for (var i = 0; i < 2; i++)
@@ -165,7 +165,7 @@ public class FleetClientSpecs
             Assert.Equal([0x88, 0x00], await connection.ReadToEndAsync());
         });
         await using var manager = ScriptedServer.Start(connection => Managers.Allocate(connection, worker.Address));
-        await using var managers = new ManagerClient([manager.Address]);
+        await using var managers = Managers.ClientOf(manager.Address);
         await using var connection = await new FleetClient(managers).ConnectAsync();
 
         var lost = await Assert.ThrowsAsync<ConnectionLostException>(() => connection.ReceiveAsync());

@@ -25,7 +25,7 @@ public class FleetSessionSpecs
         });
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Allocation(first.Address), Allocation(second.Address)));
         var told = new List<string>();
-        await using (var managers = new ManagerClient([manager.Address]))
+        await using (var managers = Managers.ClientOf(manager.Address))
         {
             var session = new FleetClient(managers).Open();
             Assert.False(await session.SendAsync("too early"));

@@ -15,7 +15,7 @@ public class HolderWaitSpecs
     {
         await using var first = ScriptedServer.Start(Answering(Unknown, Unknown, Unknown));
         await using var second = ScriptedServer.Start(Answering(Unknown, Unknown, Allocated));
-        await using var client = new ManagerClient([first.Address, second.Address]);
+        await using var client = Managers.ClientOf(first.Address, second.Address);
 
         Assert.Equal(second.Address, (await client.AllocateAsync("k")).Manager);
         await client.DisposeAsync();
@@ -27,7 +27,7 @@ public class HolderWaitSpecs
     {
         var dead = ScriptedServer.Nobody();
         await using var server = ScriptedServer.Start(Answering(NotMe(dead), NotMe(dead), Allocated));
-        await using var client = new ManagerClient([server.Address]);
+        await using var client = Managers.ClientOf(server.Address);
 
         Assert.Equal("alpha", (await client.AllocateAsync()).Node);
     }
@@ -42,7 +42,7 @@ public class HolderWaitSpecs
             await connection.SendTextAsync(Allocated);
         });
         await using var other = ScriptedServer.Start(Answering(NotMe(holder.Address), Unknown, Allocated));
-        await using var client = new ManagerClient([other.Address]);
+        await using var client = Managers.ClientOf(other.Address);
         Assert.Equal(holder.Address, (await client.AllocateAsync()).Manager);
         await holder.DisposeAsync();
 
@@ -62,7 +62,7 @@ public class HolderWaitSpecs
         };
         await using var server = ScriptedServer.Start(
             Script(Unknown), Script("action=2000&code=stale-epoch&msg=epoch 8 is newer than 7"), Script("action=1000&before=2&after=4"));
-        await using var client = new ManagerClient([server.Address]);
+        await using var client = Managers.ClientOf(server.Address);
 
         Assert.Equal("4", (await client.CommandAsync("w-1", new ServerCommand.AddThreads(2))).After);
         await client.DisposeAsync();

@@ -24,7 +24,7 @@ public class HostilePeerSpecs
                 await connection.ReadHandshakeAsync();
                 await connection.SendAsync(System.Text.Encoding.ASCII.GetBytes(answer));
             });
-            await using var client = new ManagerClient([server.Address]);
+            await using var client = Managers.ClientOf(server.Address);
 
             var failure = await Assert.ThrowsAsync<ManagerUnreachableException>(() => client.ViewAsync());
 
@@ -85,7 +85,7 @@ public class HostilePeerSpecs
         {
             static Task Close(ScriptedConnection connection) => connection.ReadHandshakeAsync();
             await using var server = ScriptedServer.Start(Close, Close);
-            await using var client = new ManagerClient([server.Address]);
+            await using var client = Managers.ClientOf(server.Address);
 
             var failure = await Assert.ThrowsAsync<ManagerUnreachableException>(() => client.ViewAsync());
 
@@ -119,7 +119,7 @@ public class HostilePeerSpecs
                 await connection.ReadTextAsync();
                 await connection.SendAsync(answer);
             });
-            await using var client = new ManagerClient([server.Address]);
+            await using var client = Managers.ClientOf(server.Address);
 
             var failure = await Assert.ThrowsAsync<ManagerUnreachableException>(() => client.ViewAsync());
 
@@ -137,7 +137,7 @@ public class HostilePeerSpecs
                 await connection.SendAsync([0x88, 0x00]);
                 rest = await connection.ReadToEndAsync();
             });
-            await using var client = new ManagerClient([server.Address]);
+            await using var client = Managers.ClientOf(server.Address);
 
             await Assert.ThrowsAsync<ManagerUnreachableException>(() => client.ViewAsync());
             await server.PlayedAsync();
@@ -183,7 +183,7 @@ public class HostilePeerSpecs
                     await connection.ReadTextAsync();
                     await connection.SendTextAsync("action=1000&seq=1&count=0&epoch=0&manager=m&nodes=[]");
                 });
-            await using var client = new ManagerClient([server.Address]);
+            await using var client = Managers.ClientOf(server.Address);
 
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => client.ViewAsync(giveUp.Token));
 

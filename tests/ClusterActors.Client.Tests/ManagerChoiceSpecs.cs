@@ -8,7 +8,7 @@ public class ManagerChoiceSpecs
 {
     private const string Allocated = "ip=10.0.0.7&port=9090&node=alpha&lease=tok_1&expires=10";
 
-    private static readonly ClientSettings Impatient = new() { AuthorityWait = TimeSpan.Zero };
+    private static readonly ClientSettings Impatient = Managers.Patient with { AuthorityWait = TimeSpan.Zero };
 
     public class With_several_managers
     {
@@ -16,7 +16,7 @@ public class ManagerChoiceSpecs
         public async Task A_dead_manager_is_skipped()
         {
             await using var server = ScriptedServer.Start(AllocateOnce);
-            var client = new ManagerClient([ScriptedServer.Nobody(), server.Address]);
+            var client = Managers.ClientOf(ScriptedServer.Nobody(), server.Address);
 
             Assert.Equal(server.Address, (await client.AllocateAsync()).Manager);
         }
@@ -51,7 +51,7 @@ public class ManagerChoiceSpecs
                     await connection.SendTextAsync($"action=1000&seq={seq}&{Allocated}");
                 }
             });
-            var client = new ManagerClient([server.Address]);
+            var client = Managers.ClientOf(server.Address);
 
             for (var i = 0; i < 3; i++)
                 Assert.Equal("alpha", (await client.AllocateAsync()).Node);
@@ -61,7 +61,7 @@ public class ManagerChoiceSpecs
         public async Task An_idle_link_that_was_closed_is_redialed()
         {
             await using var server = ScriptedServer.Start(AllocateOnce, AllocateOnce);
-            var client = new ManagerClient([server.Address]);
+            var client = Managers.ClientOf(server.Address);
 
             Assert.Equal("alpha", (await client.AllocateAsync()).Node);
             Assert.Equal("alpha", (await client.AllocateAsync()).Node);
@@ -72,7 +72,7 @@ public class ManagerChoiceSpecs
         public async Task When_all_managers_are_dead_the_error_lists_each_with_its_reason()
         {
             var (first, second) = (ScriptedServer.Nobody(), ScriptedServer.Nobody());
-            var client = new ManagerClient([first, second]);
+            var client = Managers.ClientOf(first, second);
 
             var failure = await Assert.ThrowsAsync<ManagerUnreachableException>(() => client.ViewAsync());
 
@@ -96,7 +96,7 @@ public class ManagerChoiceSpecs
                 await go.Task;
                 await connection.SendTextAsync($"action=1000&seq=1&{Allocated}");
             });
-            var client = new ManagerClient([server.Address]);
+            var client = Managers.ClientOf(server.Address);
 
             var first = client.AllocateAsync();
             await asked.Task;
@@ -126,7 +126,7 @@ public class ManagerChoiceSpecs
                 await connection.SendTextAsync($"action=1000&seq=1&{Allocated}");
             });
             await using var other = ScriptedServer.Start(connection => SendOn(connection, holder.Address));
-            var client = new ManagerClient([other.Address]);
+            var client = Managers.ClientOf(other.Address);
 
             Assert.Equal(holder.Address, (await client.AllocateAsync("k")).Manager);
         }
@@ -184,7 +184,7 @@ public class ManagerChoiceSpecs
                 await connection.ReadTextAsync();
                 await connection.SendTextAsync($"action=1000&seq=1&{Allocated}");
             });
-            var client = new ManagerClient([other.Address, second.Address]);
+            var client = Managers.ClientOf(other.Address, second.Address);
 
             Assert.Equal(second.Address, (await client.AllocateAsync()).Manager);
         }

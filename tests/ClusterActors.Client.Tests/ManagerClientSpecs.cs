@@ -25,7 +25,7 @@ public class ManagerClientSpecs
                 await connection.SendTextAsync($"action=1000&seq=1&{Allocated}");
                 await connection.FinishAsync();
             });
-            var client = new ManagerClient([server.Address]);
+            var client = Managers.ClientOf(server.Address);
 
             var allocation = await client.AllocateAsync("a&b");
             await client.DisposeAsync();
@@ -48,7 +48,7 @@ public class ManagerClientSpecs
                 await connection.SendTextAsync(
                     $"action=1000&seq=1&{Allocated}&explain=[{{\"node\":\"alpha\",\"state\":\"up\",\"load\":0.25,\"leases\":1,\"chosen\":true,\"reason\":\"chosen\"}}]");
             });
-            var client = new ManagerClient([server.Address]);
+            var client = Managers.ClientOf(server.Address);
 
             var allocation = await client.AllocateAsync(explain: true);
 
@@ -65,7 +65,7 @@ public class ManagerClientSpecs
                 await connection.SendTextAsync(
                     "action=2000&seq=1&code=no-capacity&msg=all 1 are full&explain=[{\"node\":\"alpha\",\"state\":\"up\",\"load\":1,\"reason\":\"full\"}]");
             });
-            var client = new ManagerClient([server.Address]);
+            var client = Managers.ClientOf(server.Address);
 
             var refusal = await Assert.ThrowsAsync<RequestRefusedException>(() => client.AllocateAsync(explain: true));
 
@@ -79,7 +79,7 @@ public class ManagerClientSpecs
         [InlineData(null)] // one character too many
         public async Task A_key_of_a_wrong_length_is_not_sent(string? key)
         {
-            var client = new ManagerClient([ScriptedServer.Nobody()]);
+            var client = Managers.ClientOf(ScriptedServer.Nobody());
 
             await Assert.ThrowsAsync<ArgumentException>(() => client.AllocateAsync(key ?? new string('k', 257)));
         }
@@ -99,7 +99,7 @@ public class ManagerClientSpecs
                 Assert.True(text.Length > 1024 * 1024);
                 await connection.SendTextAsync(text);
             });
-            var client = new ManagerClient([server.Address]);
+            var client = Managers.ClientOf(server.Address);
 
             var view = await client.ViewAsync();
 
@@ -119,7 +119,7 @@ public class ManagerClientSpecs
                 await connection.SendAsync([0x81, 126, 0x03, 0xe9]);
                 rest = await connection.ReadToEndAsync();
             });
-            var client = new ManagerClient([server.Address], new ClientSettings { MaxReplyBytes = 1000 });
+            var client = new ManagerClient([server.Address], Managers.Patient with { MaxReplyBytes = 1000 });
 
             var failure = await Assert.ThrowsAsync<ManagerUnreachableException>(() => client.ViewAsync());
             await server.PlayedAsync();
@@ -153,7 +153,7 @@ public class ManagerClientSpecs
                     await connection.SendAsync(piece);
                 await connection.ReadTextAsync();
             });
-            var client = new ManagerClient([server.Address]);
+            var client = Managers.ClientOf(server.Address);
 
             Assert.Equal("alpha", (await client.AllocateAsync()).Node);
         }
@@ -176,7 +176,7 @@ public class ManagerClientSpecs
                 await connection.SendAsync(ScriptedConnection.Frame(0x80, Encoding.UTF8.GetBytes(Allocated)));
                 await connection.FinishAsync();
             });
-            var client = new ManagerClient([server.Address]);
+            var client = Managers.ClientOf(server.Address);
 
             Assert.Equal("alpha", (await client.AllocateAsync()).Node);
             await client.DisposeAsync();
@@ -197,7 +197,7 @@ public class ManagerClientSpecs
                 await connection.ReadTextAsync();
                 await connection.SendTextAsync("action=1000&seq=1&ip=::1&port=9090&node=alpha&lease=tok_1&expires=10");
             });
-            var client = new ManagerClient([server.Address]);
+            var client = Managers.ClientOf(server.Address);
 
             Assert.Equal("[::1]:9090", (await client.AllocateAsync()).Worker.ToString());
             Assert.StartsWith("[::1]:", host, StringComparison.Ordinal);

@@ -16,7 +16,7 @@ public class ManagerCommandSpecs
         public async Task The_outcome_has_the_worker_the_old_and_new_values_and_the_duration()
         {
             await using var server = ScriptedServer.Start(connection => AnswerAsync(connection, Done));
-            await using var client = new ManagerClient([server.Address]);
+            await using var client = Managers.ClientOf(server.Address);
 
             var outcome = await client.CommandAsync("w-1", AddTwo, "t_1", "alice");
 
@@ -38,7 +38,7 @@ public class ManagerCommandSpecs
         public async Task The_outcome_has_the_optional_fields_of_the_reply()
         {
             await using var server = ScriptedServer.Start(connection => AnswerAsync(connection, "action=1000&seq=t_1&clients=3&finishing=1&kept=0&took=x"));
-            await using var client = new ManagerClient([server.Address]);
+            await using var client = Managers.ClientOf(server.Address);
 
             var outcome = await client.CommandAsync("w-1", AddTwo, "t_1", "alice");
 
@@ -59,7 +59,7 @@ public class ManagerCommandSpecs
                     await connection.SendTextAsync($"action=1000&{seq}");
                 }
             });
-            var client = new ManagerClient([server.Address]);
+            var client = Managers.ClientOf(server.Address);
 
             await client.CommandAsync("w-1", AddTwo);
             await client.CommandAsync("w-1", AddTwo);
@@ -75,7 +75,7 @@ public class ManagerCommandSpecs
         public async Task A_refused_command_throws_with_its_code_and_reason()
         {
             await using var server = ScriptedServer.Start(connection => AnswerAsync(connection, "action=2000&seq=t_1&code=timeout&msg=w-1 did not answer"));
-            var client = new ManagerClient([server.Address]);
+            var client = Managers.ClientOf(server.Address);
 
             var refusal = await Assert.ThrowsAsync<RequestRefusedException>(() => client.CommandAsync("w-1", AddTwo, "t_1", "alice"));
 
@@ -92,7 +92,7 @@ public class ManagerCommandSpecs
                 await connection.ReadTextAsync();
                 await connection.SendTextAsync($"action=2000&seq=t_1&code=not-authority&msg=ask&ip={holder.Address.Host}&port={holder.Address.Port}&epoch=1");
             });
-            var client = new ManagerClient([other.Address]);
+            var client = Managers.ClientOf(other.Address);
 
             Assert.Equal(holder.Address, (await client.CommandAsync("w-1", AddTwo, "t_1", "alice")).Manager);
         }
@@ -105,7 +105,7 @@ public class ManagerCommandSpecs
         [InlineData("w-1", "t", "")]
         public async Task A_request_with_invalid_arguments_is_not_sent(string node, string seq, string by)
         {
-            var client = new ManagerClient([ScriptedServer.Nobody()]);
+            var client = Managers.ClientOf(ScriptedServer.Nobody());
 
             await Assert.ThrowsAsync<ArgumentException>(() => client.CommandAsync(node, AddTwo, seq, by));
         }
@@ -117,7 +117,7 @@ public class ManagerCommandSpecs
         public async Task The_same_command_is_resent_on_a_new_link()
         {
             await using var server = ScriptedServer.Start(BreakAsync, connection => AnswerAsync(connection, Done));
-            var client = new ManagerClient([server.Address]);
+            var client = Managers.ClientOf(server.Address);
 
             Assert.Equal("4", (await client.CommandAsync("w-1", AddTwo, "t_1", "alice")).After);
             await client.DisposeAsync();
@@ -129,7 +129,7 @@ public class ManagerCommandSpecs
         {
             await using var first = ScriptedServer.Start(BreakAsync, BreakAsync);
             await using var second = ScriptedServer.Start(connection => AnswerAsync(connection, Done));
-            var client = new ManagerClient([first.Address, second.Address]);
+            var client = Managers.ClientOf(first.Address, second.Address);
 
             Assert.Equal(second.Address, (await client.CommandAsync("w-1", AddTwo, "t_1", "alice")).Manager);
         }
@@ -138,7 +138,7 @@ public class ManagerCommandSpecs
         public async Task The_final_error_reports_that_the_command_may_have_been_executed()
         {
             await using var server = ScriptedServer.Start(BreakAsync, BreakAsync);
-            var client = new ManagerClient([server.Address]);
+            var client = Managers.ClientOf(server.Address);
 
             var failure = await Assert.ThrowsAsync<CommandUncertainException>(() => client.CommandAsync("w-1", AddTwo, "t_1", "alice"));
 
@@ -161,7 +161,7 @@ public class ManagerCommandSpecs
                     Assert.Equal(Sent, await connection.ReadTextAsync());
                 },
                 connection => AnswerAsync(connection, Done));
-            var client = new ManagerClient([server.Address]);
+            var client = Managers.ClientOf(server.Address);
             await client.ViewAsync();
 
             Assert.Equal("4", (await client.CommandAsync("w-1", AddTwo, "t_1", "alice")).After);
@@ -170,7 +170,7 @@ public class ManagerCommandSpecs
         [Fact]
         public async Task A_refused_connection_is_reported_as_unreachable_and_not_as_uncertain()
         {
-            var client = new ManagerClient([ScriptedServer.Nobody()]);
+            var client = Managers.ClientOf(ScriptedServer.Nobody());
 
             await Assert.ThrowsAsync<ManagerUnreachableException>(() => client.CommandAsync("w-1", AddTwo, "t_1"));
         }

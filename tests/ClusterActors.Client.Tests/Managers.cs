@@ -1,10 +1,17 @@
 using System.Globalization;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Client.Tests;
 
 /// <summary>Scripts of managers that do their part.</summary>
 internal static class Managers
 {
+    /// <summary>Settings with which a slow handshake causes no second connection, which would use up a script.</summary>
+    public static ClientSettings Patient { get; } = new() { HandshakeTimeout = Eventually.Limit };
+
+    /// <summary>Creates a client with the <see cref="Patient"/> settings.</summary>
+    public static ManagerClient ClientOf(params ServerAddress[] managers) => new(managers, Patient);
+
     /// <summary>Answers one allocation with a worker.</summary>
     public static Task Allocate(ScriptedConnection connection, ServerAddress worker) =>
         Reply(connection, Allocation(worker));

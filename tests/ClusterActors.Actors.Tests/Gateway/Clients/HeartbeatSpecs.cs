@@ -56,7 +56,11 @@ public sealed class HeartbeatSpecs : IAsyncLifetime
         Assert.Equal(Beat, await NextAsync(client, Wire.TextOpcode));
         _release.SetResult();
 
-        Assert.Equal("block", await client.ReadAnyTextAsync());
+        // The clock may have moved far enough for more heartbeats, or a ping.
+        var frame = await client.ReadAsync();
+        while (frame.Text is Beat or "")
+            frame = await client.ReadAsync();
+        Assert.Equal("block", frame.Text);
     }
 
     [Fact]
