@@ -60,7 +60,7 @@ internal sealed class RoomChores(RoomRuntime runtime, RoomInstance instance, IAc
             Jobs.Continue();
         var history = instance.History;
         var committed = instance.Committed.History;
-        SetBusy(isSending || _archivist.IsRunning || (committed.IsInUse && !ReferenceEquals(history, committed)));
+        SetBusy(isSending || _archivist.IsRunning || ((history.IsInUse || committed.IsInUse) && !ReferenceEquals(history, committed)));
     }
 
     /// <summary>Stops the work. The room's next instance repeats it.</summary>
