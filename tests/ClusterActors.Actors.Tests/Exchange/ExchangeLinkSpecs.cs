@@ -13,7 +13,7 @@ public sealed class ExchangeLinkSpecs : IAsyncLifetime
     private readonly ScriptedHandler _handler = new(neverBlocks: false) { Exchange = (from, message) => $"{from}: {message.Text}" };
     private TestNode? _node;
 
-    public async Task InitializeAsync() => _node = await TestNode.StartAsync("node = w-1", _handler, _time);
+    public async Task InitializeAsync() => _node = await TestNode.StartAsync("node = w-1, links.timeout = 110s", _handler, _time);
 
     public async Task DisposeAsync()
     {
@@ -45,8 +45,8 @@ public sealed class ExchangeLinkSpecs : IAsyncLifetime
         Assert.Equal("2", (await other).Text);
         Assert.Equal([0xff], (await one).Answer!.Payload.ToArray());
 
-        // Half of the time is over, then it is pinged.
-        var close = _time.UntilAsync(ReadCloseAsync(far));
+        // The link is pinged after 55 s and closed after 60 s. The clock runs on while the pong is on its way.
+        var close = _time.UntilAsync(ReadCloseAsync(far), TimeSpan.FromMilliseconds(500));
         Assert.Equal(1000, (await close).CloseCode);
     }
 
@@ -93,10 +93,10 @@ public sealed class ExchangeLinkSpecs : IAsyncLifetime
         using var far = await AcceptAsync();
         await far.ReadTextAsync();
 
-        var reply = await _time.UntilAsync(lost);
+        var reply = await _time.UntilAsync(lost, TimeSpan.FromSeconds(10));
 
         Assert.Equal("timeout", reply.Code);
-        Assert.Contains("nothing received for 10 s", reply.Reason, StringComparison.Ordinal);
+        Assert.Contains("nothing received for 110 s", reply.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -34,8 +34,9 @@ public abstract class HubServers : IAsyncLifetime, IAsyncDisposable
     public async Task DrainAsync(string node, bool on = true)
     {
         await using var manager = ConnectToManager();
-        await manager.CommandAsync(node, new ServerCommand.Drain(on));
         using var limit = new CancellationTokenSource(Eventually.Limit);
+        while (!await TryCommandAsync(manager, node, new ServerCommand.Drain(on)))
+            await Task.Delay(10, limit.Token);
         while ((await manager.ViewAsync(limit.Token)).Nodes.Single(server => server.Node == node).State != (on ? ServerState.Draining : ServerState.Up))
             await Task.Delay(10, limit.Token);
     }
@@ -48,5 +49,19 @@ public abstract class HubServers : IAsyncLifetime, IAsyncDisposable
     {
         await DisposeAsync();
         GC.SuppressFinalize(this);
+    }
+
+    // A worker is listed as up before it has acknowledged the leader, and a command waits only 3 s for that.
+    private static async Task<bool> TryCommandAsync(ManagerClient manager, string node, ServerCommand command)
+    {
+        try
+        {
+            await manager.CommandAsync(node, command);
+            return true;
+        }
+        catch (RequestRefusedException refusal) when (refusal.Message.Contains("has not acknowledged this leader", StringComparison.Ordinal))
+        {
+            return false;
+        }
     }
 }

@@ -28,7 +28,9 @@ public sealed class DeliveryOrderSpecs
             {
                 0 => _script.Host.SendToGroup("room", $"{i}"),
                 1 => _script.Host.SendToUser("ann", $"{i}"),
-                2 => _script.Host.SayToAll($"{i}"),
+
+                // Outside a call, a broadcast is refused while 64 earlier ones wait for any event loop.
+                2 => SpinWait.SpinUntil(() => _script.Host.SayToAll($"{i}"), Eventually.Limit),
                 _ => client.Send($"{i}"),
             });
         }
