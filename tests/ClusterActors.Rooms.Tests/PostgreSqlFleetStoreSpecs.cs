@@ -85,6 +85,23 @@ public sealed class PostgreSqlFleetStoreSpecs(SharedDatabase shared) : FleetStor
     }
 
     [Fact]
+    public async Task A_job_marker_is_listed_before_the_next_poll_and_only_in_its_range()
+    {
+        await using var node = await DatabaseNode.StartAsync(await Server.CreateSchemaAsync());
+        await node.Store.GetAsync("a");
+        var store = node.Context.Get<IBuiltInRoomStore>();
+        var (range, room) = (WorkMarker.WithSetAside, new RoomKey("auction", "lot-7"));
+
+        for (var count = 1; count <= AlarmIndex.Shards; count++)
+        {
+            await store.AddAlarmAsync(AlarmIndex.EntryOf(room, new IndexPosition(range.Until, count)), Limit);
+            await store.AddAlarmAsync(AlarmIndex.EntryOf(room, new IndexPosition(long.MaxValue, count)), Limit);
+
+            Assert.Equal(count, await WorkMarker.ListAsync(store, range, after: null, mayLag: false, Eventually.Limit, Limit).CountAsync());
+        }
+    }
+
+    [Fact]
     public async Task A_watch_is_reset_if_changes_are_missing_from_the_log()
     {
         var schema = await Server.CreateSchemaAsync();

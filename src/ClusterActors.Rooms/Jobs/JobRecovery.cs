@@ -125,22 +125,23 @@ internal sealed class JobRecovery(RoomRuntime runtime, TimeProvider time)
 
     private async Task SweepAsync(ParallelOptions limit)
     {
-        await Parallel.ForEachAsync(List(WorkMarker.WithActiveJobs, after: null, limit), limit, VisitAsync).ConfigureAwait(false);
-        await Parallel.ForEachAsync(List(WorkMarker.WithoutActiveJobs, after: null, limit), limit, CheckAsync).ConfigureAwait(false);
+        await Parallel.ForEachAsync(List(WorkMarker.WithActiveJobs, after: null, mayLag: false, limit), limit, VisitAsync).ConfigureAwait(false);
+        await Parallel.ForEachAsync(List(WorkMarker.WithoutActiveJobs, after: null, mayLag: false, limit), limit, CheckAsync).ConfigureAwait(false);
         _nextPatrol = Now + PatrolPause;
     }
 
     private async Task PatrolAsync(ParallelOptions limit)
     {
-        var markers = await List(WorkMarker.WithActiveJobs, _patrolled, limit).Take(PatrolStep).ToListAsync(limit.CancellationToken).ConfigureAwait(false);
+        var markers = await List(WorkMarker.WithActiveJobs, _patrolled, mayLag: true, limit)
+            .Take(PatrolStep).ToListAsync(limit.CancellationToken).ConfigureAwait(false);
         await Parallel.ForEachAsync(markers, limit, VisitAsync).ConfigureAwait(false);
         _patrolled = markers.Count == PatrolStep ? markers[^1] : null;
         if (_patrolled is null)
             _nextPatrol = Now + PatrolPause;
     }
 
-    private IAsyncEnumerable<AlarmEntry> List((long, long) range, AlarmEntry? after, ParallelOptions limit) =>
-        WorkMarker.ListAsync(runtime.Node.Store, range, after, runtime.Options.CurrentCallTimeout, limit.CancellationToken);
+    private IAsyncEnumerable<AlarmEntry> List((long, long) range, AlarmEntry? after, bool mayLag, ParallelOptions limit) =>
+        WorkMarker.ListAsync(runtime.Node.Store, range, after, mayLag, runtime.Options.CurrentCallTimeout, limit.CancellationToken);
 
     /// <summary>Visits a room that has nothing to run only if its record does not name the marker.</summary>
     private async ValueTask CheckAsync(AlarmEntry marker, CancellationToken cancel)

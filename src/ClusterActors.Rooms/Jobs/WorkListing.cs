@@ -27,7 +27,7 @@ internal sealed record WorkListing(WorkPhase? Phase = null, string? RoomType = n
     {
         Dictionary<string, SetAsideCounts> counts = [];
         HashSet<RoomKey> seen = [];
-        await foreach (var marker in Markers(runtime, WorkMarker.WithSetAside, after: null, cancellation).ConfigureAwait(false))
+        await foreach (var marker in Markers(runtime, WorkMarker.WithSetAside, after: null, mayLag: true, cancellation).ConfigureAwait(false))
         {
             if (seen.Add(marker.Room))
                 counts[marker.Room.Type] = counts.GetValueOrDefault(marker.Room.Type) + WorkMarker.CountsOf(marker);
@@ -49,7 +49,7 @@ internal sealed record WorkListing(WorkPhase? Phase = null, string? RoomType = n
         HashSet<RoomKey> listed = [];
         AlarmEntry? last = null;
         var count = 0;
-        await foreach (var markers in Markers(runtime, range, ParseAfter(), cancellation).Chunk(ConcurrentReads).ConfigureAwait(false))
+        await foreach (var markers in Markers(runtime, range, ParseAfter(), mayLag: false, cancellation).Chunk(ConcurrentReads).ConfigureAwait(false))
         {
             var rooms = await Task.WhenAll(markers.Select(marker => ItemsOfAsync(runtime, marker, cancellation))).ConfigureAwait(false);
             foreach (var (marker, found) in markers.Zip(rooms))
@@ -66,10 +66,11 @@ internal sealed record WorkListing(WorkPhase? Phase = null, string? RoomType = n
         return new WorkPage(items, Next: null);
     }
 
-    private static IAsyncEnumerable<AlarmEntry> Markers(RoomRuntime runtime, (long, long) range, AlarmEntry? after, CancellationToken cancellation) =>
+    private static IAsyncEnumerable<AlarmEntry> Markers(
+        RoomRuntime runtime, (long, long) range, AlarmEntry? after, bool mayLag, CancellationToken cancellation) =>
         runtime.Hosting.State.Conflict is { } conflict
             ? throw new InvalidOperationException(conflict)
-            : WorkMarker.ListAsync(runtime.Node.Store, range, after, runtime.Options.CurrentCallTimeout, cancellation);
+            : WorkMarker.ListAsync(runtime.Node.Store, range, after, mayLag, runtime.Options.CurrentCallTimeout, cancellation);
 
     private AlarmEntry? ParseAfter()
     {

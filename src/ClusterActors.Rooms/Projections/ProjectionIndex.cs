@@ -28,7 +28,7 @@ internal sealed class ProjectionIndex(ProjectionClass projection)
 
     /// <summary>Lists the markers that were created up to a time in Unix milliseconds.</summary>
     public IAsyncEnumerable<AlarmEntry> ListMarkersAsync(IRoomStore store, long until, TimeSpan timeout, CancellationToken cancellation) => WorkMarker
-        .ListAsync(store, (_range, _range + (until / 1000)), after: null, timeout, cancellation)
+        .ListAsync(store, (_range, _range + (until / 1000)), after: null, mayLag: true, timeout, cancellation)
         .Where(marker => marker.Room.Type == projection.RoomType);
 
     // Without an upper limit, no store answers from a cache.

@@ -57,11 +57,19 @@ internal static class WorkMarker
     /// <param name="store">The store.</param>
     /// <param name="range">One of the ranges of this class.</param>
     /// <param name="after">Continues after this marker; <see langword="null"/> to start with the first.</param>
+    /// <param name="mayLag">Whether the store may answer from a cache that lacks the markers of the last second. This suits periodic passes.</param>
     /// <param name="timeout">The limit for each read.</param>
     /// <param name="cancellation">Ends the enumeration.</param>
     public static async IAsyncEnumerable<AlarmEntry> ListAsync(
-        IRoomStore store, (long From, long Until) range, AlarmEntry? after, TimeSpan timeout, [EnumeratorCancellation] CancellationToken cancellation)
+        IRoomStore store,
+        (long From, long Until) range,
+        AlarmEntry? after,
+        bool mayLag,
+        TimeSpan timeout,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
+        // Without an upper limit, no store answers from a cache.
+        var until = mayLag ? range.Until : long.MaxValue;
         for (var shard = after?.Shard ?? 0; shard < AlarmIndex.Shards; shard++)
         {
             // No token is 0, so the first position comes before all markers of the range.
@@ -70,9 +78,9 @@ internal static class WorkMarker
             {
                 using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
                 limit.CancelAfter(timeout);
-                var page = await store.ListAlarmsAsync(shard, position, range.Until, PageSize, limit.Token).ConfigureAwait(false);
-                isComplete = page.Count < PageSize;
-                foreach (var marker in page)
+                var page = await store.ListAlarmsAsync(shard, position, until, PageSize, limit.Token).ConfigureAwait(false);
+                isComplete = page.Count < PageSize || page[^1].Due > range.Until;
+                foreach (var marker in page.TakeWhile(entry => entry.Due <= range.Until))
                 {
                     position = (marker.Due, marker.Token);
                     yield return marker;
