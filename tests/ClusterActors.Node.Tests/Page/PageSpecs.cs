@@ -70,8 +70,7 @@ public class PageSpecs
         fleet.AddWorker("worker-2");
         fleet.Partitions = [new("fleet/0", OriginState.Serving) { Primary = "worker-1", Replicas = [new("worker-2", true, 120, 3000, true)] }];
         var http = FreePort.Next();
-        await using var dashboard = NodeProcess.Start("dashboard", "--manager", fleet.Manager.ToString(), "--port", $"{http}");
-        await Eventually.HoldsAsync(() => dashboard.Output.Contains($":{http}", StringComparison.Ordinal), "the dashboard listens");
+        await using var dashboard = await RunDashboardAsync(fleet, http);
         await using var browser = Browser.Start();
         using var page = await browser.OpenAsync($"http://127.0.0.1:{http}/");
 
@@ -95,8 +94,7 @@ public class PageSpecs
         await using var fleet = new MockFleet();
         fleet.AddWorker("worker-1");
         var http = FreePort.Next();
-        await using var dashboard = NodeProcess.Start("dashboard", "--manager", fleet.Manager.ToString(), "--port", $"{http}");
-        await Eventually.HoldsAsync(() => dashboard.Output.Contains($":{http}", StringComparison.Ordinal), "the dashboard listens");
+        await using var dashboard = await RunDashboardAsync(fleet, http);
         await using var browser = Browser.Start();
         using var page = await browser.OpenAsync($"http://127.0.0.1:{http}/");
         await ShowsAsync(page, "All is well");
@@ -160,6 +158,21 @@ public class PageSpecs
         await page.RunAsync("fetch('readyz').then(response => response.text()).then(text => window.readiness = text)");
         await page.HoldsAsync("window.readiness?.includes('waiting for PostgreSQL')");
         Assert.DoesNotContain("hunter2", await page.RunAsync("document.body.textContent") + node.Output, StringComparison.Ordinal);
+    }
+
+    private static async Task<NodeProcess> RunDashboardAsync(MockFleet fleet, int port)
+    {
+        var dashboard = NodeProcess.Start("dashboard", "--manager", fleet.Manager.ToString(), "--port", $"{port}");
+        try
+        {
+            await Eventually.HoldsAsync(() => dashboard.Output.Contains($":{port}", StringComparison.Ordinal), "the dashboard listens");
+            return dashboard;
+        }
+        catch
+        {
+            await dashboard.DisposeAsync();
+            throw;
+        }
     }
 
     private static async Task RebalanceAndFindAsync(BrowserTab page, NodeProcess manager)
