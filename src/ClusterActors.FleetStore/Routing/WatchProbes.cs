@@ -31,6 +31,9 @@ internal sealed class WatchProbes(StoreRouter router, Action<StoreCall> route)
         public string? Failure { get; set; }
 
         public bool IsLost { get; set; }
+
+        /// <summary>When a subscription succeeded although the partition is lost; null if none has since the last report.</summary>
+        public TimeSpan? SubscribedAt { get; set; }
     }
 
     private static readonly ReadOnlyMemory<byte> ProbeKey = new byte[1];
@@ -42,6 +45,13 @@ internal sealed class WatchProbes(StoreRouter router, Action<StoreCall> route)
 
     /// <summary>Whether a request of this process is a probe, and not a caller's list with the same prefix.</summary>
     public static bool IsProbe(StoreRequest request) => request.Key.Equals(ProbeKey);
+
+    /// <summary>Notes that watchers take a partition to be active. If it is lost and no read succeeds, they must be told again.</summary>
+    public void NoteSubscription(int partition)
+    {
+        if (_pulses.GetValueOrDefault(partition) is { IsLost: true } pulse)
+            pulse.SubscribedAt ??= router.Now;
+    }
 
     /// <summary>Probes the watched partitions, and returns those that have become silent, with the reason, or respond again, with null.</summary>
     public List<(int Partition, string? Reason)> Check(IReadOnlySet<int> watched)
@@ -59,9 +69,11 @@ internal sealed class WatchProbes(StoreRouter router, Action<StoreCall> route)
                 _pulses[partition] = pulse = new Pulse { LastConfirmedAt = now - Interval };
 
             // The next check would come too late.
-            var isLost = now - pulse.LastConfirmedAt >= router.Timeout - (2 * Interval);
-            if (isLost != pulse.IsLost)
+            var maxSilence = router.Timeout - (2 * Interval);
+            var isLost = now - pulse.LastConfirmedAt >= maxSilence;
+            if (isLost != pulse.IsLost || now - pulse.SubscribedAt >= maxSilence)
             {
+                pulse.SubscribedAt = null;
                 var silence = router.HasDatabase ? "it does not answer" : "its primary does not answer";
                 var reason = pulse.Pending?.LastFailureReason ?? pulse.Failure ?? silence;
                 changes.Add((partition, isLost ? $"{router.NameOf(partition)} is unavailable: {reason}" : null));

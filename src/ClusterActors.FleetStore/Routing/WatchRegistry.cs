@@ -184,6 +184,8 @@ internal sealed class WatchRegistry(StoreRouter router, Action<StoreCall> route,
     {
         if (!watch.IsActive)
             return;
+        foreach (var partition in watch.Subscriptions.Keys)
+            _probes.NoteSubscription(partition);
         Reset(watch, interruption: null);
         foreach (var call in watch.Starting)
             Start(watch, call);
