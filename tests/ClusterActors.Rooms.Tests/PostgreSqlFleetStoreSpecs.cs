@@ -1,3 +1,4 @@
+using ClusterActors.FleetStore.Routing;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Storage;
@@ -144,12 +145,15 @@ public sealed class PostgreSqlFleetStoreSpecs(SharedDatabase shared) : FleetStor
 
             await server.StopAsync();
             await using var late = await DatabaseNode.StartAsync(schema);
-            await Eventually.HoldsAsync(() => hasty.Log.Concat(patient.Log).Count(line => line.Contains("PostgreSQL is unavailable, so", StringComparison.Ordinal)) >= 2, "both have warned");
+            await Task.WhenAll(FindsNoServerAsync(patient), FindsNoServerAsync(hasty));
             var (put, bid) = (patient.Store.PutAsync("waited", "1"), patient.Rooms.Get<AuctionRoom>("a").CallAsync(new Bid("bo", 6)));
             var failure = await Assert.ThrowsAsync<FleetStoreException>(() => hasty.Store.PutAsync("refused", "1"));
             Assert.Equal(DataCode.Unavailable, failure.Code);
-            Assert.Contains("PostgreSQL was unavailable for 1 s (fleetStore.timeout): Failed to connect", failure.Message, StringComparison.Ordinal);
-            Assert.Contains("Failed to connect", (await Assert.ThrowsAsync<RoomException>(async () => await hasty.Rooms.Get<AuctionRoom>("b").CallAsync(new Bid("bo", 1)))).Message, StringComparison.Ordinal);
+            Assert.Matches(@"PostgreSQL was unavailable for 1 s \(fleetStore.timeout\): Failed to connect", failure.Message);
+
+            // On a busy machine, the call's second can end before the room has tried to load.
+            while (!(await BidFailsAsync(hasty)).Message.Contains("Failed to connect", StringComparison.Ordinal))
+                Limit.ThrowIfCancellationRequested();
             while ((await NextAsync(interrupted)).Interruption is null)
                 Assert.Equal(StoreChangeKind.Reset, interrupted.Current.Kind);
             Assert.Contains("waiting for PostgreSQL", late.NotReadyReason, StringComparison.Ordinal);
@@ -220,6 +224,15 @@ public sealed class PostgreSqlFleetStoreSpecs(SharedDatabase shared) : FleetStor
     }
 
     protected override Task<TestClient> ConnectAsync() => _nodes[0].ConnectAsync();
+
+    /// <summary>Each idle connection first fails one poll with the reason that the server has given for closing it.</summary>
+    private static Task FindsNoServerAsync(DatabaseNode node) => Eventually.HoldsAsync(
+        () => node.Context.Get<IDatabaseStore>().Problem?.StartsWith("Failed to connect", StringComparison.Ordinal) is true
+            && node.Log.Any(line => line.Contains("PostgreSQL is unavailable, so", StringComparison.Ordinal)),
+        () => $"the node cannot connect, and has warned\n{string.Join('\n', node.Log)}");
+
+    private static Task<RoomException> BidFailsAsync(DatabaseNode node) =>
+        Assert.ThrowsAsync<RoomException>(async () => await node.Rooms.Get<AuctionRoom>("b").CallAsync(new Bid("bo", 1)));
 
     /// <summary>On a loaded machine, a short timeout can end the first attempts.</summary>
     private async Task<IAsyncEnumerator<StoreChange>> WatchAsync(DatabaseNode node)
