@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ClusterActors.Node.Tests.Dev;
+using ClusterActors.Node.Tests.Page;
 using ClusterActors.Node.Tests.Processes;
 
 namespace ClusterActors.Node.Tests.Manual;
@@ -35,6 +36,7 @@ internal sealed class TutorialRun(string packages, string cache) : IDisposable
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "nuget.config"), Page.Examples("xml").Single().Code);
         await ShellAsync(commands[0]);
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "Shop/Program.cs"), Page.Examples("csharp").Last().Code);
+        await AddBugAsync();
 
         // Other tests run at the same time, so this is the one option that the page does not have.
         await using var dev = NodeProcess.StartTool("env", _folder.Path, InShell($"exec {commands[1]} --random-ports <> '{Input}'"));
@@ -44,6 +46,9 @@ internal sealed class TutorialRun(string packages, string cache) : IDisposable
         await using var browser = Browser.Start();
         using var ann = await browser.OpenAsync(address);
         using var bo = await browser.OpenAsync(address);
+
+        using (var dashboard = await browser.OpenAsync(DevFleetSpecs.Find(dev, @"dashboard +(http\S+)")[0]))
+            await BreakAsync(ann, dashboard);
 
         await BidAsync(ann, "Ann", 10);
         await ShowsAsync(bo, "Ann", 10);
@@ -74,6 +79,28 @@ internal sealed class TutorialRun(string packages, string cache) : IDisposable
 
     private static Task ShowsAsync(BrowserTab tab, string name, int price) =>
         tab.HoldsAsync($"document.querySelector('#price').textContent === '{price}' && document.querySelector('#bidder').textContent === '{name} leads'");
+
+    private static async Task BreakAsync(BrowserTab bidder, BrowserTab dashboard)
+    {
+        await BidAsync(bidder, "Ann", 13);
+
+        await dashboard.HoldsAsync("/AuctionHub.Bid: .* failed/.test(document.querySelector('.summary')?.textContent)");
+        await dashboard.HoldsAsync("document.querySelector('.errors')?.textContent.includes('auction/lamp')");
+        await PageSpecs.PressAsync(dashboard, ".errors .name", "InvalidOperationException");
+        await dashboard.HoldsAsync("/AuctionRoom.Handle.*AuctionRoom.cs:line/.test(document.querySelector('.errors pre')?.textContent)");
+        await bidder.HoldsAsync("document.querySelector('#error').textContent !== ''");
+    }
+
+    /// <summary>Adds the bug of the last step. It affects no other step, so adding it first saves a build and a start.</summary>
+    private async Task AddBugAsync()
+    {
+        const string Handle = "Handle(Bid bid)\n    {";
+        var file = Path.Combine(_folder.Path, "Shop/AuctionRoom.cs");
+        var bug = Page.CodeSpans.Single(span => span.StartsWith("if (bid.Amount == 13)", StringComparison.Ordinal));
+        var source = (await File.ReadAllTextAsync(file)).ReplaceLineEndings("\n");
+        Assert.Contains(Handle, source, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(file, source.Replace(Handle, $"{Handle}\n        {bug}", StringComparison.Ordinal));
+    }
 
     private async Task PrepareAsync()
     {

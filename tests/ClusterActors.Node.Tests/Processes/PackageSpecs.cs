@@ -182,7 +182,7 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
     }
 
     [SkippableFact]
-    public async Task The_tutorial_runs_from_an_empty_folder_and_its_room_survives_a_killed_instance()
+    public async Task The_tutorial_runs_from_an_empty_folder_shows_its_bug_and_survives_a_killed_instance()
     {
         Requires.Linux("sh and named pipes");
         Skip.IfNot(Browser.IsThere, "needs chromium");
