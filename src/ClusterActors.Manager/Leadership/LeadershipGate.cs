@@ -49,6 +49,13 @@ internal sealed class LeadershipGate(TimeProvider clock)
         set => Volatile.Write(ref _registers, value);
     }
 
+    /// <summary>Why the leader has no <see cref="Registers"/> although a majority responds; null otherwise.</summary>
+    public string? RegistersProblem
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public void Publish(LeadershipSnapshot newest) => Volatile.Write(ref _newest, newest);
 
     /// <summary>Whether this node may act now, at that epoch.</summary>

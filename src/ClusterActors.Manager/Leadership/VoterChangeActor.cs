@@ -138,7 +138,7 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : PartActor
         var (registers, newest) = (gate.Registers, gate.Newest!);
         var stored = registers?.GetValueOrDefault(RegisterName);
         var next = _writing is not null || registers is null
-            ? new VoterChangeStep.Wait(gate.Epoch is null ? "this server is no longer the leader" : "too few voters are responding")
+            ? new VoterChangeStep.Wait(gate.Epoch is null ? "this server is no longer the leader" : gate.RegistersProblem ?? "too few voters are responding")
             : NextStep(change, newest, stored?.Value);
         switch (next)
         {

@@ -223,6 +223,11 @@ internal sealed record RegisterLeaderState
     /// <summary>The number of pending requests.</summary>
     public int Waiting { get; init; }
 
+    /// <summary>The voters that have not been read, while the majority that has been read has too few complete replicas.</summary>
+    public ImmutableArray<string> Awaited => Registers is null && Replicas.Values.Count(replica => replica.IsRead) >= Voters.Majority
+        ? [.. Replicas.Values.Where(replica => !replica.IsRead).Select(replica => replica.Voter)]
+        : [];
+
     /// <summary>Returns the value that the voters should store for a name.</summary>
     public Register Find(string name) => Registers!.GetValueOrDefault(name) ?? Register.None(name, Epoch);
 

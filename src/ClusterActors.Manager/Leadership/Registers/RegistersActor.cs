@@ -16,12 +16,16 @@ internal sealed class RegistersActor : PartActor
 
     private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(250);
 
+    // In a new fleet, the last voter normally replies a moment after the others.
+    private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(5);
+
     private readonly LeadershipOptions _options;
     private readonly Dictionary<long, (IActorRef Asker, string? Seq)> _requesters = [];
     private IActorRef _replica = ActorRefs.Nobody;
     private RegisterLeaderState? _leader;
     private long _newest;
     private long _tickets;
+    private TimeSpan _readingSince;
 
     public RegistersActor(LeadershipOptions options) => _options = options;
 
@@ -78,6 +82,7 @@ internal sealed class RegistersActor : PartActor
             _requesters.Clear();
             _leader = null;
             Gate.Registers = null;
+            Gate.RegistersProblem = null;
             Timers.Cancel(nameof(Tick));
         }
 
@@ -85,6 +90,7 @@ internal sealed class RegistersActor : PartActor
         if (_leader is not null || epoch is not { } held || held <= _newest)
             return;
         _newest = held;
+        _readingSince = Gate.Now;
         Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickEvery);
         var state = Gate.Newest!.State;
         Apply(RegisterRules.StartReading(state.Self, state.Voters, held, Gate.Now));
@@ -114,8 +120,20 @@ internal sealed class RegistersActor : PartActor
     {
         _leader = step.State;
         Gate.Registers = _leader.Serves ? _leader.Registers : null;
+        ReportAwaited(_leader);
         foreach (var effect in step.Effects)
             Execute(effect);
+    }
+
+    private void ReportAwaited(RegisterLeaderState leader)
+    {
+        var problem = leader.Awaited is { IsEmpty: false } awaited && Gate.Now - _readingSince >= WarnAfter
+            ? $"the leader waits for {string.Join(" and ", awaited)}. Every voter must reply once if the fleet is new or has lost disks. "
+                + "Start the missing voters, or leave them out with force-authority if they are lost"
+            : null;
+        if (problem is not null && problem != Gate.RegistersProblem)
+            Log.Warning("Stores cannot be placed and the voters cannot be changed, because {Problem}", problem);
+        Gate.RegistersProblem = problem;
     }
 
     private void Execute(RegisterEffect effect)

@@ -57,6 +57,20 @@ public sealed class RegisterFleetSpecs : IAsyncLifetime
     private Task HasAsync(AuthorityNode node, string value) => _fleet.PassUntilAsync(
         () => node.Registers.Load() is Stored<RegisterReplica>.Found found && found.Value.Registers.Values.Any(register => register.Value == value), $"{node.Id} has {value}");
 
+    /// <summary>Returns a condition that keeps asking the current leader, because the moving clock can end an epoch.</summary>
+    private static Func<bool> IsRefused(AuthorityNode[] nodes, VoterChangeRequest request, string reason)
+    {
+        Task<Reply>? reply = null;
+        return () =>
+        {
+            if (reply is { IsCompletedSuccessfully: true, Result.Msg: { } text } && text.Contains(reason, StringComparison.Ordinal))
+                return true;
+            if (reply is not { IsCompleted: false } && nodes.FirstOrDefault(node => node.Gate.Epoch is not null) is { } leader)
+                reply = leader.AskAsync(new LeadershipQueries.ChangeVoters(request, "10.0.0.9"));
+            return false;
+        };
+    }
+
     private static RegisterRequest Set(string name, long revision, string value) => new(name) { Revision = revision, Value = value };
 
     [Fact]
@@ -140,6 +154,33 @@ public sealed class RegisterFleetSpecs : IAsyncLifetime
         _ = back.AskAsync(new LeadershipQueries.Readmit(new ReadmitRequest(), "10.0.0.9"));
 
         await HasAsync(back, "v");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_leader_without_complete_replicas_names_the_voter_that_it_waits_for_until_that_is_back_or_left_out(bool isLeftOut)
+    {
+        var nodes = Start(Three);
+        await SayAsync(nodes, Set("x", 0, "v"));
+        await HasAsync(nodes[2], "v");
+        foreach (var node in nodes)
+            await _fleet.KillAsync(node);
+        File.Delete(nodes[0].Registers.FilePath);
+        File.Delete(nodes[1].Registers.FilePath);
+
+        nodes = Start("m:1", "m:2");
+
+        const string Reason = "because the leader waits for m:3.";
+        await _fleet.PassUntilAsync(() => _fleet.Log.Any(line => line.Contains(Reason, StringComparison.Ordinal)), "the leader has warned");
+        await _fleet.PassUntilAsync(IsRefused(nodes, new VoterChangeRequest("m:3", Adds: false), Reason), "a removal names the cause");
+
+        if (isLeftOut)
+            Assert.True((await nodes[0].AskAsync(new LeadershipQueries.Force(new ForceAuthorityRequest(["m:1", "m:2"]), "10.0.0.9"))).IsDone);
+        else
+            nodes = [.. nodes, .. Start("m:3")];
+        Assert.Equal(isLeftOut ? null : "v", (await SayAsync(nodes, new RegisterRequest("x"))).Value);
+        await Eventually.HoldsAsync(() => nodes.All(node => node.Gate.RegistersProblem is null), "the problem has ended");
     }
 
     [Fact]
