@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ClusterActors.Client;
 using ClusterActors.TestSupport;
 
@@ -34,6 +35,10 @@ public sealed class FleetMember(string node, string host, string folder, Func<IE
     public string Folder { get; set; } = Path.Combine(folder, node);
 
     public string Ballot => Path.Combine(Folder, Node, "ballot.json");
+
+    /// <summary>Whether a leader has marked its replica of the registers as complete (rule A13).</summary>
+    public bool HasRegisters => Path.Combine(Folder, Node, "registers.json") is var file && File.Exists(file)
+        && JsonElement.Parse(File.ReadAllText(file)).GetProperty("whole").GetInt64() > 0;
 
     public string Fence => Path.Combine(Folder, Node, "fence.json");
 

@@ -51,6 +51,7 @@ public sealed class VoterChangeSpecs(ITestOutputHelper output)
     {
         await using var fleet = new VotingFleet(managers: 3, workers: 1, others: 1);
         await fleet.HealAsync();
+        await TestSupport.Eventually.HoldsAsync(() => fleet.Voters.All(voter => voter.HasRegisters), "the first leader has reached every voter");
         var (leader, _) = await fleet.HolderAsync();
         var lost = fleet.AnotherThan(leader);
         await lost.KillAsync();
