@@ -34,6 +34,7 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
     private static readonly TimeSpan ConfirmInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly IServiceProvider _services;
     private readonly HostMode _mode;
     private readonly CancellationToken _stopping;
@@ -84,7 +85,8 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
     /// <summary>Whether the host has been started, so that it also stops the node.</summary>
     public bool IsRunByHost => _isRunByHost;
 
-    private IHostedService? Second => _second?.GetRequiredService<IHostedService>();
+    // It is kept, because a second stop of the host can come after the container's disposal.
+    private IHostedService? Second => field ??= _second?.GetRequiredService<IHostedService>();
 
     /// <summary>Registers the node with a host.</summary>
     /// <param name="services">The host's services.</param>
@@ -192,16 +194,23 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
     /// <inheritdoc/>
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
-        if (Volatile.Read(ref _hasBegun) == 0 || Interlocked.Exchange(ref _hasStopped, 1) != 0)
+        if (Volatile.Read(ref _hasBegun) == 0)
             return;
+
+        // WebApplicationFactory and app.Run() both stop the host, and the first to finish disposes of it.
+        if (Interlocked.Exchange(ref _hasStopped, 1) != 0)
+        {
+            await _stopped.Task.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return;
+        }
+
         try
         {
-            if (_started.Task.IsCompletedSuccessfully)
-                await ConfirmSentAsync().ConfigureAwait(false);
+            await StopApplicationNodeAsync(cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            await Second!.StopAsync(cancellationToken).ConfigureAwait(false);
+            _stopped.SetResult();
         }
     }
 
@@ -253,6 +262,19 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         await _services.GetRequiredService<ApplicationNode>().PrepareAsync(NodeContext.Of(System), _stopping).ConfigureAwait(false);
         await Second!.StartAsync(_stopping).ConfigureAwait(false);
+    }
+
+    private async Task StopApplicationNodeAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            if (_started.Task.IsCompletedSuccessfully)
+                await ConfirmSentAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            await Second!.StopAsync(cancellation).ConfigureAwait(false);
+        }
     }
 
     private void HandOver()
