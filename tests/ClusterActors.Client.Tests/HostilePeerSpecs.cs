@@ -1,3 +1,4 @@
+using ClusterActors.TestSupport;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Client.Tests;
@@ -24,9 +25,11 @@ public class HostilePeerSpecs
                 await connection.ReadHandshakeAsync();
                 await connection.SendAsync(System.Text.Encoding.ASCII.GetBytes(answer));
             });
-            await using var client = Managers.ClientOf(server.Address);
 
-            var failure = await Assert.ThrowsAsync<ManagerUnreachableException>(() => client.ViewAsync());
+            // The clock stands still, so that a stall does not end the call with its timeout.
+            await using var client = new ManagerClient([server.Address], new ClientSettings(), new FakeTimeProvider());
+
+            var failure = await Assert.ThrowsAsync<ManagerUnreachableException>(() => client.ViewAsync().WaitAsync(Eventually.Limit));
 
             Assert.Equal($"No manager answered: {server.Address} {reason}.", failure.Message);
         }
