@@ -129,7 +129,7 @@ internal sealed class RegistersActor : PartActor
     {
         var problem = leader.Awaited is { IsEmpty: false } awaited && Gate.Now - _readingSince >= WarnAfter
             ? $"the leader waits for {string.Join(" and ", awaited)}. Every voter must reply once if the fleet is new or has lost disks. "
-                + "Start the missing voters, or leave them out with force-authority if they are lost"
+                + "Start the missing voters, or leave them out with force-authority if they are permanently lost"
             : null;
         if (problem is not null && problem != Gate.RegistersProblem)
             Log.Warning("Stores cannot be placed and the voters cannot be changed, because {Problem}", problem);
