@@ -12,7 +12,9 @@ public sealed class AccountRows(BankDb db) : IRoomProjection<Account>
         foreach (var room in rooms)
         {
             var balance = room.State?.Balance ?? 0;
-            var owners = string.Join(", ", room.State?.Owners ?? []);
+
+            // PostgreSQL refuses a text with the character NUL.
+            var owners = string.Join(", ", room.State?.Owners ?? []).Replace('\0', '\uFFFD');
 
             // An instance that was frozen can deliver an old state late, so only a newer version replaces a row.
             await db.Database.ExecuteSqlAsync(
@@ -29,7 +31,7 @@ public sealed class AccountRows(BankDb db) : IRoomProjection<Account>
         await transaction.CommitAsync(cancel);
     }
 
-    /// <summary>Called after all rooms were delivered. An older row belongs to no room, for example after the fleet's data was reset.</summary>
+    /// <summary>Called after a rebuild or a restore has delivered all rooms. An older row belongs to no room.</summary>
     public Task RemoveMissingAsync(long version, CancellationToken cancel) => db.Accounts
         .Where(row => row.Version < version)
         .ExecuteUpdateAsync(set => set.SetProperty(row => row.IsDeleted, true).SetProperty(row => row.Version, version), cancel);

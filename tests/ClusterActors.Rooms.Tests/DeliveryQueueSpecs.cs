@@ -73,6 +73,7 @@ public class DeliveryQueueSpecs
 
         void Settle(long now)
         {
+            ledger.NoteStored(ledger.Highest);
             ledger.EndRead(ledger.BeginRead(), floor: 0);
             foreach (var entry in ledger.TakeRemovable(now, id => queue.LaneOf(id) is Lane.Suspect or Lane.Failing))
             {

@@ -1,3 +1,4 @@
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
@@ -40,6 +41,24 @@ public class ProjectionFleetSpecs
 
         Task AllRowsHaveAsync(int count) =>
             Eventually.EqualsAsync(Rooms, () => table.Rows.Values.Count(row => row.State?.Count == count), $"the rows with {count}");
+    }
+
+    [Fact]
+    public async Task A_new_fleet_logs_that_it_keeps_foreign_rows_and_a_rebuild_logs_their_removal()
+    {
+        var table = new TallyTable();
+        table.Write(new SavedRoom<Tally>("other", Version: 1, IsDeleted: false, new Tally()));
+        await using var fleet = await TestFleet.StartAsync(1, services => table.AddTo(services.AddSingleton<Script>()));
+        await LogsAsync("has not removed the rows of missing rooms");
+        await fleet.Workers[0].Rooms.Get<ScriptRoom>("a").CallAsync(new Increment());
+        await table.ShowsAsync("a=1 other=0");
+
+        await fleet.Workers[0].Services.GetRequiredService<RoomRuntime>().Projections.All[0].RebuildAsync(default);
+
+        await table.ShowsAsync("a=1 other=deleted");
+        await LogsAsync("script/TallyRows removes the rows of missing rooms");
+
+        Task LogsAsync(string text) => Eventually.HoldsAsync(() => fleet.Log.Any(line => line.Contains(text, StringComparison.Ordinal)), text);
     }
 
     private static Task<int[]> IncrementAllAsync(TestFleetWorker worker) =>

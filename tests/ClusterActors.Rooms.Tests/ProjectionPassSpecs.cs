@@ -20,7 +20,7 @@ public class ProjectionPassSpecs
 
         Assert.Equal((Many, Many), (rig.Table.Rows.Count, (await rig.ReadPassAsync())!.Delivered));
         Assert.Empty(rig.Script.Events);
-        Assert.InRange(rig.Rooms.Store.Writes, 1, 5);
+        Assert.InRange(rig.Rooms.Store.Writes, 1, 6);
         Assert.InRange(backlog, 1, 4 * DeliveryQueue.MaxBatch);
         Assert.All(rig.Table.Batches, batch => Assert.Equal(batch.Rooms.OrderBy(room => room.Id, StringComparer.Ordinal), batch.Rooms));
     }
@@ -99,12 +99,13 @@ public class ProjectionPassSpecs
     {
         await using var rig = await new ProjectionRig().StartAsync();
         await rig.Rooms.Room.CallAsync(new Increment());
+        await rig.SettlesAsync();
         var frozen = rig.Rooms.Store.HoldNextWrite();
         var writes = rig.Rooms.Store.Writes;
         var call = rig.Rooms.Room.CallAsync(new Increment());
         await Eventually.HoldsAsync(() => rig.Rooms.Store.Writes > writes, "the save has begun");
 
-        await ProjectionPass.ChangeAsync(rig.Store, ProjectionRig.Name, last => ProjectionPass.Restarted(last, RoomRuntime.RealNow + 60_000), default);
+        await ProjectionPass.ChangeAsync(rig.Store, ProjectionRig.Name, last => ProjectionPass.Restarted(last, highest: 0, RoomRuntime.RealNow + 60_000), default);
         await rig.PassEndsAsync();
         Assert.Equal("a=1", rig.Table.Content);
         frozen.SetResult();
@@ -158,7 +159,7 @@ public class ProjectionPassSpecs
     {
         var last = new ProjectionPass(Version: 5_000_000, StartedAt: 1) { EndedAt = 2, HasOutsiders = hadOutsiders };
 
-        var next = ProjectionPass.Needed(last, hasOutsiders, hasWitness, now: 3);
+        var next = ProjectionPass.Needed(last, hasOutsiders, hasWitness, isDevelopment: false, highest: 0, now: 3);
 
         Assert.Equal((begins, begins, hasOutsiders), (next.Version > last.Version, next.EndedAt is null, next.HasOutsiders));
     }

@@ -35,7 +35,7 @@ public sealed class AccountRows(BankDb db) : IRoomProjection<Account>
                 {rooms.Select(room => room.Id).ToArray()},
                 {rooms.Select(room => room.Version).ToArray()},
                 {rooms.Select(room => room.IsDeleted).ToArray()},
-                {rooms.Select(room => room.State?.Owner).ToArray()},
+                {rooms.Select(room => room.State?.Owner?.Replace('\0', '\uFFFD')).ToArray()},
                 {rooms.Select(room => room.State?.Balance).ToArray()})
             ON CONFLICT ("Id") DO UPDATE
             SET "Version" = excluded."Version", "IsDeleted" = excluded."IsDeleted",

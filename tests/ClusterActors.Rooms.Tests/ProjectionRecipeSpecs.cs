@@ -60,6 +60,17 @@ public sealed class ProjectionRecipeSpecs(PostgreSqlServer server) : IClassFixtu
         Assert.Contains("\"covered\"", (await Assert.ThrowsAsync<InvalidOperationException>(room.WaitForProjectionsAsync)).Message);
     }
 
+    [SkippableFact]
+    [Trait("Category", "Slow")]
+    public async Task A_text_with_the_character_NUL_does_not_hold_up_its_row()
+    {
+        await using var db = Open(await CreateTableAsync());
+
+        await new AccountRows(db).ApplyAsync([new("a", 1, false, new Account("An\0n", -95))], default);
+
+        Assert.Equal([new AccountRow("a", 1, false, "An\uFFFDn", -95)], await db.Accounts.ToListAsync());
+    }
+
     private static BankDb Open(string database) => new(new DbContextOptionsBuilder<BankDb>().UseNpgsql(database).Options);
 
     private static string Resource(string name)

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Text;
+using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
@@ -114,7 +116,20 @@ internal sealed class ProjectionRig : IAsyncDisposable
 
     public Task PassEndsAsync() => JobRig.UntilAsync(async () => await ReadPassAsync() is { EndedAt: not null });
 
-    public Task RebuildAsync() => ProjectionPass.ChangeAsync(Store, Name, last => ProjectionPass.Restarted(last, RoomRuntime.RealNow), default);
+    public Task RebuildAsync() => Projection.RebuildAsync(default);
+
+    /// <summary>Waits until the operator's list shows that the pass has ended with this removal.</summary>
+    public Task ShowsRemovalAsync(string removal) => JobRig.UntilAsync(async () =>
+        (await ProjectionOperations.RunAsync(Rooms.Runtime, new ProjectionsRequest())).Projections[0].Rebuild is { EndedAt: not null } rebuild
+        && rebuild.Removal == removal);
+
+    /// <summary>Lets the record of a room vanish, as that of a deleted room does after 30 minutes.</summary>
+    public async Task ExpireAsync(string id)
+    {
+        var key = new RoomKey("script", id);
+        var stored = (await Store.ReadAsync(key, default))!;
+        await Store.TryWriteAsync(key, stored.Json, stored.Version, TimeSpan.Zero, default);
+    }
 
     public Task SettlesAsync() => Eventually.EqualsAsync(0, () => Markers, "the markers");
 

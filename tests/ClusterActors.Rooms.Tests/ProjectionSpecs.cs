@@ -104,8 +104,7 @@ public class ProjectionSpecs
         rig.Table.IsDown = true;
         await rig.Rooms.Room.DeleteAsync();
         await rig.CrashAsync();
-        var stored = (await rig.Store.ReadAsync(RoomHarness.Key, default))!;
-        await rig.Store.TryWriteAsync(RoomHarness.Key, stored.Json, stored.Version, TimeSpan.Zero, default);
+        await rig.ExpireAsync("a");
 
         rig.Table.IsDown = false;
         rig.Start();

@@ -29,6 +29,8 @@ internal static class ProjectionsCommand
                 ? $"in progress since {RoomLines.TimeOf(rebuild.StartedAt)}{(rebuild.After is null ? "" : $", after room {rebuild.After}")}"
                 : $"ended {RoomLines.TimeOf(rebuild.EndedAt)}";
             yield return $"  existing rooms: {HumanUnits.Count(rebuild.Delivered)} delivered, {HumanUnits.Count(rebuild.Failed)} failed, {progress}";
+            if (rebuild.Removal is { } removal)
+                yield return $"  rows of missing rooms: {DescribeRemoval(removal)}";
             if (rebuild.AwaitsRollout)
                 yield return "  A worker lacks this projection. What changes there is delivered when no such worker is left.";
         }
@@ -38,6 +40,15 @@ internal static class ProjectionsCommand
         foreach (var room in status.FailingRooms)
             yield return $"  room {room.Id} has waited {Age(room.LagMs)}: {room.Problem}";
     }
+
+    private static string DescribeRemoval(string removal) => removal switch
+    {
+        ProjectionRebuild.RemovalWaits => "to be removed when all rooms are delivered",
+        ProjectionRebuild.RemovalIsDone => "removed",
+        ProjectionRebuild.RemovalIsSkipped => "kept until a rebuild",
+        ProjectionRebuild.StoreIsEmpty => "kept, because the fleet had no rooms",
+        _ => removal,
+    };
 
     private static string Age(long milliseconds) => HumanUnits.Duration(TimeSpan.FromMilliseconds(milliseconds));
 

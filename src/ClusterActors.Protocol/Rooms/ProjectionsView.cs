@@ -65,4 +65,12 @@ internal sealed record ProjectionRebuild(
     [Description("The rooms that have failed in it. They are tried again.")] long Failed,
     [Description("Whether a worker lacks the projection, so that another rebuild follows when that has gone.")] bool AwaitsRollout,
     [Description("The id of the last room that it has passed.")] string? After = null,
-    [Description("When it has ended; missing while it lasts.")] long? EndedAt = null);
+    [Description("When it has ended; missing while it lasts.")] long? EndedAt = null,
+    [Description("The removal of the rows of missing rooms: waiting, done, skipped or empty-store. Missing if the projection removes none.")]
+    string? Removal = null)
+{
+    public const string RemovalWaits = "waiting";
+    public const string RemovalIsDone = "done";
+    public const string RemovalIsSkipped = "skipped";
+    public const string StoreIsEmpty = "empty-store";
+}

@@ -7,6 +7,7 @@ using ClusterActors.Protocol;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Types;
 
@@ -146,9 +147,25 @@ internal sealed class RoomMonitor : IDisposable
     public void Rebuilds(string projection, string? by) =>
         _log.Info("audit: projections rebuild {Projection} by {By}", projection, Wording.Name(by ?? "unknown"));
 
-    /// <summary>Logs the end of a <see cref="Projections.ProjectionPass"/>.</summary>
+    /// <summary>Logs the end of a <see cref="ProjectionPass"/>.</summary>
     public void Projected(string projection, long delivered, long failed) => _log.Info(
         "The projection {Projection} has received {Delivered} existing rooms. {Failed} have failed, and are tried again", projection, delivered, failed);
+
+    public void RemovesRows(string projection, long version, long rooms) => _log.Info(
+        "The projection {Projection} removes the rows of missing rooms, which have a version below {Version}. This fleet has delivered {Rooms} rooms",
+        projection, version, rooms);
+
+    /// <summary>Logs why a <see cref="ProjectionPass"/> has ended without removing rows.</summary>
+    public void KeepsRows(string projection, RowRemoval removal)
+    {
+        const string Line = "The projection {Projection} has not removed the rows of missing rooms, {Reason}";
+        if (removal == RowRemoval.Skipped)
+            _log.Info(Line, projection, "because its target may belong to another fleet. If it is this fleet's, a rebuild removes them");
+        else if (removal == RowRemoval.EmptyStore)
+            _log.Warning(Line, projection, "because this fleet has no rooms. Check its settings, restore its backup, or clear the target yourself");
+        else
+            _log.Warning(Line, projection, "and does so when all rooms are delivered and all workers have the projection");
+    }
 
     public void ThreadsBlocked(int threads) => _throttle.Log(
         _log,

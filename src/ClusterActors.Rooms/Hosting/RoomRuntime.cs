@@ -20,6 +20,7 @@ using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Types;
 using ClusterActors.Rooms.Watching;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -71,6 +72,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     {
         Services = services;
         _startNode = services.GetService<StartNode>();
+        IsDevelopment = services.GetService<IHostEnvironment>()?.IsDevelopment() ?? false;
         Options = options.Value;
         if (string.Join(' ', Options.Problems()) is { Length: > 0 } problems)
             throw new InvalidOperationException(problems);
@@ -95,6 +97,9 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public static long RealNow => TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
 
     public IServiceProvider Services { get; }
+
+    /// <summary>Whether the application runs in the environment Development.</summary>
+    public bool IsDevelopment { get; }
 
     public RoomOptions Options { get; }
 

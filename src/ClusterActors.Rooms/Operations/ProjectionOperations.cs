@@ -41,10 +41,7 @@ internal static class ProjectionOperations
         {
             if (runtime.Hosting.State.Problem is { } problem)
                 throw new InvalidOperationException(problem);
-            var pass = await ProjectionPass
-                .ChangeAsync(runtime.Node.Store, projection.Name, last => ProjectionPass.Restarted(last, RoomRuntime.RealNow), timeout.Token)
-                .WaitAsync(timeout.Token)
-                .ConfigureAwait(false);
+            var pass = await projection.RebuildAsync(timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
             runtime.Monitor!.Rebuilds(projection.Name, request.By);
             return Describe(runtime, projection, pass);
         }
@@ -72,10 +69,21 @@ internal static class ProjectionOperations
         var backlog = projection.Backlog;
         var rebuild = pass is null
             ? null
-            : new ProjectionRebuild(pass.Version, pass.StartedAt, pass.Delivered, pass.Failed, pass.HasOutsiders, pass.After, pass.EndedAt);
+            : new ProjectionRebuild(
+                pass.Version, pass.StartedAt, pass.Delivered, pass.Failed, pass.HasOutsiders, pass.After, pass.EndedAt, RemovalOf(projection, pass));
         var problem = runtime.Node.Gate.WhyHeld is { } reason ? $"A worker holds its deliveries, because {reason}."
-            : pass is { EndedAt: null } ? projection.Keeper.PassProblem
+            : pass is { EndedAt: null } or { AwaitsFailedRooms: true } ? projection.Keeper.PassProblem
             : null;
         return new ProjectionStatus(projection.Name, backlog.Pending, (long)backlog.Lag.TotalMilliseconds, backlog.Failing, backlog.Examples, rebuild, problem);
     }
+
+    private static string? RemovalOf(Projection projection, ProjectionPass pass) => pass switch
+    {
+        _ when !projection.Class.RemovesMissing => null,
+        { OwesRemoval: true } => ProjectionRebuild.RemovalWaits,
+        { Removal: RowRemoval.Done } => ProjectionRebuild.RemovalIsDone,
+        { Removal: RowRemoval.Forbidden or RowRemoval.Skipped } => ProjectionRebuild.RemovalIsSkipped,
+        { Removal: RowRemoval.EmptyStore } => ProjectionRebuild.StoreIsEmpty,
+        _ => null,
+    };
 }

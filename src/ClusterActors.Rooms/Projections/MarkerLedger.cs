@@ -44,6 +44,7 @@ internal sealed class Marker(AlarmEntry entry, MarkerPhase phase, long dueAt)
 /// <remarks>
 /// A marker is stored before the first save under it. It is removed when its last save is delivered, and is known to be above the floor: a pass
 /// stores its version before it reads any room, so a save that the pass has missed finds that version afterwards, whatever the clocks say.
+/// The stored <see cref="HighestVersion"/> must also cover that save, so that no crash loses a version that a row has.
 /// </remarks>
 /// <param name="lifetime">The <see cref="ProjectionTiming.MarkerLifetime"/>.</param>
 internal sealed class MarkerLedger(long lifetime)
@@ -54,8 +55,15 @@ internal sealed class MarkerLedger(long lifetime)
     private readonly Dictionary<string, List<Marker>> _byRoom = new(StringComparer.Ordinal);
     private long _reads;
 
+    // The stored highest version as it was first and last seen. A save that began before the first read may have a lower version.
+    private long? _firstStored;
+    private long _lastStored;
+
     /// <summary>The <see cref="ProjectionPass.Version"/> as it was last read.</summary>
     public long Floor { get; private set; }
+
+    /// <summary>The highest version that this worker has delivered, or has read as the <see cref="HighestVersion"/>.</summary>
+    public long Highest { get; private set; }
 
     private IEnumerable<Marker> All => _byRoom.Values.SelectMany(markers => markers);
 
@@ -104,8 +112,17 @@ internal sealed class MarkerLedger(long lifetime)
     /// <summary>Takes over a stored marker. Its room is visited when a version is delivered, so that an outage of the target costs no writes.</summary>
     public void Adopt(AlarmEntry entry, long version) => Add(new Marker(entry, MarkerPhase.Doubtful, dueAt: 0) { Saved = version });
 
+    /// <summary>Notes the <see cref="HighestVersion"/> that the store has.</summary>
+    public void NoteStored(long highest)
+    {
+        _firstStored ??= highest;
+        _lastStored = highest;
+        Highest = Math.Max(Highest, highest);
+    }
+
     public void NoteDelivered(string id, long version)
     {
+        Highest = Math.Max(Highest, version);
         foreach (var marker in _byRoom.GetValueOrDefault(id) ?? [])
             marker.Delivered = Math.Max(marker.Delivered, version);
     }
@@ -134,9 +151,12 @@ internal sealed class MarkerLedger(long lifetime)
         List<Marker> removable = [];
         foreach (var marker in All)
         {
+            if (marker is { Phase: MarkerPhase.Open or MarkerPhase.Closed, IsWriting: false } && marker.Saved <= _firstStored)
+                Doubt(marker);
             if (marker.Phase == MarkerPhase.Open && marker.DueAt <= now && !isStuck(marker.Entry.Room.Id))
                 marker.Phase = MarkerPhase.Closed;
-            var isSettled = marker is { Phase: MarkerPhase.Closed, IsWriting: false, AwaitedRead: null } && marker.Delivered >= marker.Saved;
+            var isSettled = marker is { Phase: MarkerPhase.Closed, IsWriting: false, AwaitedRead: null }
+                && marker.Saved <= Math.Min(marker.Delivered, _lastStored);
             if (isSettled || marker.Phase == MarkerPhase.Superseded)
                 removable.Add(marker);
         }

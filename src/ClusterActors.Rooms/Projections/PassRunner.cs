@@ -1,4 +1,5 @@
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Jobs;
 
 namespace ClusterActors.Rooms.Projections;
 
@@ -14,6 +15,11 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
     private const int PageSize = 4 * DeliveryQueue.MaxBatch;
     private const int MaxPageBytes = 4 * 1024 * 1024;
 
+    // The rooms that have failed here in one run of a pass: how many, and those that may still wait.
+    private readonly Queue<(string Id, long Version)> _undelivered = new();
+    private (long Version, long StartedAt, long Count) _failed;
+
+    private long _announcedRemoval;
     private bool _hasWitness;
 
     /// <summary>How often a wait for deliveries looks at the queue.</summary>
@@ -29,8 +35,11 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
     {
         try
         {
-            if (await DecideAsync(peers, checksWitness).ConfigureAwait(false) is { EndedAt: null } pass)
+            var pass = await DecideAsync(peers, checksWitness).ConfigureAwait(false);
+            if (pass is { EndedAt: null })
                 await ContinueAsync(pass).ConfigureAwait(false);
+            else if (pass is { AwaitsFailedRooms: true } && projection.Class.RemovesMissing)
+                await RemoveLateAsync(pass).ConfigureAwait(false);
             Problem = null;
         }
         catch (Exception failure)
@@ -47,14 +56,17 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
             _hasWitness = false;
         else if (checksWitness || !_hasWitness)
             _hasWitness = await projection.Index.HasWitnessAsync(Store, timeout.Token).ConfigureAwait(false);
-        var pass = await ProjectionPass
-            .ChangeAsync(Store, projection.Name, last => ProjectionPass.Needed(last, peers.HasOutsiders, _hasWitness, RoomRuntime.RealNow), timeout.Token)
-            .ConfigureAwait(false);
+        if (!_hasWitness && !peers.HasOutsiders)
+            await projection.SyncHighestAsync(timeout.Token).ConfigureAwait(false);
+        var pass = await ProjectionPass.ChangeAsync(Store, projection.Name, Needed, timeout.Token).ConfigureAwait(false);
 
         // The pass comes first, so that a crash in between only repeats it.
         if (!peers.HasOutsiders && !_hasWitness)
             await Store.AddAlarmAsync(projection.Index.Witness, timeout.Token).ConfigureAwait(false);
         return pass;
+
+        ProjectionPass Needed(ProjectionPass? last) =>
+            ProjectionPass.Needed(last, peers.HasOutsiders, _hasWitness, runtime.IsDevelopment, projection.Highest, RoomRuntime.RealNow);
     }
 
     private async Task ContinueAsync(ProjectionPass pass)
@@ -71,17 +83,82 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
                 isLast = page.IsLast;
                 if (await DeliverAsync(pass, page).ConfigureAwait(false) is not { } failed)
                     return;
-                var next = pass with { After = page.After, Delivered = pass.Delivered + page.Rooms.Count - failed, Failed = pass.Failed + failed };
+                var next = pass with { After = page.After, Delivered = pass.Delivered + page.Rooms.Count - failed.Count, Failed = pass.Failed + failed.Count };
                 if (!await TrySaveAsync(pass, next).ConfigureAwait(false))
                     return;
+                NoteFailed(pass, failed);
                 pass = next;
             }
         }
 
-        if (pass is { Failed: 0, HasOutsiders: false })
-            await projection.RunAsync((scope, cancel) => projection.Class.RemoveMissingAsync(scope, pass.Version, cancel)).ConfigureAwait(false);
-        if (await TrySaveAsync(pass, pass with { EndedAt = RoomRuntime.RealNow }).ConfigureAwait(false) && pass.Delivered + pass.Failed > 0)
+        var removal = pass.Removal switch
+        {
+            RowRemoval.Forbidden => pass.HasOutsiders ? RowRemoval.Forbidden : RowRemoval.Skipped,
+            _ when pass.Failed > 0 || pass.HasOutsiders => RowRemoval.Waiting,
+            _ => await RemoveMissingAsync(pass).ConfigureAwait(false),
+        };
+        if (!await TrySaveAsync(pass, pass with { EndedAt = RoomRuntime.RealNow, Removal = removal }).ConfigureAwait(false))
+            return;
+        if (pass.Delivered + pass.Failed > 0)
             runtime.Monitor!.Projected(projection.Name, pass.Delivered, pass.Failed);
+        if (projection.Class.RemovesMissing && removal is not (RowRemoval.Done or RowRemoval.Forbidden))
+            runtime.Monitor!.KeepsRows(projection.Name, removal);
+    }
+
+    private void NoteFailed(ProjectionPass pass, List<RoomCopy> failed)
+    {
+        if ((_failed.Version, _failed.StartedAt) != (pass.Version, pass.StartedAt))
+        {
+            _failed = (pass.Version, pass.StartedAt, 0);
+            _undelivered.Clear();
+        }
+
+        _failed.Count += failed.Count;
+        failed.ForEach(copy => _undelivered.Enqueue((copy.Id, copy.Version)));
+    }
+
+    /// <summary>Removes the rows once the failed rooms are delivered. A worker that does not know all of those rooms repeats the pass.</summary>
+    private async Task RemoveLateAsync(ProjectionPass pass)
+    {
+        if (_failed != (pass.Version, pass.StartedAt, pass.Failed))
+        {
+            await TrySaveAsync(pass, pass.Repeated(RoomRuntime.RealNow)).ConfigureAwait(false);
+            return;
+        }
+
+        while (_undelivered.TryPeek(out var room) && projection.With((queue, _) => queue.LaneOf(room.Id, room.Version) is null))
+            _undelivered.Dequeue();
+        if (_undelivered.Count == 0)
+            await TrySaveAsync(pass, pass with { Removal = await RemoveMissingAsync(pass).ConfigureAwait(false) }).ConfigureAwait(false);
+    }
+
+    private async Task<RowRemoval> RemoveMissingAsync(ProjectionPass pass)
+    {
+        if (!projection.Class.RemovesMissing)
+            return RowRemoval.Done;
+        if (pass.Delivered + pass.Failed == 0 && !await HasAnyRoomAsync().ConfigureAwait(false))
+            return RowRemoval.EmptyStore;
+
+        // The line comes first, because an attempt that fails may have taken effect.
+        if (_announcedRemoval != pass.Version)
+            runtime.Monitor!.RemovesRows(projection.Name, pass.Version, pass.Delivered + pass.Failed);
+        _announcedRemoval = pass.Version;
+        await projection.RunAsync((scope, cancel) => projection.Class.RemoveMissingAsync(scope, pass.Version, cancel)).ConfigureAwait(false);
+        return RowRemoval.Done;
+    }
+
+    // Every fleet creates its schedules by itself.
+    private async Task<bool> HasAnyRoomAsync()
+    {
+        foreach (var type in runtime.Types.Where(type => type.Name != ScheduleRoom.TypeName))
+        {
+            using var timeout = projection.NewTimeout();
+            var rooms = Store.ListRoomsAsync(type.Name, "", after: null, timeout.Token);
+            if (await rooms.AnyAsync(room => RoomCopy.Read(room.Key, room.Value, floor: 0) is not null, timeout.Token).ConfigureAwait(false))
+                return true;
+        }
+
+        return false;
     }
 
     private static async Task<Page> ReadPageAsync(IAsyncEnumerator<KeyValuePair<string, StoredRoom>> rooms, ProjectionPass pass)
@@ -105,8 +182,8 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
     }
 
     /// <summary>Waits until each room of a page is delivered, or has failed alone while the target took others.</summary>
-    /// <returns>How many have failed; <see langword="null"/> if the fleet has changed, or another pass has begun.</returns>
-    private async Task<int?> DeliverAsync(ProjectionPass pass, Page page)
+    /// <returns>Those that have failed; <see langword="null"/> if the fleet has changed, or another pass has begun.</returns>
+    private async Task<List<RoomCopy>?> DeliverAsync(ProjectionPass pass, Page page)
     {
         var deliveredBefore = projection.Delivered;
         var unqueued = page.Rooms.ToList();
@@ -125,7 +202,7 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
             if (haveAllFailed && (pending.Count <= 1 || projection.Delivered > deliveredBefore))
             {
                 await Task.WhenAll(pending.Select(MarkAsync)).ConfigureAwait(false);
-                return pending.Count;
+                return pending;
             }
 
             await Task.Delay(PollInterval, projection.Stopped).ConfigureAwait(false);

@@ -54,7 +54,7 @@ internal sealed class ProjectedRoom(string id, Projection[] projections)
         List<AlarmEntry>? added = null;
         for (var index = 0; index < markers.Length; index++)
         {
-            version = Math.Max(version, projections[index].Floor);
+            version = Math.Max(version, Math.Max(projections[index].Floor, projections[index].Highest));
             markers[index] = projections[index].BeginSave(id, _markers[index]);
             if (markers[index] != _markers[index])
                 (added ??= []).Add(markers[index].Entry);

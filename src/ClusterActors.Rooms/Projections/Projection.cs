@@ -75,6 +75,9 @@ internal sealed class Projection : IDisposable
     /// <inheritdoc cref="MarkerLedger.Floor"/>
     public long Floor => _ledger.Floor;
 
+    /// <inheritdoc cref="MarkerLedger.Highest"/>
+    public long Highest => _ledger.Highest;
+
     public Backlog Backlog => With((queue, _) =>
     {
         var now = Now;
@@ -141,6 +144,25 @@ internal sealed class Projection : IDisposable
         var floor = Floor;
         using var timeout = NewTimeout();
         return RoomCopy.Read(id, await _runtime.Node.Store.ReadAsync(new RoomKey(_type.Name, id), timeout.Token).ConfigureAwait(false), floor);
+    }
+
+    /// <summary>Reads the <see cref="HighestVersion"/>, and raises it if this worker knows a higher one.</summary>
+    public async Task SyncHighestAsync(CancellationToken cancellation)
+    {
+        var (stored, expected) = await HighestVersion.ReadAsync(_runtime.Node.Store, Name, cancellation).ConfigureAwait(false);
+        With((_, ledger) => ledger.NoteStored(stored));
+        var highest = Highest;
+        if (highest > stored && await HighestVersion.TryWriteAsync(_runtime.Node.Store, Name, highest, expected, cancellation).ConfigureAwait(false))
+            With((_, ledger) => ledger.NoteStored(highest));
+    }
+
+    /// <summary>Begins a pass that an operator or an import has ordered.</summary>
+    public async Task<ProjectionPass?> RebuildAsync(CancellationToken cancellation)
+    {
+        await SyncHighestAsync(cancellation).ConfigureAwait(false);
+        return await ProjectionPass
+            .ChangeAsync(_runtime.Node.Store, Name, last => ProjectionPass.Restarted(last, Highest, RoomRuntime.RealNow), cancellation)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Runs the user's code in a scope of its own. It gives up waiting after <see cref="RoomOptions.CallTimeout"/>, or a shorter limit.</summary>

@@ -11,6 +11,9 @@ internal abstract class ProjectionClass(string roomType, Type type)
 {
     private sealed class For<TState>(string roomType, Type type) : ProjectionClass(roomType, type)
     {
+        public override bool RemovesMissing =>
+            !Type.GetInterfaceMap(typeof(IRoomProjection<TState>)).TargetMethods.Any(method => method.DeclaringType == typeof(IRoomProjection<TState>));
+
         public override Task ApplyAsync(IServiceProvider scope, IEnumerable<(RoomCopy Copy, object? State)> rooms, CancellationToken cancel) =>
             In(scope).ApplyAsync([.. rooms.Select(room => Saved(room.Copy, room.State))], cancel);
 
@@ -32,6 +35,9 @@ internal abstract class ProjectionClass(string roomType, Type type)
 
     /// <summary>A positive number that stands for the name in the alarm index and in the cluster. It is part of the stored format.</summary>
     public long Hash { get; } = (BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{roomType}/{type.Name}"))) & long.MaxValue) | 1;
+
+    /// <summary>Whether the class implements <see cref="IRoomProjection{TState}.RemoveMissingAsync"/>.</summary>
+    public abstract bool RemovesMissing { get; }
 
     /// <exception cref="ArgumentException">The room is invalid, or the class is not a projection of its state.</exception>
     public static ProjectionClass Of(Type roomClass, Type type)

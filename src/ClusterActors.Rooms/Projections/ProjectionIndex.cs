@@ -24,15 +24,17 @@ internal sealed class ProjectionIndex(ProjectionClass projection)
     public static long TimeOf(AlarmEntry marker) => (marker.Due & uint.MaxValue) * 1000;
 
     public AlarmEntry NewMarker(string id, long now) =>
-        AlarmIndex.EntryOf(new RoomKey(projection.RoomType, id), new IndexPosition(_range + (now / 1000), Random.Shared.NextInt64(1, long.MaxValue)));
+        AlarmIndex.EntryOf(new RoomKey(projection.RoomType, id), new IndexPosition(DueOf(now), Random.Shared.NextInt64(1, long.MaxValue)));
 
-    /// <summary>Lists the markers that were created up to a time in Unix milliseconds.</summary>
-    public IAsyncEnumerable<AlarmEntry> ListMarkersAsync(IRoomStore store, long until, TimeSpan timeout, CancellationToken cancellation) => WorkMarker
-        .ListAsync(store, (_range, _range + (until / 1000)), after: null, mayLag: true, timeout, cancellation)
-        .Where(marker => marker.Room.Type == projection.RoomType);
+    /// <summary>Lists the markers that were created between two times in Unix milliseconds.</summary>
+    public IAsyncEnumerable<AlarmEntry> ListMarkersAsync(IRoomStore store, long from, long until, TimeSpan timeout, CancellationToken cancellation) =>
+        WorkMarker.ListAsync(store, (DueOf(from), DueOf(until)), after: null, mayLag: true, timeout, cancellation)
+            .Where(marker => marker.Room.Type == projection.RoomType);
 
     // Without an upper limit, no store answers from a cache.
     public async Task<bool> HasWitnessAsync(IRoomStore store, CancellationToken cancellation) =>
         await store.ListAlarmsAsync(Witness.Shard, (Witness.Due, Witness.Token - 1), long.MaxValue, limit: 1, cancellation).ConfigureAwait(false)
             is [var first] && first == Witness;
+
+    private long DueOf(long time) => _range + Math.Clamp(time / 1000, 0, uint.MaxValue);
 }

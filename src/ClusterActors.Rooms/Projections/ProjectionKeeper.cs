@@ -16,6 +16,7 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
 
     // A step does not start while its previous run is in progress, and does not wait for the others.
     private Task _settling = Task.CompletedTask;
+    private Task _syncing = Task.CompletedTask;
     private Task _visiting = Task.CompletedTask;
     private Task _sweeping = Task.CompletedTask;
     private Task _passing = Task.CompletedTask;
@@ -24,6 +25,7 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
     // In Unix milliseconds: a worker that has gone may have left the markers up to this time.
     private long _lostUntil;
     private long _nextSweep;
+    private long _nextSync;
     private int _failures;
 
     /// <inheritdoc cref="PassRunner.Problem"/>
@@ -38,13 +40,16 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
     public Task TickAsync()
     {
         var peers = runtime.PeersOf(projection.Class);
-        if (peers.IsLeading && (!_peers.IsLeading || _peers.Workers.Except(peers.Workers).Any()))
-        {
-            _lostUntil = RoomRuntime.RealNow + RoomActor.ClockTolerance - (long)timing.OrphanAgeAfterLoss.TotalMilliseconds;
-            _nextSweep = 0;
-        }
+        var hasLost = peers.IsLeading && (!_peers.IsLeading || _peers.Workers.Except(peers.Workers).Any());
+        var lostUntil = RoomRuntime.RealNow + RoomActor.ClockTolerance - (long)timing.OrphanAgeAfterLoss.TotalMilliseconds;
 
+        // It falls when the clock is set back.
+        _lostUntil = hasLost ? lostUntil : Math.Min(_lostUntil, lostUntil);
+        if (hasLost)
+            _nextSweep = 0;
         _peers = peers;
+        if (_syncing.IsCompleted && Environment.TickCount64 >= Volatile.Read(ref _nextSync))
+            _syncing = TryAsync("store its highest version", SyncAsync);
         if (_settling.IsCompleted)
             _settling = TryAsync("remove the markers of delivered rooms", () => SettleAsync(Environment.TickCount64));
         if (_visiting.IsCompleted)
@@ -58,7 +63,7 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
 
         if (peers.IsLeading && _passing.IsCompleted)
             _passing = TryAsync("deliver the existing rooms", () => _passes.RunAsync(peers, checksWitness: isSweepDue));
-        return Task.WhenAll(_settling, _visiting, _sweeping);
+        return Task.WhenAll(_syncing, _settling, _visiting, _sweeping);
     }
 
     /// <summary>Delivers what it can before the worker stops, and removes those markers, so that no other worker repeats them. It never fails.</summary>
@@ -66,6 +71,8 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
     {
         while (projection.With((queue, _) => queue.IsFlowing))
             await Task.Delay(PassRunner.PollInterval, projection.Stopped).ConfigureAwait(false);
+        await _syncing.ConfigureAwait(false);
+        await SyncAsync().ConfigureAwait(false);
         await SettleAsync(now: long.MaxValue).ConfigureAwait(false);
     });
 
@@ -80,6 +87,13 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
             if (Interlocked.Increment(ref _failures) > QuietFailures)
                 projection.Report("*", purpose, failure);
         }
+    }
+
+    private async Task SyncAsync()
+    {
+        using var timeout = projection.NewTimeout();
+        await projection.SyncHighestAsync(timeout.Token).ConfigureAwait(false);
+        Volatile.Write(ref _nextSync, Environment.TickCount64 + (long)timing.HighestVersionInterval.TotalMilliseconds);
     }
 
     /// <summary>Reads the floor, and removes the markers that are no longer needed. A sweep finds those that it fails to remove.</summary>
@@ -139,10 +153,17 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
 
     private IAsyncEnumerable<AlarmEntry> ListOrphans()
     {
-        var until = Math.Max(RoomRuntime.RealNow - (long)timing.OrphanAge.TotalMilliseconds, Volatile.Read(ref _lostUntil));
-        return projection.Index.ListMarkersAsync(Store, until, runtime.Options.CurrentCallTimeout, projection.Stopped)
+        var now = RoomRuntime.RealNow;
+        var age = (long)timing.OrphanAge.TotalMilliseconds;
+
+        // A marker from the future was created by a clock that was ahead, so its age is unknown.
+        return List(0, Math.Max(now - age, Volatile.Read(ref _lostUntil)))
+            .Concat(List(now + age + RoomActor.ClockTolerance, long.MaxValue))
             .TakeWhile(_ => projection.With((queue, _) => queue.HasSpace))
             .Where(marker => !projection.With((_, ledger) => ledger.Contains(marker)));
+
+        IAsyncEnumerable<AlarmEntry> List(long from, long until) =>
+            projection.Index.ListMarkersAsync(Store, from, until, runtime.Options.CurrentCallTimeout, projection.Stopped);
     }
 
     private async ValueTask AdoptAsync(AlarmEntry marker)

@@ -1,4 +1,6 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
+using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Projections;
@@ -8,8 +10,12 @@ namespace ClusterActors.Rooms.Projections;
 /// <param name="StartedAt">In Unix milliseconds.</param>
 internal sealed record ProjectionPass(long Version, long StartedAt)
 {
-    private const string RecordType = "~projection";
+    public const string RecordType = "~projection";
+
     private const int MaxAttempts = 5;
+
+    // While the versions are ahead of the clock, each save adds 1. This exceeds the saves that the stored highest version does not cover yet.
+    private const long MarginAheadOfClock = 60_000_000;
 
     /// <summary>The id of the last room that it is done with.</summary>
     public string? After { get; init; }
@@ -25,24 +31,49 @@ internal sealed record ProjectionPass(long Version, long StartedAt)
     /// <summary>Whether a worker without the projection has been in the fleet since it began. Another pass follows when the last of them has gone.</summary>
     public bool HasOutsiders { get; init; }
 
+    public RowRemoval Removal { get; init; }
+
+    /// <summary>Whether only its failed rooms keep it from removing rows.</summary>
+    [JsonIgnore]
+    public bool AwaitsFailedRooms => Removal == RowRemoval.Waiting && !HasOutsiders;
+
+    /// <summary>Whether it has yet to remove rows, or leaves that to the next pass.</summary>
+    [JsonIgnore]
+    public bool OwesRemoval => Removal == RowRemoval.Waiting || (Removal == RowRemoval.Due && EndedAt is null);
+
     /// <summary>Returns a version that is higher than another, and near the Unix time in microseconds, so that it also rises when a record is lost.</summary>
     public static long VersionAfter(long version) =>
         Math.Max(version + 1, (TimeProvider.System.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
 
-    /// <summary>Returns a new pass in place of the last one.</summary>
-    public static ProjectionPass Restarted(ProjectionPass? last, long now) =>
-        new(Math.Max((last?.Version ?? 0) + 1, now * TimeSpan.MicrosecondsPerMillisecond), now) { HasOutsiders = last?.HasOutsiders ?? false };
+    /// <summary>Returns a new pass in place of the last one, as an operator orders it.</summary>
+    /// <param name="last">The stored one.</param>
+    /// <param name="highest">The <see cref="HighestVersion"/>.</param>
+    /// <param name="now">The time in Unix milliseconds.</param>
+    public static ProjectionPass Restarted(ProjectionPass? last, long highest, long now)
+    {
+        var used = Math.Max(last?.Version ?? 0, highest);
+        var isAhead = used > (now + RoomActor.ClockTolerance) * TimeSpan.MicrosecondsPerMillisecond;
+        var version = Math.Max(used + (isAhead ? MarginAheadOfClock : 1), now * TimeSpan.MicrosecondsPerMillisecond);
+        return new(version, now) { HasOutsiders = last?.HasOutsiders ?? false };
+    }
 
     /// <summary>Returns the pass that the fleet needs.</summary>
     /// <param name="last">The stored one.</param>
     /// <param name="hasOutsiders">Whether a worker lacks the projection now.</param>
     /// <param name="hasWitness">Whether the <see cref="ProjectionIndex.Witness"/> is stored.</param>
+    /// <param name="isDevelopment">Whether the store may be a developer's own, on which releases with and without the projection alternate.</param>
+    /// <param name="highest">The <see cref="HighestVersion"/>.</param>
     /// <param name="now">The time in Unix milliseconds.</param>
-    public static ProjectionPass Needed(ProjectionPass? last, bool hasOutsiders, bool hasWitness, long now) =>
-        (last is null || (!hasOutsiders && (last.HasOutsiders || !hasWitness)) ? Restarted(last, now) : last) with { HasOutsiders = hasOutsiders };
+    public static ProjectionPass Needed(ProjectionPass? last, bool hasOutsiders, bool hasWitness, bool isDevelopment, long highest, long now)
+    {
+        if (last is not null && (hasOutsiders || (!last.HasOutsiders && hasWitness)))
+            return last with { HasOutsiders = hasOutsiders };
+        var mayRemove = last is not null && (last.OwesRemoval || (last.Removal != RowRemoval.Forbidden && !isDevelopment));
+        return Restarted(last, highest, now) with { HasOutsiders = hasOutsiders, Removal = mayRemove ? RowRemoval.Due : RowRemoval.Forbidden };
+    }
 
     public static async Task<ProjectionPass?> ReadAsync(IRoomStore store, string name, CancellationToken cancellation) =>
-        Parse(await store.ReadAsync(new RoomKey(RecordType, name), cancellation).ConfigureAwait(false));
+        Parse<ProjectionPass>(await store.ReadAsync(new RoomKey(RecordType, name), cancellation).ConfigureAwait(false));
 
     /// <summary>Changes the stored pass, and returns the result. It writes nothing if that is the same.</summary>
     public static async Task<ProjectionPass?> ChangeAsync(
@@ -52,7 +83,7 @@ internal sealed record ProjectionPass(long Version, long StartedAt)
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             var stored = await store.ReadAsync(key, cancellation).ConfigureAwait(false);
-            var before = Parse(stored);
+            var before = Parse<ProjectionPass>(stored);
             var after = change(before);
             if (after == before)
                 return after;
@@ -64,16 +95,20 @@ internal sealed record ProjectionPass(long Version, long StartedAt)
         throw new InvalidOperationException($"Other workers keep changing the progress of the projection {name}.");
     }
 
-    // A new pass replaces a damaged record.
-    private static ProjectionPass? Parse(StoredRoom? stored)
+    /// <summary>Reads a record of the <see cref="RecordType"/>. A damaged one counts as missing, and is replaced.</summary>
+    public static T? Parse<T>(StoredRoom? stored)
+        where T : class
     {
         try
         {
-            return stored is null ? null : JsonSerializer.Deserialize<ProjectionPass>(stored.Json.Span, RoomRelations.Format);
+            return stored is null ? null : JsonSerializer.Deserialize<T>(stored.Json.Span, RoomRelations.Format);
         }
         catch (JsonException)
         {
             return null;
         }
     }
+
+    /// <summary>Returns the pass at its beginning again, with the same version.</summary>
+    public ProjectionPass Repeated(long now) => new(Version, now);
 }

@@ -9,6 +9,9 @@ internal sealed record ProjectionTiming
     /// <summary>How long the saves of a room share a marker.</summary>
     public TimeSpan MarkerLifetime { get; init; } = TimeSpan.FromSeconds(20);
 
+    /// <summary>How often a worker reads and raises the <see cref="HighestVersion"/>. A marker can outlast its lifetime by this much.</summary>
+    public TimeSpan HighestVersionInterval => MarkerLifetime / 2;
+
     /// <summary>The age at which the leading worker takes over a marker.</summary>
     public TimeSpan OrphanAge { get; init; } = TimeSpan.FromSeconds(40);
 

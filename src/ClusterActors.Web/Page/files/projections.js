@@ -15,7 +15,7 @@ export function Projections({ activity, why, isOperator, onRoom }) {
   const [failure, setFailure] = useState();
   const details = usePoll(isOperator && projections.length > 0 && "projections", { intervalOf: () => pollMs });
   if (projections.length === 0) return null;
-  const rebuild = name => confirm(`Deliver all existing rooms to ${name} again?`)
+  const rebuild = name => confirm(`Deliver all existing rooms to ${name} again? It may then remove all other rows.`)
     && post("projections/rebuild", { name }).then(() => setFailure(), error => setFailure(error.message)).then(details.reload);
   const problem = failure ?? details.why;
   return html`<section id="projections" class="card data projections ${why ? "stale" : ""}">
@@ -54,5 +54,8 @@ function Projection({ projection, details = {}, onRebuild, onRoom }) {
     </ul></td></tr>`}`;
 }
 
-const describeRebuild = ({ endedAt, delivered }) =>
-  endedAt ? `Rebuilt ${since(endedAt)} ago with ${count(delivered, "room")}` : `Rebuilding, ${count(delivered, "room")} delivered`;
+const removalNotes = { waiting: ". The removal of missing rooms waits", "empty-store": ". No row was removed" };
+
+const describeRebuild = ({ endedAt, delivered, removal }) => endedAt
+  ? `Rebuilt ${since(endedAt)} ago with ${count(delivered, "room")}${removalNotes[removal] ?? ""}`
+  : `Rebuilding, ${count(delivered, "room")} delivered`;

@@ -1,0 +1,29 @@
+using System.Text.Json.Serialization;
+
+namespace ClusterActors.Rooms.Projections;
+
+/// <summary>Whether a <see cref="ProjectionPass"/> removes the rows of missing rooms. The names are part of the stored format.</summary>
+/// <remarks>
+/// A store cannot tell whether the target belongs to another fleet. A pass therefore removes rows only if rooms can have vanished from this
+/// store: an operator or an import has ordered it, or a release without the projection has run after one with it.
+/// </remarks>
+[JsonConverter(typeof(JsonStringEnumConverter<RowRemoval>))]
+internal enum RowRemoval
+{
+    /// <summary>It removes them at its end. A pass of version 0.10 has this value, also after its end.</summary>
+    Due,
+
+    /// <summary>It has ended, and the removal waits for its failed rooms, or for the pass that follows a rollout.</summary>
+    Waiting,
+
+    Done,
+
+    /// <summary>It must not remove any, and neither must a pass that replaces it without an order.</summary>
+    Forbidden,
+
+    /// <summary>It was forbidden, and has ended with the projection on all workers.</summary>
+    Skipped,
+
+    /// <summary>It was due, but the store had no rooms.</summary>
+    EmptyStore,
+}
