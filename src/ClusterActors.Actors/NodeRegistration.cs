@@ -166,6 +166,7 @@ public static class NodeRegistration
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(settings);
+        PackageVersions.Check();
         var stores = new OriginStores(settings.Node, BootClock.Instance);
         handler = settings.RunsWorker ? handler ?? HandlerServices.Named(settings.Worker.Handler, stores) : null;
         var (ofNode, ofMembership) = settings.JoinsAkkaCluster ? AkkaClusterConfig.Divide(akka) : (akka, Config.Empty);

@@ -108,6 +108,7 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
     /// <summary>Registers the service that runs the node, once.</summary>
     public static void Register(IServiceCollection services)
     {
+        PackageVersions.Check();
         services.TryAddSingleton(EntryProgram.Current);
         services.TryAddSingleton(provider =>
             HostMode.Of(provider.GetRequiredService<EntryProgram>(), services, hasHandler: provider.GetService<Registration>() is not null));

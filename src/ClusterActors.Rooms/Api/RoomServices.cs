@@ -1,4 +1,5 @@
 using ClusterActors.Actors.Rooms;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Jobs;
 using Microsoft.Extensions.DependencyInjection;
@@ -17,6 +18,7 @@ public static class RoomServices
         where TRoom : Room
     {
         ArgumentNullException.ThrowIfNull(services);
+        PackageVersions.Check();
         var room = RoomClass.Of(typeof(TRoom));
         var namesake = Registered<RoomClass>(services).FirstOrDefault(other => other.Name == room.Name);
         if (namesake is null)

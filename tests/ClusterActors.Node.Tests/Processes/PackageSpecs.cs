@@ -126,6 +126,52 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
     }
 
     [Fact]
+    public async Task An_older_package_for_tests_and_a_trimmed_publish_are_build_errors_with_the_remedy()
+    {
+        var version = typeof(PackageSpecs).Assembly.GetName().Version!.ToString(3);
+        var folder = Directory.CreateDirectory(_packages.Within("mixed")).FullName;
+        await using (var older = await ZipFile.OpenAsync(Path.Combine(folder, "ClusterActors.Testing.0.9.0.nupkg"), ZipArchiveMode.Create))
+        {
+            older.CreateEntry("lib/net10.0/ClusterActors.Testing.dll");
+            await using var manifest = new StreamWriter(await older.CreateEntry("ClusterActors.Testing.nuspec").OpenAsync());
+            await manifest.WriteAsync("<package><metadata><id>ClusterActors.Testing</id><version>0.9.0</version></metadata></package>");
+        }
+
+        await File.WriteAllTextAsync(Path.Combine(folder, "Mixed.csproj"), $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <TargetFramework>net10.0</TargetFramework>
+                <RestoreAdditionalProjectSources>{folder}</RestoreAdditionalProjectSources>
+              </PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="ClusterActors.SignalR" Version="{version}" />
+                <PackageReference Include="ClusterActors.Testing" Version="0.9.0" />
+              </ItemGroup>
+            </Project>
+            """);
+
+        var (_, built) = await Tools.RunAsync(TimeSpan.FromMinutes(15), "dotnet", folder, "build");
+        var (_, published) = await Tools.RunAsync(TimeSpan.FromMinutes(15), "dotnet", folder, "publish", "--no-restore", "-p:PublishTrimmed=true");
+
+        Assert.Matches("error CLA004: These packages must have the same version: .*ClusterActors.Testing 0.9.0", built);
+        Assert.Contains("error CLA005: ClusterActors does not support trimming", published, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Web", true)]
+    [InlineData("Testing", true)]
+    [InlineData("PostgreSql", true)]
+    [InlineData("SignalR", false)]
+    public void A_package_that_uses_changing_internals_depends_on_exactly_its_own_version(string name, bool isExact)
+    {
+        var version = typeof(PackageSpecs).Assembly.GetName().Version!.ToString(3);
+
+        var manifest = Read(_packages.Within($"packages/ClusterActors.{name}.{version}.nupkg"), ".nuspec");
+
+        Assert.Contains($"id=\"ClusterActors.Actors\" version=\"{(isExact ? $"[{version}]" : version)}\"", manifest, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_package_that_contains_other_software_carries_its_notices()
     {
         var withOthers = new List<string>();
