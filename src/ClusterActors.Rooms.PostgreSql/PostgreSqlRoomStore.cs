@@ -86,6 +86,19 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
         while (rows.Count == RowsPerList);
     }
 
+    public async IAsyncEnumerable<string> ListTypesAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var tables = await OpenAsync(cancellation).ConfigureAwait(false);
+        var after = "";
+        while (await RunAsync(_reads, NextAfter(after), null, cancellation).ConfigureAwait(false) is [string type])
+        {
+            after = type;
+            yield return type;
+        }
+
+        Statement NextAfter(string type) => new(tables.NextType, () => [Value(type)], row => row.GetString(0));
+    }
+
     public async Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation)
     {
         var tables = await OpenAsync(cancellation).ConfigureAwait(false);

@@ -34,6 +34,8 @@ internal sealed class RoomTables(string schema)
         WHERE starts_with(id, $2) ORDER BY id
         """;
 
+    public string NextType { get; } = $"SELECT type FROM {schema}.clusteractors_rooms WHERE type > $1 ORDER BY type LIMIT 1";
+
     public string Insert { get; } = $"""
         INSERT INTO {schema}.clusteractors_rooms AS room (type, id, version, record, expires_at) VALUES ($1, $2, $3, $4, now() + $5)
         ON CONFLICT (type, id) DO UPDATE SET version = $3, record = $4, expires_at = now() + $5 WHERE room.expires_at <= now() RETURNING 1

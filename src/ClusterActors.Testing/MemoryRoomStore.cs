@@ -39,6 +39,8 @@ internal sealed class MemoryRoomStore : IRoomStore
         .OrderBy(room => room.Key, StringComparer.Ordinal)
         .ToAsyncEnumerable();
 
+    public IAsyncEnumerable<string> ListTypesAsync(CancellationToken cancellation) => _rooms.Keys.Select(room => room.Type).Distinct().ToAsyncEnumerable();
+
     public Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation) => Task.FromResult(_alarms.TryAdd(entry, true));
 
     public Task RemoveAlarmAsync(AlarmEntry entry, CancellationToken cancellation) => Task.FromResult(_alarms.TryRemove(entry, out _));

@@ -12,6 +12,7 @@ using ClusterActors.Rooms.Alarms;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Requests;
@@ -26,7 +27,8 @@ namespace ClusterActors.Testing;
 
 /// <summary>
 /// Runs one room with the real runtime, a fake clock and a store in memory. It opens no port and writes no file. Calls,
-/// replies and state pass through JSON as they do in a fleet.
+/// replies and state pass through JSON as they do in a fleet. If a room changes its state without saving it, the method that has
+/// caused that throws <see cref="InvalidOperationException"/>.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -48,6 +50,7 @@ public sealed class TestRoom : IAsyncDisposable
     private readonly IActorRef _parent;
     private readonly MemoryRoomStore _store = new();
     private readonly ConcurrentQueue<Exception> _failures = new();
+    private readonly ConcurrentQueue<string> _unsaved = new();
     private readonly StrongBox<int> _subscribers = new();
     private RoomRef _room;
 
@@ -56,6 +59,7 @@ public sealed class TestRoom : IAsyncDisposable
         _services = services;
         _clock = clock;
         _runtime = services.GetRequiredService<RoomRuntime>();
+        _runtime.ReportsUnsavedChanges = true;
         _room = new RoomRef(_runtime, _runtime.TypeOf(room), id);
         _key = new RoomKey(_runtime.TypeOf(room).Name, id);
         _recorder = new RecordingAudience(_key);
@@ -179,7 +183,9 @@ public sealed class TestRoom : IAsyncDisposable
     {
         _room.CheckView(viewer, typeof(TView));
         var caller = _room.Caller.Kind == CallerKind.None ? Caller.Of(viewer) : _room.Caller;
-        return await _views.WatchViewsAsync<TView>(_key, viewer, caller, CancellationToken.None).FirstAsync().ConfigureAwait(false);
+        var view = await _views.WatchViewsAsync<TView>(_key, viewer, caller, CancellationToken.None).FirstAsync().ConfigureAwait(false);
+        ThrowIfUnsaved();
+        return view;
     }
 
     /// <summary>Reads all entries that the history keeps, oldest first. It leaves out those that are erased.</summary>
@@ -330,6 +336,16 @@ public sealed class TestRoom : IAsyncDisposable
                     "The rooms were still sending one-way calls after RoomOptions.CallTimeout. Check that they do not send in an endless circle.");
             await Task.Delay(1).ConfigureAwait(false);
         }
+
+        ThrowIfUnsaved();
+    }
+
+    private void ThrowIfUnsaved()
+    {
+        if (!_unsaved.TryDequeue(out var problem))
+            return;
+        _unsaved.Clear();
+        throw new InvalidOperationException(problem);
     }
 
     /// <summary>Waits for the turns and writes that the live rooms have begun, and returns when anything is due next, in ticks.</summary>
@@ -344,6 +360,8 @@ public sealed class TestRoom : IAsyncDisposable
 
     private void NoteFailure(RoomKey room, string operation, object problem)
     {
+        if (operation == StateSnapshot.Operation)
+            _unsaved.Enqueue($"Room {room}: {problem}");
         if (operation is "alarm" or "timer" or "send" or "deliver" && _failures.IsEmpty)
             _failures.Enqueue(
                 new InvalidOperationException($"The {operation} of {room} has failed: {(problem as Exception)?.Message ?? problem}", problem as Exception));

@@ -155,6 +155,14 @@ public class CallAnalyzerSpecs
             errors[0].GetMessage(CultureInfo.InvariantCulture));
     }
 
+    [Fact]
+    public void The_only_error_of_a_room_without_a_state_names_the_class_to_derive_from()
+    {
+        var errors = Compile("public sealed class Stateless : Room;").GetDiagnostics().Where(each => each.Severity == DiagnosticSeverity.Error);
+
+        Assert.Contains("Derive from Room<TState>", Assert.Single(errors).GetMessage(CultureInfo.InvariantCulture), StringComparison.Ordinal);
+    }
+
     private static CSharpCompilation Compile(string code) => CSharpCompilation.Create(
         "Program",
         new[] { Usings, Rooms, code }.Select(source => CSharpSyntaxTree.ParseText(source)),

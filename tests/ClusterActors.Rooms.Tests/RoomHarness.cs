@@ -66,6 +66,8 @@ internal sealed class FaultyStore(IRoomStore inner) : IRoomStore
     public IAsyncEnumerable<KeyValuePair<string, StoredRoom>> ListRoomsAsync(string type, string prefix, string? after, CancellationToken cancellation) =>
         Reachable.ListRoomsAsync(type, prefix, after, cancellation);
 
+    public IAsyncEnumerable<string> ListTypesAsync(CancellationToken cancellation) => Reachable.ListTypesAsync(cancellation);
+
     public async Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation)
     {
         await BeforeAddAlarm();

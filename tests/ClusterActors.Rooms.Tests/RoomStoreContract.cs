@@ -18,6 +18,25 @@ public abstract class RoomStoreContract
     private static readonly RoomKey Key = new("auction", "lot-7");
 
     [Fact]
+    public async Task Stored_rooms_of_an_unregistered_type_are_reported_until_they_are_deleted()
+    {
+        await using var rooms = new RoomHarness(await CreateAsync());
+        await rooms.Room.CallAsync(new Increment());
+        foreach (var type in new[] { "old", "old.a", "old0", "~internal" })
+        {
+            foreach (var id in new[] { "a", "z/z" })
+                await rooms.Store.TryWriteAsync(new RoomKey(type, id), """{"format":1,"state":1}"""u8.ToArray(), expected: null, lifetime: null, default);
+        }
+
+        Assert.Equal(["old", "old.a", "old0"], (await rooms.Runtime.Unregistered.ReadAsync(default))!.Order(StringComparer.Ordinal));
+        await rooms.Runtime.DeleteNowAsync(new RoomKey("old", "a"), default);
+        await rooms.Runtime.DeleteNowAsync(new RoomKey("old", "z/z"), default);
+        rooms.Runtime.Unregistered.Expire();
+
+        Assert.Equal(["old.a", "old0"], (await rooms.Runtime.Unregistered.ReadAsync(default))!.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
     public async Task The_history_of_a_room_with_the_longest_id_is_stored_read_and_removed()
     {
         await using var rooms = new RoomHarness(await CreateAsync());

@@ -124,6 +124,8 @@ internal static class RoomsCommand
             console.WriteLine(RoomLines.Of(schedule));
         foreach (var figures in view.SetAside ?? [])
             console.WriteLine(RoomLines.Of(figures));
+        foreach (var type in view.UnregisteredTypes ?? [])
+            console.WriteLine($"Rooms of the type {type} are stored, but no worker has that type. Register it, or use 'rooms delete {type} --all'.");
         if (view.Running.Count == 0)
             return ExitCodes.Success;
         console.WriteLine("");

@@ -45,6 +45,10 @@ public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<
     [JsonInclude]
     internal SetAsideFigures[]? SetAside { get; set; }
 
+    /// <summary>The types of stored rooms that no worker has, if the request names no room and all workers have replied; otherwise null.</summary>
+    [JsonInclude]
+    internal string[]? UnregisteredTypes { get; set; }
+
     /// <summary>The watchers of the requested room on the workers that have replied.</summary>
     internal int Watchers => Workers.Sum(worker => worker.Watchers ?? 0);
 
@@ -56,9 +60,12 @@ public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<
     {
         ArgumentNullException.ThrowIfNull(request);
         var running = views.SelectMany(view => view.Running).OrderBy(room => room.Type, StringComparer.Ordinal).ThenBy(room => room.Id, StringComparer.Ordinal);
+        var registered = views.SelectMany(view => view.Workers).SelectMany(worker => worker.Types).Select(figures => figures.Type);
+        var unregistered = views.Select(view => view.UnregisteredTypes).FirstOrDefault(types => types is not null);
+        string[] missing = [.. silent.Order(StringComparer.Ordinal)];
         return new RoomsView(
             [.. views.SelectMany(view => view.Workers).OrderBy(worker => worker.Node, StringComparer.Ordinal)],
-            [.. silent.Order(StringComparer.Ordinal)],
+            missing,
             [.. request.Id is null ? running.Take(request.Count) : running],
             views.Select(view => view.Stored).FirstOrDefault(stored => stored is not null))
         {
@@ -68,6 +75,7 @@ public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<
             Resolved = views.Select(view => view.Resolved).FirstOrDefault(resolved => resolved is not null),
             Schedules = views.Select(view => view.Schedules).FirstOrDefault(schedules => schedules is not null),
             SetAside = views.Select(view => view.SetAside).FirstOrDefault(figures => figures is not null),
+            UnregisteredTypes = missing is [] ? unregistered?.Except(registered).ToArray() : null,
         };
     }
 

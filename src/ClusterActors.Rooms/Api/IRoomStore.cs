@@ -56,6 +56,10 @@ public interface IRoomStore
     IAsyncEnumerable<KeyValuePair<string, StoredRoom>> ListRoomsAsync(string type, string prefix, string? after, CancellationToken cancellation) =>
         throw new NotSupportedException($"{GetType().Name} cannot list rooms. Implement IRoomStore.ListRoomsAsync, or address the rooms by id.");
 
+    /// <summary>Lists the types that have records, each once. The dashboard shows those that no worker has. By default it lists none.</summary>
+    /// <remarks>It may include a type whose records have all expired.</remarks>
+    IAsyncEnumerable<string> ListTypesAsync(CancellationToken cancellation) => AsyncEnumerable.Empty<string>();
+
     /// <summary>Adds an entry to the alarm index. Adding it again has no effect.</summary>
     Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation);
 

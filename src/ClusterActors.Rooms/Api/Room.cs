@@ -14,7 +14,16 @@ namespace ClusterActors.Rooms;
 /// </remarks>
 public abstract class Room
 {
-    private protected Room()
+    private const string NeedsState =
+        "A room needs a state. Derive from Room<TState> instead of Room, and override Initial(). If it saves nothing, use an empty record as its state.";
+
+    /// <summary>Makes the compiler explain that a room derives from <see cref="Room{TState}"/>.</summary>
+    [Obsolete(NeedsState, error: true)]
+    [EditorBrowsable(Never)]
+    protected Room() => throw new NotSupportedException(NeedsState);
+
+    /// <summary>Takes a parameter only to differ from the other constructor.</summary>
+    private protected Room(bool _)
     {
     }
 
@@ -56,7 +65,8 @@ public abstract class Room
             + "Await all work before the method returns, and move work from the constructor to OnStartAsync.");
 
     /// <summary>The state, for serialization.</summary>
-    internal abstract object BoxedState { get; }
+    /// <remarks>It is not abstract, because the compiler would then report this member instead of the obsolete constructor.</remarks>
+    internal virtual object BoxedState => throw new NotSupportedException(NeedsState);
 
     /// <summary>Ends the current call with a reason for its caller. Nothing is saved, published or sent, and no failure is logged.</summary>
     /// <remarks>The caller gets a <see cref="RoomException"/> with <see cref="RoomError.Refused"/>.</remarks>
@@ -198,7 +208,7 @@ public abstract class Room
     internal static bool HasTimers(Type room) => Overrides(room, nameof(OnTimerAsync));
 
     /// <summary>Sets the state; <see langword="null"/> stands for the initial state.</summary>
-    internal abstract void Restore(object? state);
+    internal virtual void Restore(object? state) => throw new NotSupportedException(NeedsState);
 
     internal ValueTask RunStartAsync(CancellationToken cancel) => OnStartAsync(cancel);
 
@@ -233,8 +243,8 @@ public abstract class Room<TState> : Room
     where TState : notnull
 {
     /// <summary>Creates the object. The state is not loaded yet; see <see cref="Room.OnStartAsync"/>.</summary>
-    [SuppressMessage("ApiDesign", "RS0022", Justification = "The protected members of Room are meant for the classes that derive from this one.")]
     protected Room()
+        : base(default)
     {
     }
 

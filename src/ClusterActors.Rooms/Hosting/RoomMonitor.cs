@@ -200,6 +200,9 @@ internal sealed class RoomMonitor : IDisposable
     public void CensusFailed(Exception failure) => _throttle.Log(
         _log, LogLevel.WarningLevel, "rooms count set aside", "Cannot count the work that is set aside, which is tried again: {Problem}", failure.Message);
 
+    public void TypeSearchFailed(Exception failure) => _throttle.Log(
+        _log, LogLevel.WarningLevel, "rooms list types", "Cannot look for stored rooms of unknown types, which is tried again: {Problem}", failure.Message);
+
     /// <summary>Logs a failure of the alarm index, which is tried again later.</summary>
     public void IndexFailed(string operation, Exception failure) => _throttle.Log(
         _log, LogLevel.WarningLevel, $"room alarms {operation}", "Cannot {Operation}, so alarms may be late: {Problem}", operation, failure.Message);

@@ -73,6 +73,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         Services = services;
         _startNode = services.GetService<StartNode>();
         IsDevelopment = services.GetService<IHostEnvironment>()?.IsDevelopment() ?? false;
+        ReportsUnsavedChanges = IsDevelopment;
         Options = options.Value;
         if (string.Join(' ', Options.Problems()) is { Length: > 0 } problems)
             throw new InvalidOperationException(problems);
@@ -85,6 +86,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         Subscriptions = new LocalSubscriptions(this);
         Feeds = new RoomFeeds(this);
         SetAside = new SetAsideCensus(this);
+        Unregistered = new UnregisteredTypes(this);
         Projections = new RoomProjections(this);
         Segments = new SegmentStore(this);
         Jobs = new JobRunner(this, services.GetServices<JobClass>());
@@ -101,6 +103,9 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     /// <summary>Whether the application runs in the environment Development.</summary>
     public bool IsDevelopment { get; }
 
+    /// <summary>Whether a turn that changes its state without a save is reported. That serializes the state twice for each turn.</summary>
+    public bool ReportsUnsavedChanges { get; set; }
+
     public RoomOptions Options { get; }
 
     public RoomJson Json { get; private set; }
@@ -114,6 +119,8 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public RoomFeeds Feeds { get; }
 
     public SetAsideCensus SetAside { get; }
+
+    public UnregisteredTypes Unregistered { get; }
 
     public RoomProjections Projections { get; }
 

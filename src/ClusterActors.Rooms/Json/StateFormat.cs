@@ -68,6 +68,9 @@ internal sealed class StateFormat(RoomClass room, RoomJson json)
         return JsonSerializer.SerializeToUtf8Bytes(next, json.Options);
     }
 
+    /// <inheritdoc cref="StateSnapshot.Take"/>
+    public StateSnapshot? Snapshot(object state) => StateSnapshot.Take(json, room.State, state);
+
     private static T NotNull<T>(T? state) => state ?? throw new JsonException("The state is null.");
 
     private JsonCarrier CarrierOf(RoomJson dialect) =>

@@ -35,6 +35,7 @@ internal static class RoomDeletion
         }
         finally
         {
+            runtime.Unregistered.Expire();
             runtime.Monitor!.Deleted(request, count);
         }
 

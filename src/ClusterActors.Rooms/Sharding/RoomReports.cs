@@ -58,6 +58,7 @@ internal static class RoomReports
                 : null,
             Schedules = readsStore && request.Type is null ? await JobReports.SchedulesForViewersAsync(runtime, timeout.Token).ConfigureAwait(false) : null,
             SetAside = readsStore && request.Type is null ? await runtime.SetAside.ReadAsync(timeout.Token).ConfigureAwait(false) : null,
+            UnregisteredTypes = readsStore && request.Type is null ? await runtime.Unregistered.ReadAsync(timeout.Token).ConfigureAwait(false) : null,
         };
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using ClusterActors.Actors.Data;
 using ClusterActors.Protocol.Data;
@@ -74,6 +75,20 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
         return store.ListAsync(KeyOf(new RoomKey(type, prefix)), after is null ? "" : KeyOf(new RoomKey(type, after)), cancellation)
             .Select(entry => KeyValuePair.Create(
                 Uri.UnescapeDataString(entry.Key[idStart..]), new StoredRoom(entry.Value.Value, entry.Value.Version.ToString())));
+    }
+
+    public async IAsyncEnumerable<string> ListTypesAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        const string Prefix = "$rooms/state/";
+        var after = "";
+        while (await store.ListAsync(Prefix, after, cancellation).Select(entry => entry.Key).FirstOrDefaultAsync(cancellation).ConfigureAwait(false) is { } key)
+        {
+            // The character 0 follows the slash, so the next listing skips all records of this type.
+            var type = RoomOf(key)?.Type;
+            after = type is null ? key : $"{Prefix}{type}0";
+            if (type is not null)
+                yield return type;
+        }
     }
 
     public Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation) =>

@@ -69,6 +69,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     private TurnHistory? _history;
     private NestedCalls? _nested;
     private List<string>? _removed;
+    private StateSnapshot? _snapshot;
     private IReadOnlyList<Subscriber>? _subscribers;
     private volatile bool _isOver;
     private volatile bool _isAbandoned;
@@ -349,6 +350,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         {
             try
             {
+                if (kind != TurnKind.Start)
+                    TakeSnapshot();
                 Access?.CheckCaller();
                 if (Body is { } body)
                     Reply = await body.RunAsync(this, _cancel).ConfigureAwait(false);
@@ -364,6 +367,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
                 if (Saves && !Deletes)
                     State = type.State!.Write(Room!.BoxedState, Layout);
                 CheckSizes();
+                ReportUnsavedChange();
             }
             catch (Exception failure)
             {
@@ -410,7 +414,20 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         await PreviousEnded.WaitAsync(_cancel).ConfigureAwait(true);
         Room = Object.Create();
         Room.Restore(LoadedState ?? type.State!.Read(Record)?.Value);
+        TakeSnapshot();
         await Room.RunStartAsync(_cancel).ConfigureAwait(false);
+    }
+
+    private void TakeSnapshot() => _snapshot = runtime.ReportsUnsavedChanges && Room is not null ? type.State?.Snapshot(Room.BoxedState) : null;
+
+    private void ReportUnsavedChange()
+    {
+        if (!Saves && !Deletes && _snapshot?.FindChange(Room!.BoxedState) is { } member)
+        {
+            var problem = $"{this} has changed {member} without Save, so the change is lost at the next refusal, exception or move. "
+                + "Call Save(State), or keep a temporary value in a field of the room.";
+            runtime.Monitor!.Failed(type, key.Id, StateSnapshot.Operation, problem);
+        }
     }
 
     // The turn may have changed a mutable state in place, so the object from before the turn will not do.

@@ -90,7 +90,8 @@ internal sealed record RoomsJson(
     [Description("The workers that have rooms and replied.")] RoomWorkerJson[] Hosts,
     [Description("Node ids of the workers that have rooms and did not reply.")] string[] Silent,
     [Description("The schedules.")] RoomSchedule[] Schedules,
-    [Description("The room types that have set work aside. The counts can be a few seconds old.")] SetAsideFigures[] SetAside)
+    [Description("The room types that have set work aside. The counts can be a few seconds old.")] SetAsideFigures[] SetAside,
+    [Description("Up to 50 types of stored rooms that no worker has. The list can be 30 seconds old.")] string[] UnregisteredTypes)
 {
     public static RoomsJson Of(RoomsView view) => new(
         [
@@ -104,7 +105,8 @@ internal sealed record RoomsJson(
         ],
         [.. view.Silent],
         view.Schedules ?? [],
-        view.SetAside ?? []);
+        view.SetAside ?? [],
+        view.UnregisteredTypes ?? []);
 }
 
 internal sealed record RoomWorkerJson(

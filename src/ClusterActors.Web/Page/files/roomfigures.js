@@ -4,7 +4,7 @@ import { compareNames, count, Level } from "./fleet.js";
 const sum = (rows, field) => rows.reduce((total, row) => total + (row[field] ?? 0), 0);
 
 /**
- * Returns one entry per room type, with one row per worker.
+ * Returns one entry per room type, with one row per worker that has the type.
  * @param before The reply some seconds before. It gives the rate of a worker that reports no activity.
  * @param activity The reply of /api/v1/activity, if there is one.
  */
@@ -18,7 +18,7 @@ export function roomTypes(now, before, seconds, activity) {
     const perSecond = calls?.perSecond ?? (earlier && seconds > 0 && total >= earlier.calls ? (total - earlier.calls) / seconds : undefined);
     return { type, node, live, calls, perSecond };
   }));
-  return [...new Set(rows.map(row => row.type))].sort(compareNames).map(type => {
+  return [...new Set([...rows.map(row => row.type), ...now.unregisteredTypes ?? []])].sort(compareNames).map(type => {
     const workers = rows.filter(row => row.type === type).sort((one, other) => compareNames(one.node, other.node));
     const perSecond = workers.some(worker => worker.perSecond !== undefined) ? sum(workers, "perSecond") : undefined;
     return { type, workers, live: sum(workers, "live"), calls: activityOf(type)?.calls, perSecond };
@@ -33,6 +33,7 @@ export function roomTroubles(view) {
     ...view.hosts.filter(host => !host.hasLease).map(host => ({ level: Level.trouble, text: `${host.node} has no lease from the leader and runs no rooms` })),
     ...view.hosts.filter(host => host.held).map(host => ({ level: Level.warning, text: `${host.node} holds jobs, schedules and alarms, because ${host.held}` })),
     ...view.silent.map(node => ({ level: Level.warning, text: `The rooms on ${node} are not responding` })),
+    ...(view.unregisteredTypes ?? []).map(type => ({ level: Level.warning, text: `Rooms of the type ${type} are stored, but no instance has that type` })),
     ...overdue > 0 ? [{ level: Level.warning, text: `${count(overdue, "alarm of a room is", "alarms of rooms are")} overdue` }] : [],
   ];
 }

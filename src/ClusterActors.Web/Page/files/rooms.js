@@ -53,6 +53,7 @@ export function Rooms({ view, types, why, busiest, isOperator, onRoom }) {
 }
 
 function placesOf({ workers }) {
+  if (workers.length === 0) return "not registered";
   const running = workers.filter(worker => worker.live > 0);
   return running.length === 1 ? running[0].node : running.length === 0 ? "none" : count(running.length, "instance");
 }
