@@ -11,6 +11,7 @@ internal sealed class ClubRoom : Room<ClubRoom.Club>, IRoomAccess, IRoomView<str
     public const string Thrower = "thrower";
     public const string Changer = "changer";
     public const string Banned = "banned";
+    public const string Expired = "expired";
 
     public sealed record Club(ImmutableHashSet<string> Members, string Last, int Starts = 0);
 
@@ -49,6 +50,7 @@ internal sealed class ClubRoom : Room<ClubRoom.Club>, IRoomAccess, IRoomView<str
         {
             Thrower when State.Last != "" => throw new InvalidOperationException("Boom"),
             Banned => throw Refuse("You are banned."),
+            Expired => throw Refuse("Your trial has ended.", "trial-ended"),
             ReadOnly => access == RoomAccess.Read,
             _ => State.Members.Contains(user ?? "anonymous"),
         };

@@ -90,6 +90,27 @@ public class KeySpecs
     }
 
     [Fact]
+    public async Task A_refused_repeat_may_have_happened_if_an_earlier_call_with_its_key_has_changed_another_room()
+    {
+        await using var rooms = new RoomHarness();
+        var runs = 0;
+        var step = rooms.Script.Step(async (room, cancel) =>
+        {
+            if (++runs > 1)
+                throw new RoomException(RoomError.Refused, "Sold.");
+            await room.Other("b").CallAsync(Increment, cancel);
+            throw new TimeoutException();
+        });
+        await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(step, "k"));
+        await rooms.StopRoomsAsync();
+
+        var repeat = await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(step, "k"));
+        var other = await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(step, "other"));
+
+        Assert.Equal((RoomError.Refused, true, false), (repeat.Error, repeat.MayHaveHappened, other.MayHaveHappened));
+    }
+
+    [Fact]
     public async Task A_late_copy_of_a_command_does_not_run_after_its_refusal_or_after_its_page_has_gone_on()
     {
         await using var rooms = new RoomHarness();

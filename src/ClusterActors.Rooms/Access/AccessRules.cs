@@ -18,13 +18,23 @@ internal static class AccessRules
     public const string Code = "forbidden";
 
     public static RoomException Forbidden(RoomAccess access) =>
-        new(RoomError.Refused, $"You are not allowed to {(access == RoomAccess.Read ? "read" : "call")} this room.") { Code = Code };
+        new(RoomError.Refused, $"You are not allowed to {(access == RoomAccess.Read ? "read" : "call")} this room.") { Code = Code, IsDenial = true };
 
     public static RoomException NoCaller(RoomType type) => new(
         RoomError.Refused,
         $"The room {type.Class.Name} has access rules, and the reference names no caller. Add .As(user) to it, or .AsServer() for the application itself.")
     {
         Code = Code,
+        IsDenial = true,
+    };
+
+    /// <summary>Returns the caller for whom a turn acts when it passes its caller on.</summary>
+    /// <remarks>A call from outside that names no caller may be any user's, so it does not get the rights of the server.</remarks>
+    public static Caller CallerOf(RoomRequest? request) => request switch
+    {
+        { Body.Caller: { Kind: CallerKind.User } user } => user,
+        { Body: CallRequest or SubscribeRequest, Body.Caller.Kind: CallerKind.None, Callers: [] } => Caller.Of(null),
+        _ => Caller.Server,
     };
 
     /// <summary>Returns whether the rules decide about a reader.</summary>

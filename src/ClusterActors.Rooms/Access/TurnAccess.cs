@@ -109,7 +109,7 @@ internal sealed class TurnAccess(RoomRuntime runtime, RoomType type, RoomTurn tu
         }
         catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
         {
-            return new RoomException(RoomError.Refused, refusal.Message) { Code = refusal.Code ?? AccessRules.Code };
+            return new RoomException(RoomError.Refused, refusal.Message) { Code = refusal.Code ?? AccessRules.Code, IsDenial = true };
         }
         finally
         {

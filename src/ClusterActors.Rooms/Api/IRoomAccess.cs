@@ -10,7 +10,8 @@ public interface IRoomAccess
     /// </summary>
     /// <remarks>
     /// It can read the state and the room's fields, and cannot change the room. If it returns false, the user gets a <see cref="RoomException"/>
-    /// with the code <c>forbidden</c>. To give a reason, throw a refusal. Any other exception is logged, and denies the access too.
+    /// with the code <c>forbidden</c>. To give a reason or a code of your own, throw a refusal.
+    /// Any other exception is logged, and denies the access too.
     /// </remarks>
     /// <param name="user">The name that was passed to <see cref="IRoomRef.As"/>; <see langword="null"/> for an anonymous user.</param>
     /// <param name="access">What the user wants to do.</param>

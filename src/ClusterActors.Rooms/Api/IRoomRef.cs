@@ -23,6 +23,11 @@ public interface IRoomRef
     /// <summary>Returns a reference to the same room that acts for the application itself. <see cref="IRoomAccess"/> is not asked.</summary>
     IRoomRef AsServer() => throw NotImplemented();
 
+    /// <summary>Returns a reference to the same room that acts for the caller of the running room: a user, an anonymous user or the server.</summary>
+    /// <remarks>Alarms, timers and one-way calls act for the server. A call from outside a room that names no caller counts as an anonymous user's.</remarks>
+    /// <exception cref="InvalidOperationException">The calling code does not run in a room.</exception>
+    IRoomRef AsCaller() => throw NotImplemented();
+
     /// <summary>Calls the room and returns its reply, once everything that the call saved is durable.</summary>
     /// <remarks>While the room is moving or its worker has failed, the call waits, for at most <see cref="RoomOptions.CallTimeout"/>.</remarks>
     /// <param name="call">The call. It is serialized before this method returns.</param>

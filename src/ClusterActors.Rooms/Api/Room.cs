@@ -31,7 +31,10 @@ public abstract class Room
     protected string Id => Turn.Key.Id;
 
     /// <summary>The user for whom the current call is made. See <see cref="IRoomRef.As"/>.</summary>
-    /// <remarks>It is <see langword="null"/> for an anonymous user, in alarms and timers, and in the calls of the server, of jobs and of other rooms.</remarks>
+    /// <remarks>
+    /// It is <see langword="null"/> for an anonymous user, in alarms and timers, and in the calls of the server, of jobs and of other rooms.
+    /// To pass the caller on to another room, use <see cref="IRoomRef.AsCaller"/>.
+    /// </remarks>
     protected string? Caller => Turn.Request?.Body.Caller.User;
 
     /// <summary>The time on the clock that alarms and timers use. Tests can advance it.</summary>

@@ -15,6 +15,10 @@ public sealed class RoomException(RoomError error, string message) : Exception(m
     /// Whether the call, or a call that it has made to another room, may have run and saved, or still may. Ask the room to find out,
     /// or repeat the call with its key. If false, the call has saved nothing and never will, so you can make it again.
     /// </summary>
+    /// <remarks>
+    /// It describes this call. If you repeat a key, an earlier call with that key can have called another room before a crash.
+    /// Once it was true for a key, treat it as true until a repeat succeeds.
+    /// </remarks>
     public bool MayHaveHappened { get; init; }
 
     /// <summary>For <see cref="RoomError.Failed"/>, the full name of the exception type that the room threw.</summary>
@@ -30,6 +34,12 @@ public sealed class RoomException(RoomError error, string message) : Exception(m
             : throw new ArgumentException(
                 $"The code {Wording.Quote(value)} must have 1-64 ASCII letters, digits, dots, hyphens or underscores.", nameof(value));
     }
+
+    /// <summary>Whether access rules have denied the caller, with whatever code.</summary>
+    internal bool IsDenial { get; init; }
+
+    /// <inheritdoc cref="Requests.RoomReply.ProvesNoEffect"/>
+    internal bool ProvesNoEffect { get; init; }
 }
 
 /// <summary>The kinds of <see cref="RoomException"/>.</summary>

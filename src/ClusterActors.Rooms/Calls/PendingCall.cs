@@ -18,6 +18,9 @@ internal readonly record struct OutgoingCall(RoomKey Room, RequestBody Body, lon
 
     /// <summary>The calls of the turn that makes this one.</summary>
     public NestedCalls? Outer { get; init; }
+
+    /// <summary>The calls of the hub method that makes this one for a command.</summary>
+    public CommandScope? Command { get; init; }
 }
 
 /// <summary>The reply type of a call without a result.</summary>
@@ -27,7 +30,7 @@ internal readonly struct NoReply;
 /// <remarks>
 /// It counts the attempts that are unaccounted for. While there is one, the call may have happened, and further attempts are
 /// marked as resends, whose outcome the room always stores. A reply is final if it is stored, or if it accounts for the last
-/// attempt. No other attempt can then contradict it.
+/// attempt. No other attempt can then contradict it. A denial is never stored, so it is accepted after a while, as one that may have happened.
 /// </remarks>
 internal abstract class PendingCall : IRoomReplyTarget
 {
@@ -46,6 +49,7 @@ internal abstract class PendingCall : IRoomReplyTarget
 
     private readonly RequestBody _body;
     private readonly NestedCalls? _outer;
+    private readonly CommandScope? _command;
     private readonly long _started = Environment.TickCount64;
     private readonly long _timeout;
     private volatile RoomRequest? _request;
@@ -65,6 +69,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         Hash = call.Room.GetHashCode();
         _body = call.Body;
         _outer = call.Outer;
+        _command = call.Command;
         _timeout = call.Deadline - call.SentAt;
     }
 
@@ -126,7 +131,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         {
             KeepTrying(reply);
         }
-        else if (reply.IsRecorded || reply.Status == RoomStatus.Forgotten)
+        else if (reply.IsRecorded || StaysUnrecorded(reply))
         {
             if (Interlocked.Exchange(ref _unaccounted, Ended) is not Ended and var unaccounted)
                 Finish(reply, mayHaveHappened: !reply.IsRecorded && unaccounted > 1);
@@ -169,9 +174,12 @@ internal abstract class PendingCall : IRoomReplyTarget
         _ => RoomError.Unavailable,
     };
 
+    /// <summary>Whether no further attempt would get a stored reply instead.</summary>
+    private static bool StaysUnrecorded(RoomReply reply) => reply is { Status: RoomStatus.Forgotten } or { IsDenial: true, IsRecorded: false };
+
     private bool MayBeOvertaking(RoomReply reply)
     {
-        if (reply.Status != RoomStatus.Forgotten || Volatile.Read(ref _unaccounted) <= 1)
+        if (!StaysUnrecorded(reply) || Volatile.Read(ref _unaccounted) <= 1)
             return false;
         var now = Environment.TickCount64;
         Interlocked.CompareExchange(ref _forgottenAt, now, 0);
@@ -232,7 +240,9 @@ internal abstract class PendingCall : IRoomReplyTarget
             SetException(new RoomException(RoomError.Refused, reply.Error ?? "")
             {
                 Code = RoomClass.IsName(code) ? code : null,
-                MayHaveHappened = _mayHaveEffects,
+                MayHaveHappened = mayHaveHappened || _mayHaveEffects,
+                IsDenial = reply.IsDenial,
+                ProvesNoEffect = reply.ProvesNoEffect && !_mayHaveEffects,
             });
             return;
         }
@@ -263,8 +273,10 @@ internal abstract class PendingCall : IRoomReplyTarget
 
     private void NoteEffects(bool mayHaveSaved)
     {
-        if (!mayHaveSaved && !_mayHaveEffects)
-            _outer?.NoteNoEffect();
+        if (mayHaveSaved || _mayHaveEffects)
+            return;
+        _outer?.NoteNoEffect();
+        _command?.NoteNoEffect();
     }
 
     private void Release()

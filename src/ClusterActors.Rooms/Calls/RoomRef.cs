@@ -91,6 +91,10 @@ internal sealed class RoomRef : IRoomRef
 
     public IRoomRef AsServer() => With(Caller.Server);
 
+    public IRoomRef AsCaller() => RoomTurn.Current is { IsOver: false } turn
+        ? With(AccessRules.CallerOf(turn.Request))
+        : throw new InvalidOperationException("AsCaller passes on the caller of a room, and no code of a room is running. Use As(user) or AsServer() here.");
+
     public Task<TReply> CallAsync<TReply>(IRoomCall<TReply> call, CancellationToken cancellation = default) => Call<TReply>(call, key: null, cancellation);
 
     public Task CallAsync(IRoomCall call, CancellationToken cancellation = default) => Call<NoReply>(call, key: null, cancellation);
@@ -250,7 +254,7 @@ internal sealed class RoomRef : IRoomRef
         var now = RoomRuntime.RealNow;
         var call = new OutgoingCall(Key, body.In(envelope), now, _runtime.DeadlineAfter(now)) { Trace = RoomTraces.Current };
         if (RoomTurn.Current is not { IsOver: false } turn)
-            return _runtime.Caller.Start<TReply>(call, cancellation);
+            return _runtime.Caller.Start<TReply>(call with { Command = CommandScope.Current?.NoteCall() }, cancellation);
 
         // Only a call in the turn's own flow keeps the turn's callers waiting. If they include this room, that earlier turn has ended.
         var isInFlow = TurnFlow.IsCurrent;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
@@ -27,7 +26,7 @@ internal static class KeyAnswers
             table.Release(id, EndOfAttempts(room.Runtime, request));
         var status = table.Find(key, now, out var first);
         if (status == KeyStatus.Repeated)
-            room.Outbox.Hold(new HeldReply(request, first!.ReplyTo(request.Id)));
+            room.Outbox.Hold(new HeldReply(request, FailedCalls.WithProof(room.Instance, request, first!.ReplyTo(request.Id))));
         else if (status == KeyStatus.New || RefusalOf(room, request, key, status) is not { } refusal)
             return false;
         else
@@ -52,16 +51,6 @@ internal static class KeyAnswers
             request.Nested?.Settle();
         return changesRecord || isUsed;
     }
-
-    /// <summary>Stores the refusal of a page's command.</summary>
-    /// <remarks>
-    /// The page takes it as final, while a copy of the command may still be on its way through a worker that hangs. A user without access
-    /// must not be able to fill the room or to make it write.
-    /// </remarks>
-    /// <returns>Whether the record has changed.</returns>
-    public static bool KeepRefusal(RoomRuntime runtime, RoomInstance room, RoomTurn turn, RoomReply reply) =>
-        turn is { Refusal.Code: not AccessRules.Code, Request: { Body.Envelope.Key: { Origin: KeyOrigin.Given, Session: not null } key } request }
-        && TryAdd(runtime, room, request, key, request.WithEffects(reply));
 
     private static bool TryAdd(RoomRuntime runtime, RoomInstance room, RoomRequest request, CallKey key, RoomReply reply)
     {

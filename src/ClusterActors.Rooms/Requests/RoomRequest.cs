@@ -116,6 +116,15 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
     /// <summary>Whether the call may have had an effect, whatever its status, such as through a nested call. Version 0.9 ignores it.</summary>
     public bool MayHaveEffects { get; init; }
 
+    /// <summary>Whether access rules have denied the caller. Version 0.10 ignores it, and a stored receipt does not have it.</summary>
+    public bool IsDenial { get; init; }
+
+    /// <summary>
+    /// Whether no call with the key of this refused command has changed anything in any room, or ever will. Version 0.10 ignores it, and a
+    /// stored receipt does not have it.
+    /// </summary>
+    public bool ProvesNoEffect { get; init; }
+
     /// <summary>Why the call failed.</summary>
     public string? Error { get; init; }
 

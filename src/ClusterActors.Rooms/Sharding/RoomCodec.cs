@@ -109,6 +109,10 @@ internal static class RoomCodec
     private const byte IsResend = 1;
     private const byte WantsReply = 2;
 
+    // The flags of a reply, which follow the byte that tells of its effects.
+    private const byte IsDenial = 1;
+    private const byte ProvesNoEffect = 2;
+
     // The upper half of the flags has the hops of the trace. Version 0.9 ignores it.
     private const int HopsShift = 4;
 
@@ -160,8 +164,11 @@ internal static class RoomCodec
         item.Byte(reply.IsRecorded ? (byte)1 : (byte)0);
         item.Text(reply.Error);
         item.Text(reply.ErrorType);
-        if (reply.MayHaveEffects)
-            item.Byte(1);
+        var flags = (byte)((reply.IsDenial ? IsDenial : 0) | (reply.ProvesNoEffect ? ProvesNoEffect : 0));
+        if (reply.MayHaveEffects || flags != 0)
+            item.Byte(reply.MayHaveEffects ? (byte)1 : (byte)0);
+        if (flags != 0)
+            item.Byte(flags);
         output.Advance(item.Finish(ReplyTag));
     }
 
@@ -219,13 +226,16 @@ internal static class RoomCodec
         var shard = item.Int32();
         if (shard is < 0 or >= RoomShards.Count)
             throw new SerializationException($"A room reply names shard {shard}; there are {RoomShards.Count}.");
-        return new ShardReply(shard, new RoomReply(item.Id(), (RoomStatus)item.Byte(), item.Take(item.Int32()).ToArray())
+        var reply = new RoomReply(item.Id(), (RoomStatus)item.Byte(), item.Take(item.Int32()).ToArray())
         {
             IsRecorded = item.Byte() != 0,
             Error = item.OptionalText(),
             ErrorType = item.OptionalText(),
             MayHaveEffects = item.Remaining > 0 && item.Byte() == 1,
-        });
+        };
+        if (item.Remaining > 0 && item.Byte() is var flags)
+            reply = reply with { IsDenial = (flags & IsDenial) != 0, ProvesNoEffect = (flags & ProvesNoEffect) != 0 };
+        return new ShardReply(shard, reply);
     }
 
     private static int SizeOf(string? text) => sizeof(int) + Encoding.UTF8.GetMaxByteCount(text?.Length ?? 0);

@@ -101,7 +101,7 @@ internal sealed class RoomMailbox(RoomRuntime runtime, IRoomParent parent, Actio
 
     private void ReplyToDuplicate(RoomRequest request, RoomReply known, RoomOutbox? outbox)
     {
-        if (known.Status == RoomStatus.InProgress || known.IsRecorded || !request.IsResend)
+        if (known.Status == RoomStatus.InProgress || known.IsRecorded || known.IsDenial || !request.IsResend)
         {
             request.ReplyTo!.OnReply(known);
         }

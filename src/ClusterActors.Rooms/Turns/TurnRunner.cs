@@ -143,9 +143,16 @@ internal sealed class TurnRunner(RoomRuntime runtime, RoomInstance instance, Liv
 
     private void AnswerFailed(RoomTurn turn, RoomRequest request, RoomReply reply)
     {
-        // An earlier attempt may have called other rooms before its worker failed.
-        if (request is { IsResend: true, Body: HandlerRequest call } && instance.Type.MethodsByName[call.Name].CanAwait)
-            reply = reply with { MayHaveEffects = true };
-        outbox.Answer(request, reply, changesRecord: KeyAnswers.KeepRefusal(runtime, instance, turn, reply), turn.Started);
+        reply = FailedCalls.Describe(runtime, instance, request, reply);
+
+        // A user without access must not be able to fill the room or to make it write, not even with a resend. See PendingCall.
+        if (turn.Access is { HasAdmitted: false })
+        {
+            outbox.Hold(new HeldReply(request, reply with { IsDenial = true }, turn.Started));
+            return;
+        }
+
+        (reply, var changesRecord) = FailedCalls.Keep(runtime, instance, turn, reply);
+        outbox.Answer(request, reply with { IsDenial = turn.Refusal is { IsDenial: true } }, changesRecord, turn.Started);
     }
 }

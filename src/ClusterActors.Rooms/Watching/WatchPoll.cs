@@ -44,12 +44,18 @@ internal sealed record TopicValue(byte[] Bytes, RoomError? Error = null, string?
     /// <summary>Whether the bytes are only a step towards a large value. See <see cref="WatchReply"/>.</summary>
     public bool IsIncomplete { get; init; }
 
+    /// <inheritdoc cref="RoomException.IsDenial"/>
+    public bool IsDenial { get; init; }
+
     public static TopicValue Of(RoomException failure) =>
-        new(Encoding.UTF8.GetBytes(failure.Message[..Math.Min(failure.Message.Length, MaxMessageLength)]), failure.Error, failure.Code);
+        new(Encoding.UTF8.GetBytes(failure.Message[..Math.Min(failure.Message.Length, MaxMessageLength)]), failure.Error, failure.Code)
+        {
+            IsDenial = failure.IsDenial,
+        };
 
     public bool IsSameAs(TopicValue? other) => other is not null && (Error, Code) == (other.Error, other.Code) && Bytes.AsSpan().SequenceEqual(other.Bytes);
 
-    public RoomException ToException() => new(Error!.Value, Encoding.UTF8.GetString(Bytes)) { Code = Code };
+    public RoomException ToException() => new(Error!.Value, Encoding.UTF8.GetString(Bytes)) { Code = Code, IsDenial = IsDenial };
 }
 
 /// <summary>A worker's request for the changes of a room's topics. The room holds it until there are any. It is part of the wire format.</summary>

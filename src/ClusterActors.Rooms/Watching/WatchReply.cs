@@ -7,6 +7,7 @@ namespace ClusterActors.Rooms.Watching;
 /// The reply is empty if the feed must begin again. Otherwise it has its sender, and for each changed topic, as <see cref="BinaryWriter"/>
 /// writes them: its number, its error plus 1, its code, the lengths of the unchanged start and end and of the new middle, and that middle.
 /// A middle that is too long for one reply is cut, and has <see cref="Incomplete"/> as its error. The next difference builds on that result.
+/// A denial follows an empty change of the topic <see cref="DenialMark"/>, which no feed has, so version 0.10 skips it.
 /// </remarks>
 internal static class WatchReply
 {
@@ -15,6 +16,7 @@ internal static class WatchReply
 
     private const int MaxBytes = 64 * 1024;
     private const byte Incomplete = byte.MaxValue;
+    private const long DenialMark = -1;
 
     /// <summary>Writes the first of the changes, and as many more as fit.</summary>
     /// <param name="sender">A random number for the room's side of the feed. Two instances of a room can both answer a feed's first poll.</param>
@@ -38,12 +40,9 @@ internal static class WatchReply
                 break;
             var isCut = middle.Length > MaxPartBytes;
             middle = isCut ? middle[..MaxPartBytes] : middle;
-            writer.Write7BitEncodedInt64(number);
-            writer.Write(isCut ? Incomplete : (byte)((int?)value.Error + 1 ?? 0));
-            writer.Write(value.Code ?? "");
-            foreach (var length in (ReadOnlySpan<int>)[start, end, middle.Length])
-                writer.Write7BitEncodedInt(length);
-            writer.Write(middle);
+            if (value.IsDenial)
+                WriteChange(writer, DenialMark, error: 0, code: null, start: 0, end: 0, middle: []);
+            WriteChange(writer, number, isCut ? Incomplete : (byte)((int?)value.Error + 1 ?? 0), value.Code, start, end, middle);
             written.Add(isCut ? new TopicValue([.. after[..start], .. middle, .. after[^end..]]) { IsIncomplete = true } : value);
         }
 
@@ -58,9 +57,10 @@ internal static class WatchReply
     public static IEnumerable<(long Number, TopicValue Value)> Read(byte[] reply, Func<long, byte[]?> known)
     {
         using var reader = new BinaryReader(new MemoryStream(reply, sizeof(long), reply.Length - sizeof(long)));
-        while (reader.BaseStream.Position < reader.BaseStream.Length)
+        for (long number = 0; reader.BaseStream.Position < reader.BaseStream.Length;)
         {
-            var number = reader.Read7BitEncodedInt64();
+            var isDenial = number == DenialMark;
+            number = reader.Read7BitEncodedInt64();
             var error = reader.ReadByte();
             var code = reader.ReadString();
             var start = reader.Read7BitEncodedInt();
@@ -70,7 +70,17 @@ internal static class WatchReply
                 continue;
             byte[] bytes = [.. before.AsSpan(0, start), .. middle, .. before.AsSpan(^end)];
             var failure = error is 0 or Incomplete ? default(RoomError?) : (RoomError)(error - 1);
-            yield return (number, new TopicValue(bytes, failure, code.Length == 0 ? null : code) { IsIncomplete = error == Incomplete });
+            yield return (number, new TopicValue(bytes, failure, code.Length == 0 ? null : code) { IsIncomplete = error == Incomplete, IsDenial = isDenial });
         }
+    }
+
+    private static void WriteChange(BinaryWriter writer, long number, byte error, string? code, int start, int end, ReadOnlySpan<byte> middle)
+    {
+        writer.Write7BitEncodedInt64(number);
+        writer.Write(error);
+        writer.Write(code ?? "");
+        foreach (var length in (ReadOnlySpan<int>)[start, end, middle.Length])
+            writer.Write7BitEncodedInt(length);
+        writer.Write(middle);
     }
 }
