@@ -157,7 +157,7 @@ export function follow<TValue = any>(
 export interface CommandOptions {
   /** When to give up, in ms. The default is 2 minutes. Keep it below half of the server's `RoomOptions.KeyLifetime`. */
   timeout?: number;
-  /** Stops waiting and repeating, and rejects with the signal's reason. The command may still take effect. */
+  /** Stops waiting and repeating, and rejects with the signal's reason, which gets the property `mayHaveHappened`. */
   signal?: AbortSignal;
 }
 
@@ -166,8 +166,8 @@ export interface CommandError extends Error {
   /** The code of the refusal, if it has one, or `outcome-unknown`. */
   code?: string;
   /**
-   * Whether the command may have taken effect: its outcome is unknown, the hub itself has refused a repeat of it, or the room has refused it
-   * after a call to another room.
+   * Whether the command may have taken effect. It is false only if it is proven that nothing has changed. After an attempt without an outcome,
+   * only the room can prove it.
    */
   mayHaveHappened: boolean;
 }
@@ -176,6 +176,7 @@ export interface CommandError extends Error {
  * Invokes a hub method with a key after `args`, and repeats it with that key until it has a result. The hub method passes the key to
  * `CallOnceAsync`, so the command takes effect once. It waits for the connection. The commands of a connection are sent in order, and
  * repeated in order. It rejects with a `CommandError` as soon as it is refused, and after `timeout` if its outcome is unknown.
+ * If the connection's user changes meanwhile, it rejects with the code `user-changed`.
  */
 export function command<TResult = any>(
   connection: HubConnectionLike, method: string, args?: readonly unknown[], options?: CommandOptions): Promise<TResult>;

@@ -58,6 +58,9 @@ globalThis.ClusterActors = (() => {
       await new Promise(resolve => setTimeout(resolve, delayAfter(failures)));
     }
     monitor.onError = onError;
+
+    // The first command then knows its user, even if the connection is dead by that time.
+    loginsOf(connection).current();
   }
 
   const isClosedByServer = error => /^Server returned an error on close/.test(error?.message);
@@ -69,7 +72,7 @@ globalThis.ClusterActors = (() => {
 
   // Gives an error the statusCode 401 or 403 if it has one. SignalR keeps the status of a failed negotiation only in the message.
   function isDenial(error) {
-    const statusCode = /Status code '(401|403)'/.exec(error?.message)?.[1];
+    const statusCode = isClosedByServer(error) ? undefined : /Status code '(401|403)'/.exec(error?.message)?.[1];
     if (statusCode) error.statusCode = Number(statusCode);
     return statusCode !== undefined;
   }
@@ -255,7 +258,9 @@ globalThis.ClusterActors = (() => {
   // Streams
 
   // SignalR has these words for an exception that the hub has not meant for its client. Any other error of the server is a refusal.
-  const isRefusal = error => !/^An (unexpected )?error occurred/.test(error?.message) || error.message.includes(" HubException: ");
+  const isUnexpected = error =>
+    /^An (unexpected error occurred invoking '[^']*' on the server|error occurred on the server while streaming results)\.(?! HubException: )/
+      .test(error?.message);
 
   // Keeps one stream open whenever there is a connection and its reader has room.
   class Stream {
@@ -307,7 +312,7 @@ globalThis.ClusterActors = (() => {
           next: whileOpen(item => this.#receive(item)),
           error: whileOpen(error => {
             subscription.source = undefined;
-            this.#end(isRefusal(error) ? refused(error) : reconnecting(error));
+            this.#end(isUnexpected(error) ? reconnecting(error) : refused(error));
           }),
           complete: whileOpen(() => {
             subscription.source = undefined;
@@ -452,6 +457,8 @@ globalThis.ClusterActors = (() => {
   // A kind is missing, a name in any casing, or an index of this list.
   const changeKinds = ["appended", "replaced", "erased"];
 
+  const trimNotice = /(?:^| HubException: )The history .*begins at entry (\d+)\.(?: The earlier entries were trimmed\.)?(?: \(trimmed\))?$/;
+
   function parseChange(item, method) {
     const { number, kind = 0, value } = item?.Number === undefined ? item ?? {} : { number: item.Number, kind: item.Kind, value: item.Value };
     if (!Number.isSafeInteger(Number(number))) throw new Error(`An item has no number. ${method} must return the result of WatchHistoryAsync.`);
@@ -514,7 +521,7 @@ globalThis.ClusterActors = (() => {
         enqueue(() => onValue(value, number));
       },
       recover(error) {
-        const first = Number(/begins at entry (\d+)\D*$/.exec(error?.message)?.[1]);
+        const first = Number(trimNotice.exec(error?.message)?.[1]);
         if (!(first > 0)) return false;
 
         // A busy history soon trims that entry too, so the server chooses the oldest one. Only version 0.9 refuses that.
@@ -547,12 +554,47 @@ globalThis.ClusterActors = (() => {
 
   const commandError = (message, code, mayHaveHappened, cause) => Object.assign(new Error(message, { cause }), { code, mayHaveHappened });
 
-  // A room's refusal has no prefix. Any other comes from the hub or from SignalR.
-  const refusalParts =
-    /^(?<hub>An (?:unexpected )?error occurred.*? HubException: )?(?<reason>.*?)(?: \((?<code>[\w.-]{1,64})?(?<effects>; may have happened)?\))?$/s;
+  const unserializable = (method, mayHaveHappened, cause) =>
+    commandError(`${method}: an argument cannot be serialized. ${cause?.message ?? cause}`, "invalid-argument", mayHaveHappened, cause);
+
+  // A refusal is a prefix, the application's reason, and an ending with its code. The first prefix is ClusterActors', the second SignalR's.
+  const refusalPrefix = new RegExp(
+    "^An (?:error occurred invoking the command(?<proof>, and no attempt has changed anything)?|unexpected error occurred invoking '[^']*' on the server)"
+    + "\\. HubException: ");
+  const refusalParts = /^(?<reason>.*?)(?<ending> \((?<code>[\w.-]{1,64})?(?<effects>; may have happened)?\))?$/s;
+  const noResult = "The room has given no result. (outcome-unknown)";
+
+  // SignalR has these words for a method that it has not run.
+  const isNotInvoked = error => /^(Failed to invoke|The client attempted to invoke the streaming) '/.test(error.message);
 
   // SignalR closes the connection with these words when it cannot read a message, such as one that is too large.
   const isUnreadable = error => /^Server returned an error on close: Connection closed with an error/.test(error?.message);
+
+  const noOutcome = { kind: "no outcome" }, fault = { kind: "fault" };
+
+  // Tells what the error of an invocation means for its command. The .NET client has the same rules, and both pass command-histories.json.
+  function failureOf(error, connection) {
+    if (!(error instanceof Error)) return noOutcome;
+    const prefix = refusalPrefix.exec(error.message);
+    const text = error.message.slice(prefix?.[0].length);
+    if (prefix && text === noResult) return noOutcome;
+    if (isUnexpected(error) || isUnreadable(error)) return fault;
+    if (!prefix && (connection.state !== "Connected" || isClosedByServer(error))) return noOutcome;
+
+    // A room's refusal has no prefix in version 0.10, but it always has the ending. The errors of a transport have none.
+    const { reason, ending, code, effects } = refusalParts.exec(text).groups;
+    if (!prefix && !isNotInvoked(error) && !(ending && error.constructor === Error)) return isClosing(error) ? noOutcome : fault;
+    return { kind: "refusal", reason, code, hasEffects: effects !== undefined || code === outcomeUnknown, hasProof: prefix?.groups.proof !== undefined };
+  }
+
+  // Decides the outcome of a refused command. Each attempt before the refused one has ended without an outcome.
+  const mayHaveHappenedAfter = ({ hasEffects, hasProof }, attempts) => hasEffects || (attempts > 1 && !hasProof);
+
+  // Returns the reason of a signal with mayHaveHappened. Commands that share a signal share its reason, so it stays true once it is.
+  function abortError(reason, mayHaveHappened) {
+    const isMarked = Object(reason) === reason && Reflect.set(reason, "mayHaveHappened", mayHaveHappened || reason.mayHaveHappened === true);
+    return isMarked ? reason : commandError(String(reason?.message ?? reason), undefined, mayHaveHappened, reason);
+  }
 
   // SignalR names no cause for these two failures, unless detailed errors are on.
   function withAdvice(reason) {
@@ -561,14 +603,81 @@ globalThis.ClusterActors = (() => {
     return reason;
   }
 
-  // SignalR fails in these ways while its transport is closing. Any other failure of a transport has a class of its own.
-  const isClosing = error => !(error instanceof Error) || error.message.startsWith("Cannot send ");
+  // SignalR fails in this way while its transport is closing.
+  const isClosing = error => /^Cannot send /.test(error?.message);
+
+  // SignalR serializes a call before invoke() returns, so its promise has failed by then. With a stateful reconnect, it does that later.
+  async function isUnserializable(hasFailedAtOnce, error, args) {
+    if (await hasFailedAtOnce) return !isClosing(error);
+    try {
+      JSON.stringify(args);
+      return false;
+    } catch (failure) {
+      return failure?.message === error?.message;
+    }
+  }
+
+  const loginsByConnection = new WeakMap();
+
+  function loginsOf(connection) {
+    if (!loginsByConnection.has(connection)) loginsByConnection.set(connection, new Logins(connection));
+    return loginsByConnection.get(connection);
+  }
+
+  // Asks the server for the user of each connection, so that a command can name the one who has given it.
+  // The server replies with a tag in a stream that lasts as long as the connection. One that does not know the stream has no tags.
+  class Logins {
+    #connection;
+    #login = {};
+    #isAsked = false;
+
+    constructor(connection) {
+      this.#connection = connection;
+      connection.onreconnecting?.(() => { this.#isAsked = false; });
+      connection.onclose?.(() => { this.#isAsked = false; });
+      connection.onreconnected?.(() => void this.current());
+    }
+
+    // Returns the login of a command that is given now, and asks for its tag if that is due. The tag is undefined until it is known.
+    // During an automatic reconnect, it is the login of the lost connection. Before a start, it is that of the next one.
+    current() {
+      const { state } = this.#connection;
+      if (state !== "Connected") this.#isAsked = false;
+      if (!this.#isAsked && state !== "Reconnecting" && this.#login.tag !== undefined) this.#login = {};
+      if (!this.#isAsked && state === "Connected") this.#ask(this.#login);
+      return this.#login;
+    }
+
+    #ask(login) {
+      const monitor = monitorOf(this.#connection);
+      const answer = tag => {
+        login.tag ??= tag;
+        monitor.changed();
+      };
+      const askAgain = () => {
+        if (login.tag === undefined) this.#isAsked = false;
+        monitor.changed();
+      };
+      this.#isAsked = true;
+      this.#connection.stream("ClusterActors.User").subscribe({
+        next: answer,
+        complete: () => answer(""),
+
+        // SignalR ends the streams of a lost connection just before it changes the state.
+        error: error => queueMicrotask(() => {
+          if (failureOf(error, this.#connection).kind === "refusal") answer("");
+          else if (this.#connection.state === "Connected") setTimeout(askAgain, delayAfter(0));
+        }),
+      });
+    }
+  }
 
   // Sends the commands of one connection in order, and repeats them until each has an outcome. No further one is sent during a repeat.
-  // A key names this queue, the command's number, and the oldest command that still waits, so that a room can forget the earlier keys.
+  // A key names this queue, the user, the command's number, and the oldest command that still waits, so that a room can forget the earlier keys.
   class CommandQueue {
     #connection;
     #monitor;
+    #logins;
     #page = Array.from({ length: 4 }, () => randomWord().toString(16).padStart(8, "0")).join("");
     #commands = new Set();
     #lastNumber = 0;
@@ -577,6 +686,7 @@ globalThis.ClusterActors = (() => {
     constructor(connection) {
       this.#connection = connection;
       this.#monitor = monitorOf(connection);
+      this.#logins = loginsOf(connection);
     }
 
     async run(method, args, timeout, signal) {
@@ -586,9 +696,10 @@ globalThis.ClusterActors = (() => {
 
       // The phases are "waiting", "sent" and "delaying". The deadline is on the clock of the day, which goes on while the device sleeps.
       const entry = { method, args, number: ++this.#lastNumber, deadline: Date.now() + timeout, phase: "waiting", attempts: 0, faults: 0 };
+      entry.login = this.#logins.current();
       const result = new Promise((resolve, reject) => Object.assign(entry, { resolve, reject }));
       const timer = setTimeout(() => this.#giveUp(entry), timeout);
-      const abort = () => this.#fail(entry, signal.reason);
+      const abort = () => this.#fail(entry, abortError(signal.reason, entry.attempts > 0));
       signal?.addEventListener("abort", abort);
       this.#commands.add(entry);
       this.#monitor.listeners.add(this.#listener);
@@ -605,8 +716,9 @@ globalThis.ClusterActors = (() => {
 
     #sendDue() {
       let oldest, count = 0;
+      this.#logins.current();
       for (const entry of this.#commands) {
-        if (this.#connection.state !== "Connected" || ++count > maxCommandsInFlight) return;
+        if (this.#connection.state !== "Connected" || entry.login.tag === undefined || ++count > maxCommandsInFlight) return;
         oldest ??= entry.number;
         if (entry.phase === "waiting") this.#send(entry, oldest);
         if (entry.phase === "delaying" || entry.attempts > 1) return;
@@ -617,14 +729,18 @@ globalThis.ClusterActors = (() => {
       if (Date.now() >= entry.deadline) return this.#giveUp(entry);
       entry.phase = "sent";
       entry.attempts++;
-      entry.key ??= `command(${this.#page},${entry.number},${oldest})`;
+      entry.key ??= `command(${this.#page}${entry.login.tag && `-user-${entry.login.tag}`},${entry.number},${oldest})`;
+      let hasFailedAtOnce;
       try {
-        entry.resolve(await this.#connection.invoke(entry.method, ...entry.args, entry.key));
+        const reply = this.#connection.invoke(entry.method, ...entry.args, entry.key);
+        hasFailedAtOnce = Promise.race([reply, undefined]).then(() => false, () => true);
+        entry.resolve(await reply);
         this.#remove(entry);
       } catch (error) {
         entry.lastError = error;
-        if (isUnreadable(error)) this.#countFault(entry);
-        else if (this.#connection.state === "Connected" && !isClosing(error)) this.#endUnlessRepeatable(entry, error);
+        const failure = failureOf(error, this.#connection);
+        if (await isUnserializable(hasFailedAtOnce, error, entry.args)) this.#fail(entry, unserializable(entry.method, entry.attempts > 1, error));
+        else this.#endUnlessRepeatable(entry, failure);
         if (!this.#commands.has(entry)) return;
         entry.phase = "delaying";
         entry.delay = setTimeout(() => {
@@ -634,19 +750,12 @@ globalThis.ClusterActors = (() => {
       }
     }
 
-    #endUnlessRepeatable(entry, error) {
-      if (error.constructor === Error && isRefusal(error)) {
-        const { hub, reason, code, effects } = refusalParts.exec(error.message).groups;
-        const isFromRoom = hub === undefined && !reason.startsWith("Failed to invoke ");
-        const mayHaveHappened = effects !== undefined || (entry.attempts > 1 && !isFromRoom);
-        if (code !== outcomeUnknown) this.#fail(entry, commandError(withAdvice(reason), code, mayHaveHappened, error));
-      } else {
-        this.#countFault(entry);
+    #endUnlessRepeatable(entry, failure) {
+      if (failure.kind === "refusal") {
+        this.#fail(entry, commandError(withAdvice(failure.reason), failure.code, mayHaveHappenedAfter(failure, entry.attempts), entry.lastError));
+      } else if (failure === fault && ++entry.faults >= maxFaults) {
+        this.#giveUp(entry);
       }
-    }
-
-    #countFault(entry) {
-      if (++entry.faults >= maxFaults) this.#giveUp(entry);
     }
 
     #giveUp(entry) {
@@ -670,18 +779,33 @@ globalThis.ClusterActors = (() => {
   // Node.js 18 and React Native have no global crypto.
   const randomWord = () => globalThis.crypto?.getRandomValues(new Uint32Array(1))[0] ?? Math.floor(Math.random() * 2 ** 32);
 
-  async function command(connection, method, args = [], { timeout = defaultCommandTimeout, signal } = {}) {
+  async function command(connection, method, args = [], options) {
+    const { timeout = defaultCommandTimeout, signal } = options ?? {};
+    try {
+      checkCommand(connection, method, args, timeout);
+    } catch (error) {
+      throw Object.assign(error, { mayHaveHappened: false });
+    }
+    if (signal?.aborted) throw abortError(signal.reason, false);
+
+    // A repeat must have the same arguments, also if the page changes its objects meanwhile.
+    let snapshot;
+    try {
+      snapshot = snapshotOf(args);
+    } catch (error) {
+      throw unserializable(method, false, error);
+    }
+    if (!commandQueues.has(connection)) commandQueues.set(connection, new CommandQueue(connection));
+    return commandQueues.get(connection).run(method, snapshot, timeout, signal);
+  }
+
+  function checkCommand(connection, method, args, timeout) {
     checkConnection(connection);
     if (typeof method !== "string") throw new TypeError("The second argument must be the name of a hub method.");
     if (!Array.isArray(args)) throw new TypeError("The third argument must be an array with the arguments of the hub method, without the key.");
     if (!(timeout > 0 && timeout <= maxCommandTimeout) || typeof timeout !== "number") {
       throw new RangeError(`The timeout is ${timeout}; it must be a number of milliseconds from 1 to ${maxCommandTimeout}.`);
     }
-    signal?.throwIfAborted();
-    if (!commandQueues.has(connection)) commandQueues.set(connection, new CommandQueue(connection));
-
-    // A repeat must have the same arguments, also if the page changes its objects meanwhile.
-    return commandQueues.get(connection).run(method, snapshotOf(args), timeout, signal);
   }
 
   // Copies arrays and plain objects. Instances of classes stay as they are, because they may have their own way to be serialized.

@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.SignalR;
 
 namespace ClusterActors.SignalR.Client;
 
-/// <summary>Thrown when a command is refused, or its outcome is unknown.</summary>
+/// <summary>Thrown when a command is refused, cannot be sent, or has an unknown outcome.</summary>
 /// <param name="message">The reason of the refusal, or what has failed.</param>
 /// <param name="innerException">The last error of the hub or the connection.</param>
 public sealed class CommandException(string message, Exception? innerException = null) : HubException(message, innerException)
@@ -13,9 +13,7 @@ public sealed class CommandException(string message, Exception? innerException =
     /// <summary>The code of the refusal, if it has one, or <see cref="OutcomeUnknown"/>.</summary>
     public string? Code { get; init; }
 
-    /// <summary>
-    /// Whether the command may have taken effect: its outcome is unknown, the hub itself has refused a repeat of it, or the room has refused it
-    /// after a call to another room.
-    /// </summary>
+    /// <summary>Whether the command may have taken effect. It is false only if it is proven that nothing has changed.</summary>
+    /// <remarks>After an attempt without an outcome, only the room can prove it.</remarks>
     public bool MayHaveHappened { get; init; }
 }

@@ -1,22 +1,20 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
-using System.Text.Json;
-using System.Text.RegularExpressions;
-using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Client;
 
 namespace ClusterActors.SignalR.Client;
 
 /// <summary>Sends the commands of one connection in order, and repeats them until each has an outcome. Thread-safe.</summary>
 /// <remarks>
-/// A key names this queue, the command's number, and the oldest command that still waits, so that a room can forget the earlier keys.
+/// A key names this queue, the user, the command's number, and the oldest command that still waits, so that a room can forget the earlier keys.
 /// No further command is sent while one is being repeated. live.js has the same rules.
 /// </remarks>
-internal sealed partial class CommandQueue(HubConnection connection)
+internal sealed class CommandQueue(HubConnection connection)
 {
     private enum Phase
     {
+        Checking,
         Waiting,
         Sent,
         Delaying,
@@ -35,9 +33,13 @@ internal sealed partial class CommandQueue(HubConnection connection)
 
         public TaskCompletionSource<object?> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+        /// <summary>The tag of the user who has given it.</summary>
+        public required Task<string> User { get; init; }
+
         public long Number { get; set; }
 
-        public string? Key { get; set; }
+        /// <summary>The number of the oldest command that was waiting at its first attempt.</summary>
+        public long? Oldest { get; set; }
 
         public Phase Phase { get; set; }
 
@@ -51,8 +53,14 @@ internal sealed partial class CommandQueue(HubConnection connection)
         {
             cause ??= LastFailure;
             var message = $"{method}: outcome unknown. {WithAdvice(cause?.Message ?? "There was no result in time.")}";
-            Result.TrySetException(new CommandException(message, cause) { Code = CommandException.OutcomeUnknown, MayHaveHappened = true });
+            Fail(message, CommandException.OutcomeUnknown, mayHaveHappened: true, cause);
         }
+
+        public void FailUnserializable(Exception cause) =>
+            Fail($"{method}: an argument cannot be serialized. {cause.Message}", "invalid-argument", mayHaveHappened: Attempts > 1, cause);
+
+        public void Fail(string message, string? code, bool mayHaveHappened, Exception? cause) =>
+            Result.TrySetException(new CommandException(message, cause) { Code = code, MayHaveHappened = mayHaveHappened });
     }
 
     private const int MaxInFlight = 32;
@@ -66,6 +74,8 @@ internal sealed partial class CommandQueue(HubConnection connection)
     private static readonly ConditionalWeakTable<HubConnection, CommandQueue> Queues = [];
 
     private readonly ConnectionMonitor _monitor = ConnectionMonitor.Of(connection);
+    private readonly ConnectionUser _user = ConnectionUser.Of(connection);
+    private readonly ArgumentCheck _arguments = new(connection);
     private readonly string _page = RandomNumberGenerator.GetHexString(32, lowercase: true);
     private readonly Lock _gate = new();
     private readonly LinkedList<Command> _commands = [];
@@ -85,39 +95,28 @@ internal sealed partial class CommandQueue(HubConnection connection)
         var limit = timeout ?? DefaultTimeout;
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero, nameof(timeout));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, MaxTimeout, nameof(timeout));
-        cancel.ThrowIfCancellationRequested();
+        if (cancel.IsCancellationRequested)
+            throw new CommandCanceledException(mayHaveHappened: false, cancel);
         _monitor.ThrowIfDisposed();
 
-        var command = new Command(method, [.. args], resultType, TimeProvider.System.GetUtcNow() + limit);
+        var command = new Command(method, [.. args], resultType, TimeProvider.System.GetUtcNow() + limit) { User = _user.GetTagAsync() };
         var place = Add(command);
+        using var ended = new CancellationTokenSource();
         try
         {
             using var timer = TimeProvider.System.CreateTimer(_ => command.GiveUp(), null, limit, Timeout.InfiniteTimeSpan);
-            using var cancellation = cancel.Register(() => command.Result.TrySetCanceled(cancel));
-            Continue();
+            using var cancellation = cancel.Register(() => Cancel(command, cancel));
+            _ = CheckAsync(command, ended.Token);
             return await command.Result.Task.ConfigureAwait(false);
         }
         finally
         {
             lock (_gate)
                 _commands.Remove(place);
+            await ended.CancelAsync().ConfigureAwait(false);
             Continue();
         }
     }
-
-    // The words of SignalR for an exception that the hub has not meant for its client, for a result that does not fit its type, and for a
-    // message that the server cannot read, such as one that is too large.
-    [GeneratedRegex(
-        "^(An (unexpected )?error occurred(?!.* HubException: )|Error trying to deserialize|The server closed .*: Connection closed with an error)",
-        RegexOptions.Singleline)]
-    private static partial Regex Fault();
-
-    // A room's refusal has no prefix. Any other comes from the hub or from SignalR.
-    [GeneratedRegex(
-        @"^(?:(?<hub>An (?:unexpected )?error occurred.*? HubException: )|(?<hub>(?=Failed to invoke )))?"
-        + @"(?<reason>.*?)(?: \((?<code>[A-Za-z0-9._-]{1,64})?(?<effects>; may have happened)?\))?\z",
-        RegexOptions.Singleline)]
-    private static partial Regex Refusal();
 
     // SignalR names no cause for these two failures, unless detailed errors are on.
     private static string WithAdvice(string reason)
@@ -140,6 +139,29 @@ internal sealed partial class CommandQueue(HubConnection connection)
         }
     }
 
+    // The lock keeps an attempt from beginning after the command has been reported as not sent.
+    private void Cancel(Command command, CancellationToken cancel)
+    {
+        lock (_gate)
+            command.Result.TrySetException(new CommandCanceledException(mayHaveHappened: command.Attempts > 0, cancel));
+    }
+
+    private async Task CheckAsync(Command command, CancellationToken ended)
+    {
+        try
+        {
+            if (await _arguments.FindProblemAsync(command.Args, ended).ConfigureAwait(false) is { } problem)
+                command.FailUnserializable(problem);
+        }
+        catch (Exception failure) when (failure is ObjectDisposedException or OperationCanceledException)
+        {
+            command.GiveUp(failure);
+        }
+
+        SetPhase(command, Phase.Waiting);
+        Continue();
+    }
+
     private void Continue()
     {
         lock (_gate)
@@ -158,22 +180,23 @@ internal sealed partial class CommandQueue(HubConnection connection)
         while (true)
         {
             Command? command;
-            var isConnected = connection.State == HubConnectionState.Connected;
+            var isReady = connection.State == HubConnectionState.Connected;
             lock (_gate)
             {
                 command = NextDue();
                 _isSending = command is not null;
                 if (command is null)
                     return;
-                if (isConnected)
+                isReady &= command.User.IsCompleted;
+                if (isReady)
                 {
                     command.Phase = Phase.Sent;
                     command.Attempts++;
-                    command.Key ??= string.Create(CultureInfo.InvariantCulture, $"command({_page},{command.Number},{_commands.First!.Value.Number})");
+                    command.Oldest ??= _commands.First!.Value.Number;
                 }
             }
 
-            if (isConnected)
+            if (isReady)
                 _ = SendAsync(command);
             else
                 await WaitForConnectionAsync(command).ConfigureAwait(false);
@@ -186,7 +209,7 @@ internal sealed partial class CommandQueue(HubConnection connection)
         {
             if (command.Phase == Phase.Waiting)
                 return command;
-            if (command.Phase == Phase.Delaying || command.Attempts > 1)
+            if (command.Phase is Phase.Checking or Phase.Delaying || command.Attempts > 1)
                 break;
         }
 
@@ -197,7 +220,8 @@ internal sealed partial class CommandQueue(HubConnection connection)
     {
         try
         {
-            await _monitor.PauseAsync(CancellationToken.None).ConfigureAwait(false);
+            var pause = _monitor.PauseAsync(CancellationToken.None);
+            await (command.User.IsCompleted ? pause : Task.WhenAny(pause, command.User, _user.GetTagAsync())).ConfigureAwait(false);
         }
         catch (ObjectDisposedException failure)
         {
@@ -209,7 +233,8 @@ internal sealed partial class CommandQueue(HubConnection connection)
     {
         try
         {
-            object?[] args = [.. command.Args, command.Key];
+            var page = await command.User.ConfigureAwait(false) is { Length: > 0 } tag ? $"{_page}-user-{tag}" : _page;
+            object?[] args = [.. command.Args, string.Create(CultureInfo.InvariantCulture, $"command({page},{command.Number},{command.Oldest})")];
             if (TimeProvider.System.GetUtcNow() >= command.Deadline)
                 command.GiveUp();
             else
@@ -230,19 +255,20 @@ internal sealed partial class CommandQueue(HubConnection connection)
 
     private static void EndUnlessRepeatable(Command command, Exception failure)
     {
-        if (failure is JsonException or NotSupportedException || (failure is HubException && Fault().IsMatch(failure.Message)))
+        if (ArgumentCheck.IsFromSerializer(failure))
         {
-            if (++command.Faults >= MaxFaults)
-                command.GiveUp();
+            command.FailUnserializable(failure);
+            return;
         }
-        else if (failure is HubException && !failure.Message.StartsWith("The server closed the connection", StringComparison.Ordinal))
+
+        switch (AttemptFailure.Of(failure))
         {
-            var parts = Refusal().Match(failure.Message).Groups;
-            var code = parts["code"].Success ? parts["code"].Value : null;
-            var mayHaveHappened = parts["effects"].Success || (command.Attempts > 1 && parts["hub"].Success);
-            var reason = WithAdvice(parts["reason"].Value);
-            if (code != CommandException.OutcomeUnknown)
-                command.Result.TrySetException(new CommandException(reason, failure) { Code = code, MayHaveHappened = mayHaveHappened });
+            case AttemptFailure.Refusal refusal:
+                command.Fail(WithAdvice(refusal.Reason), refusal.Code, refusal.MayHaveHappened(command.Attempts), failure);
+                break;
+            case AttemptFailure.Fault when ++command.Faults >= MaxFaults:
+                command.GiveUp();
+                break;
         }
     }
 

@@ -110,7 +110,7 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
         : Enum.TryParse<FollowedChangeKind>(kind.ToString(), ignoreCase: true, out var known) ? known
         : null;
 
-    [GeneratedRegex(@"begins at entry (\d+)\D*$")]
+    [GeneratedRegex(@"(?:^| HubException: )The history .*begins at entry (\d+)\.(?: The earlier entries were trimmed\.)?(?: \(trimmed\))?$")]
     private static partial Regex FirstEntry();
 
     private Change? Parse(object? item) => item switch

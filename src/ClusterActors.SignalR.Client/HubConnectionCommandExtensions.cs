@@ -6,13 +6,17 @@ namespace ClusterActors.SignalR.Client;
 public static class HubConnectionCommandExtensions
 {
     /// <summary>Invokes a hub method with a key as its last argument, and repeats it with that key until it has a result.</summary>
-    /// <remarks>It waits for the connection. The commands of a connection are sent in order, and repeated in order.</remarks>
+    /// <remarks>
+    /// It waits for the connection. The commands of a connection are sent in order, and repeated in order. If the connection's user changes
+    /// meanwhile, the command ends with the code <c>user-changed</c>.
+    /// </remarks>
     /// <param name="connection">The connection.</param>
     /// <param name="method">A hub method that passes its last argument to <c>CallOnceAsync</c>.</param>
     /// <param name="args">Its other arguments. Do not change them before the command has ended.</param>
     /// <param name="timeout">When to give up, at most 12 hours. The default is 2 minutes. Keep it below half of <c>RoomOptions.KeyLifetime</c>.</param>
     /// <param name="cancel">Stops waiting and repeating. The command may still take effect.</param>
-    /// <exception cref="CommandException">The command is refused, or its outcome is unknown.</exception>
+    /// <exception cref="CommandException">The command is refused, an argument cannot be serialized, or the outcome is unknown.</exception>
+    /// <exception cref="CommandCanceledException">The token was canceled.</exception>
     public static async Task<TResult> CommandAsync<TResult>(
         this HubConnection connection, string method, object?[] args, TimeSpan? timeout = null, CancellationToken cancel = default) =>
         (TResult)(await CommandQueue.Of(connection).RunAsync(method, args, typeof(TResult), timeout, cancel).ConfigureAwait(false))!;

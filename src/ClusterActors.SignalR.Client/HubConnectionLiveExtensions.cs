@@ -28,7 +28,7 @@ public static class HubConnectionLiveExtensions
                 if (connection.State == HubConnectionState.Disconnected)
                 {
                     await connection.StartAsync(cancel).ConfigureAwait(false);
-                    return;
+                    break;
                 }
             }
             catch (Exception failure)
@@ -43,6 +43,9 @@ public static class HubConnectionLiveExtensions
 
             await Task.Delay(RetryForever.DelayAfter(failures), cancel).ConfigureAwait(false);
         }
+
+        // The first command then knows its user, even if the connection is dead by that time.
+        _ = ConnectionUser.Of(connection).GetTagAsync();
     }
 
     /// <summary>Returns the status of a connection and of all its watches and follows, and then each change. A slow reader skips to the newest.</summary>

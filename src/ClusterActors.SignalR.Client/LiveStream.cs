@@ -74,7 +74,9 @@ internal abstract partial class LiveStream(HubConnection connection, LiveOptions
     };
 
     // The words of SignalR, and of this class, for an end that the hub has not meant for its client.
-    [GeneratedRegex("^(An (unexpected )?error occurred(?!.* HubException: )|The server (closed the connection|ended the stream))")]
+    [GeneratedRegex(
+        @"^(An (unexpected error occurred invoking '[^']*' on the server|error occurred on the server while streaming results)\.(?! HubException: )"
+        + @"|The server (closed the connection with the following error: |ended the stream\.\z))")]
     private static partial Regex UnintendedError();
 
     private async Task RunAsync(CancellationToken stop)

@@ -51,7 +51,7 @@ internal sealed class RoomProblems(IEnumerable<RoomClass> rooms, IHostApplicatio
             if (reason.MayHaveHappened)
                 extensions["mayHaveHappened"] = true;
             var status = !isRefusal ? StatusCodes.Status503ServiceUnavailable
-                : _hasAccessRules && reason.Code == AccessRules.Code ? StatusCodes.Status403Forbidden
+                : reason.IsDenial || (_hasAccessRules && reason.Code == AccessRules.Code) ? StatusCodes.Status403Forbidden
                 : StatusCodes.Status409Conflict;
             await Results.Problem(reason.Message, statusCode: status, extensions: extensions).ExecuteAsync(http).ConfigureAwait(false);
         }

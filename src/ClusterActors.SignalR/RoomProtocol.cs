@@ -10,7 +10,8 @@ using Microsoft.Extensions.Options;
 
 namespace ClusterActors.SignalR;
 
-/// <summary>The protocol of one connection to an application with rooms. It writes refusals, and the values that only System.Text.Json can.</summary>
+/// <summary>The protocol of one connection to an application with rooms.</summary>
+/// <remarks>It writes refusals, the tag of <see cref="CommandUsers"/>, and the values that only System.Text.Json can.</remarks>
 internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Resolver shared) : IHubProtocol
 {
     /// <summary>Gives each connection a protocol of its own.</summary>
@@ -32,6 +33,10 @@ internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Resolver sha
     private static readonly JsonHubProtocol SystemJson = new();
 
     private StreamLimit? _streams;
+    private string? _userStream;
+
+    /// <summary>The connection, once SignalR knows its user.</summary>
+    public HubCallerContext? Context { get; set; }
 
     public string Name => inner.Name;
 
@@ -49,6 +54,8 @@ internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Resolver sha
         var isParsed = inner.TryParseMessage(ref input, binder, out message);
         if (message is StreamInvocationMessage { InvocationId: { } id })
             RefusableStream.Current = new RefusableStream(id, _streams ??= new StreamLimit(shared.MaxStreams));
+        else if (message is InvocationBindingFailureMessage { Target: CommandUsers.Method } question)
+            _userStream = question.InvocationId;
         return isParsed;
     }
 
@@ -70,6 +77,8 @@ internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Resolver sha
         return message switch
         {
             _ when RoomRefusals.ErrorFor(message) is { } error => (inner, error),
+            CompletionMessage { Error: not null, InvocationId: { } id } when id == _userStream && Context is { } context =>
+                (inner, new StreamItemMessage(id, CommandUsers.TagOf(context.UserIdentifier))),
             _ when inner is JsonHubProtocol => (inner, message),
             StreamItemMessage { Item: RoomChange } => (forJson, message),
             StreamItemMessage { Item: { } item, InvocationId: { } id } when shared.History.NeedsSystemJson(item.GetType()) =>

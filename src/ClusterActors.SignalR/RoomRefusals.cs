@@ -1,5 +1,6 @@
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Keys;
 using ClusterActors.SignalR.Connections;
 using Microsoft.AspNetCore.Routing;
@@ -58,6 +59,10 @@ internal sealed class RoomRefusals : IHubFilter
             throw new HubException("The connection was refused.");
         var wrap = ObservedStream.WrapperOf(invocationContext.HubMethod);
         var stream = wrap is null ? null : RefusableStream.Current;
+        var key = wrap is null ? CommandKeyOf(invocationContext) : null;
+        if (key is not null && CommandUsers.IsForeign(key, invocationContext.Context.UserIdentifier))
+            return new Refusal(CommandUsers.Changed);
+        var command = key is null ? null : CommandScope.Enter();
         object? result = null;
         try
         {
@@ -68,7 +73,7 @@ internal sealed class RoomRefusals : IHubFilter
         catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
         {
             if (wrap is null)
-                return new Refusal(IsCommand(invocationContext) ? TextForCommand(refusal) : TextOf(refusal));
+                return new Refusal(command is null ? TextOf(refusal) : CommandReplies.Refusal(refusal, command, key!));
             if (stream is null)
                 throw new HubException(TextOf(refusal));
             stream.Refusal = refusal;
@@ -76,11 +81,16 @@ internal sealed class RoomRefusals : IHubFilter
         }
         catch (ArgumentException failure) when (wrap is null && KeyText.ProblemOf(failure) is { } problem)
         {
-            return new Refusal($"{problem} ({KeyText.InvalidCode})");
+            return new Refusal(
+                command is null ? $"{problem} ({KeyText.InvalidCode})" : CommandReplies.Refusal(problem, KeyText.InvalidCode, command.MayHaveEffects));
         }
-        catch (RoomException failure) when (IsCommand(invocationContext) && IsWorthRepeating(failure))
+        catch (RoomException failure) when (command is not null && IsWorthRepeating(failure))
         {
-            throw new HubException("The room has given no result. (outcome-unknown)", failure);
+            throw new HubException(CommandReplies.NoResult, failure);
+        }
+        catch (HubException refusal) when (command is { MayHaveEffects: true })
+        {
+            throw CommandReplies.AfterEffects(refusal);
         }
         finally
         {
@@ -91,14 +101,16 @@ internal sealed class RoomRefusals : IHubFilter
 
     public async Task OnConnectedAsync(HubLifetimeContext context, Func<HubLifetimeContext, Task> next)
     {
+        var features = context.Context.Features;
+        var session = features.Get<IHubSession>() ?? features.Get<HubSession>();
+        (session?.Connection?.Protocol as RoomProtocol)?.Context = context.Context;
         try
         {
             await next(context).ConfigureAwait(false);
         }
         catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
         {
-            var features = context.Context.Features;
-            if ((features.Get<IHubSession>() ?? features.Get<HubSession>()) is not { Connection: { } connection } session)
+            if (session is not { Connection: { } connection })
                 throw new HubException(TextOf(refusal));
             context.Context.Items[RefusedKey] = true;
             await session.WriteAsync(connection, new CloseMessage(TextOf(refusal), allowReconnect: false), CancellationToken.None).ConfigureAwait(false);
@@ -109,16 +121,21 @@ internal sealed class RoomRefusals : IHubFilter
     public Task OnDisconnectedAsync(HubLifetimeContext context, Exception? exception, Func<HubLifetimeContext, Exception?, Task> next) =>
         context.Context.Items.ContainsKey(RefusedKey) ? Task.CompletedTask : next(context, exception);
 
-    private static bool IsCommand(HubInvocationContext invocation) => invocation.HubMethodArguments is [.., string key] && KeyHashes.IsCommand(key);
+    // SignalR fills in services and tokens, which can follow the key.
+    private static string? CommandKeyOf(HubInvocationContext invocation)
+    {
+        for (var index = invocation.HubMethodArguments.Count - 1; index >= 0; index--)
+        {
+            if (invocation.HubMethodArguments[index] is string key)
+                return KeyHashes.IsCommand(key) ? key : null;
+        }
 
-    // The client of a command repeats it until its timeout for this code. It gives up sooner after any other exception.
+        return null;
+    }
+
     private static bool IsWorthRepeating(RoomException failure) =>
         failure is { Error: RoomError.Timeout or RoomError.Overloaded or RoomError.Unavailable }
             or { Error: RoomError.Failed, ExceptionType: "ClusterActors.Rooms.RoomException", MayHaveHappened: true };
 
     private static string TextOf(RoomException refusal) => refusal.Code is null ? refusal.Message : $"{refusal.Message} ({refusal.Code})";
-
-    // The client of a command takes this apart. The parentheses are always there, so that those of a reason are not taken for a code.
-    private static string TextForCommand(RoomException refusal) =>
-        $"{refusal.Message} ({refusal.Code}{(refusal.MayHaveHappened ? "; may have happened" : "")})";
 }

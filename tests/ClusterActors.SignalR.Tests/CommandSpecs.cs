@@ -203,7 +203,8 @@ public sealed class CommandSpecs(CommandSpecs.Bank bank) : IClassFixture<Command
         await connection.DisposeAsync();
 
         Assert.Equal((CommandException.OutcomeUnknown, true), (late.Code, late.MayHaveHappened));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
+        Assert.False((await Assert.ThrowsAsync<CommandCanceledException>(() => cancelled)).MayHaveHappened);
+        Assert.True(cancelled.IsCanceled);
         Assert.IsType<ObjectDisposedException>((await Assert.ThrowsAsync<CommandException>(() => disposed)).InnerException);
     }
 

@@ -6,6 +6,7 @@ using ClusterActors.Rooms;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Client;
 using Microsoft.Extensions.DependencyInjection;
@@ -21,7 +22,8 @@ public class RoomAccessSpecs
     [Room("team")]
     public sealed class TeamRoom : Room<string[]>, IRoomAccess, IRoomView<int>
     {
-        public bool Allows(string? user, RoomAccess access) => State.Contains(user);
+        public bool Allows(string? user, RoomAccess access) =>
+            user == "eve" ? throw Refuse("Your trial has ended.", "trial-ended") : State.Contains(user);
 
         public int View(string? viewer) => State.Length;
 
@@ -84,6 +86,34 @@ public class RoomAccessSpecs
         Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
         Assert.Equal("forbidden", (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("code").GetString());
         await app.StopAsync();
+    }
+
+    [Fact]
+    public async Task An_endpoint_names_the_user_of_a_token_and_gives_403_for_any_code_of_the_rules()
+    {
+        using var files = new TemporaryFiles();
+        var builder = WebFleet.CreateBuilder($"dataDirectory={files.Root}");
+        using var setup = new HubHost();
+        HubFleet.AddServices(builder.Services, setup.Events);
+        builder.Services.AddRoom<TeamRoom>().AddSignalR().AddClusterActors();
+        await using var app = builder.Build();
+        var rooms = app.Services.GetRequiredService<IRooms>();
+        app.MapGet("/call", (HttpContext http) => Team(http).CallAsync(new SetMembers([])));
+        app.MapGet("/history", (HttpContext http, int? before) => Team(http).ReadHistoryAsync<int>(before));
+        app.MapGet("/view", (HttpContext http, CancellationToken cancel) => Team(http).WatchAsync<int>(null, cancel).FirstAsync(cancel));
+        await app.StartAsync();
+        using var eve = new HttpClient { DefaultRequestHeaders = { Authorization = new("Bearer", HubFleet.TokenOf("eve")) } };
+
+        foreach (var path in new[] { "call", "history", "view" })
+        {
+            using var response = await eve.GetAsync(new Uri($"{app.Urls.Single()}/{path}"));
+            var code = (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("code").GetString();
+            Assert.Equal((path, HttpStatusCode.Forbidden, "trial-ended"), (path, response.StatusCode, code));
+        }
+
+        await app.StopAsync();
+
+        IRoomRef Team(HttpContext http) => rooms.Get<TeamRoom>("a").As(http.GetUserIdentifier());
     }
 
     private static async Task<string> ErrorOfAsync(Task call) => (await Assert.ThrowsAsync<HubException>(() => call)).Message;

@@ -23,7 +23,7 @@ async function until(condition) {
   while (!condition()) await new Promise(resolve => setTimeout(resolve, 1));
 }
 
-/** Returns a connection whose server the test plays. Its first attempts to start fail with `refusals`. */
+/** Returns a connection whose server the test plays. Its first attempts to start fail with `refusals`. Each connection has another user. */
 function createServer(context, ...refusals) {
   const sent = [];
   const transport = {
@@ -33,9 +33,14 @@ function createServer(context, ...refusals) {
     async send(text) {
       const message = JSON.parse(text.slice(0, -1));
       if (message.protocol) receive({}, ...withHandshake.splice(0, 1));
+      else if (message.target === "ClusterActors.User") queueMicrotask(() => nameUser(message));
       else sent.push(message);
     },
   };
+  const users = { count: 0, isOldServer: false };
+  const nameUser = ({ target, invocationId }) => receive(users.isOldServer
+    ? { type: completion, invocationId, error: `Failed to invoke '${target}' due to an error on the server.` }
+    : { type: streamItem, invocationId, item: `tag${++users.count}` });
   const withHandshake = [];
   const receive = (...messages) => transport.onreceive(messages.map(message => `${JSON.stringify(message)}\x1e`).join(""));
   const connection = HubConnection.create(transport, NullLogger.instance, new JsonHubProtocol(), retryForever);
@@ -46,6 +51,7 @@ function createServer(context, ...refusals) {
     connection,
     streams,
     refusals,
+    users,
     close: (error, allowReconnect) => receive({ type: 7, error, allowReconnect }),
     closeWithHandshake: (error, allowReconnect) => withHandshake.push({ type: 7, error, allowReconnect }),
     lose: () => transport.onclose(new Error("The connection was reset.")),
@@ -238,6 +244,7 @@ test("The status follows the connection and its streams", async context => {
   for (const [fail, status] of [
     [() => server.lose(), "reconnecting: The connection was reset."],
     [() => stream.end("You were removed. (removed)"), "refused: You were removed. (removed)"],
+    [() => stream.end("An error occurred with your card."), "refused: An error occurred with your card."],
     [() => stream.end("An error occurred on the server while streaming results."), "reconnecting: An error occurred on the server while streaming results."],
   ]) {
     assert.notEqual(statuses.at(-1), "live");
@@ -300,6 +307,12 @@ test("Without onTrimmed, a trim is an error", async context => {
   const { server, stream, errors } = await begin(context, follow);
   stream.end("The history begins at entry 3.");
   assert.deepEqual([(await server.accept()).args, errors], [["id", 2], ["The history begins at entry 3."]]);
+});
+
+test("A refusal that names an entry does not move a follower", async context => {
+  const { server, stream } = await begin(context, follow, { after: 9 });
+  stream.end("Your plan begins at entry 3. (plan)");
+  assert.deepEqual((await server.accept()).args, ["id", 9]);
 });
 
 test("Stopping cancels the stream", async context => {
@@ -379,33 +392,87 @@ test("Commands wait for the connection, and are repeated in order with their key
   assert.deepEqual(await Promise.all(results), [1, 2, 3]);
   assert.deepEqual([first.args, second.args], before);
   assert.deepEqual([first, second, third].map(({ args }) => [args[0], args[1].replace(/[0-9a-f]{32}/, "page")]),
-    [[{ amount: 1 }, "command(page,1,1)"], ["b", "command(page,2,1)"], ["c", "command(page,3,3)"]]);
+    [[{ amount: 1 }, "command(page-user-tag1,1,1)"], ["b", "command(page-user-tag1,2,1)"], ["c", "command(page-user-tag2,3,3)"]]);
 });
 
-test("A refusal rejects a command at once, and says whether the command may have happened", async context => {
+// CommandHistorySpecs takes the .NET client through the same table.
+for (const { name, isOldServer, attempts, outcome } of require("./command-histories.json")) {
+  test(name, async context => {
+    const server = createServer(context);
+    const controller = new AbortController();
+    server.users.isOldServer = isOldServer;
+    await server.connection.start();
+
+    const ended = command(server.connection, "Pay", [], { signal: controller.signal }).then(
+      result => ({ result }),
+      ({ mayHaveHappened, code, message }) => ({ mayHaveHappened, ...(typeof code === "string" && { code }), ...(outcome.message && { message }) }));
+    for (const [index, attempt] of attempts.entries()) {
+      const call = await server.call(index);
+      if (attempt.lose) server.lose();
+      else if (attempt.close) server.close(attempt.close, true);
+      else if (attempt.abort) controller.abort();
+      else if (attempt.error) call.fail(attempt.error);
+      else call.reply(attempt.result);
+    }
+
+    assert.deepEqual(await ended, outcome);
+    const keys = server.calls().map(call => call.arguments[0]);
+    assert.deepEqual(keys, attempts.map(() => keys[0]));
+    assert.equal(keys[0].replace(/[0-9a-f]{32}/, "page"), isOldServer ? "command(page,1,1)" : "command(page-user-tag1,1,1)");
+  });
+}
+
+test("A command that is given during a reconnect belongs to the last user, and one before a start to the next", async context => {
+  const server = createServer(context);
+  const userOf = async index => {
+    const call = await server.call(index);
+    call.reply();
+    return /-user-(\w+)/.exec(call.args[0])[1];
+  };
+  await startWithRetry(server.connection);
+  await until(() => server.users.count === 1);
+
+  server.lose();
+  const during = command(server.connection, "Pay");
+  assert.equal(await userOf(0), "tag1");
+  await during;
+  await server.connection.stop();
+  const before = command(server.connection, "Pay");
+  await server.connection.start();
+
+  assert.equal(await userOf(1), "tag3");
+  await before;
+});
+
+test("An argument that cannot be serialized fails only its own command", async context => {
   const server = createServer(context);
   await server.connection.start();
-  let index = 0;
-  for (const [isRepeat, text, message, code, mayHaveHappened] of [
-    [false, "No (more)\nfunds. (poor)", "No (more)\nfunds.", "poor", false],
-    [true, "No funds (sorry) ()", "No funds (sorry)", undefined, false],
-    [false, "No funds. (poor; may have happened)", "No funds.", "poor", true],
-    [false, "No funds. (; may have happened)", "No funds.", undefined, true],
-    [false, "Failed to invoke 'Pay' due to an error on the server.", /a string for the key\.$/, undefined, false],
-    [false, `${unexpected} HubException: Log in. (login)`, "Log in.", "login", false],
-    [true, `${unexpected} HubException: Log in. (login)`, "Log in.", "login", true],
-    [true, "Failed to invoke 'Pay' because user is unauthorized", "Failed to invoke 'Pay' because user is unauthorized", undefined, true],
-  ]) {
-    const result = command(server.connection, "Pay");
-    if (isRepeat) (await server.call(index++)).fail(`${unexpected} HubException: The room has given no result. (outcome-unknown)`);
-    (await server.call(index++)).fail(text);
-    await assert.rejects(result, { message, code, mayHaveHappened });
+  const cycle = {};
+  cycle.self = cycle;
+  class Broken {
+    toJSON() { throw new Error("Broken."); }
   }
+
+  const failed = [1n, cycle, new Broken()].map(argument =>
+    assert.rejects(command(server.connection, "Pay", [argument]), { code: "invalid-argument", mayHaveHappened: false }));
+  const next = command(server.connection, "Pay", ["fine"]);
+  (await server.call(0)).reply(1);
+
+  assert.equal(await next, 1);
+  await Promise.all(failed);
+});
+
+test("A hub method without a parameter for the key gets advice", async context => {
+  const server = createServer(context);
+  await server.connection.start();
+  const result = command(server.connection, "Pay");
+  (await server.call(0)).fail("Failed to invoke 'Pay' due to an error on the server.");
+  await assert.rejects(result, { message: /a string for the key\.$/, mayHaveHappened: false });
 });
 
 test("A command that cannot be sent is repeated, and does not count as refused", async context => {
   const server = createServer(context);
-  await server.connection.start();
+  await startWithRetry(server.connection);
   const { send } = server.transport;
   const failures = ["WebSocket is not in the OPEN state", new TypeError("Failed to fetch"), new Error("Cannot send until the transport is connected")];
   server.transport.send = text => failures.length > 0 ? Promise.reject(failures.shift()) : send(text);
@@ -459,7 +526,8 @@ test("A command ends with its signal, and refuses bad arguments", async context 
   const result = command(connection, "Pay", [], { signal: controller.signal });
   controller.abort(new Error("Left."));
 
-  await assert.rejects(result, { message: "Left." });
-  await assert.rejects(command(connection, "Pay", "a"), TypeError);
-  await assert.rejects(command(connection, "Pay", [], { timeout: Infinity }), RangeError);
+  await assert.rejects(result, error => error === controller.signal.reason && error.mayHaveHappened === false);
+  await assert.rejects(command(connection, "Pay", [], { signal: AbortSignal.abort("Gone.") }), { message: "Gone.", mayHaveHappened: false });
+  await assert.rejects(command(connection, "Pay", "a"), { name: "TypeError", mayHaveHappened: false });
+  await assert.rejects(command(connection, "Pay", [], { timeout: Infinity }), { name: "RangeError", mayHaveHappened: false });
 });

@@ -1,0 +1,33 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace ClusterActors.SignalR;
+
+/// <summary>Keeps a command from running for another user than the one who has given it.</summary>
+/// <remarks>
+/// <list type="number">
+/// <item>The client opens the stream <see cref="Method"/> on each connection. No hub has that method, so an older server replies with an error.</item>
+/// <item><see cref="RoomProtocol"/> writes the user's tag in place of that error. The stream then lasts as long as the connection.</item>
+/// <item>The client appends <c>-user-TAG</c> to the page in the keys of that user's commands. Version 0.10 takes it for a part of the page.</item>
+/// <item><see cref="RoomRefusals"/> refuses a command whose tag is not that of the connection, before the hub method can choose a room.</item>
+/// </list>
+/// </remarks>
+internal static partial class CommandUsers
+{
+    public const string Method = "ClusterActors.User";
+
+    public static readonly string Changed =
+        CommandReplies.Refusal("The login has changed since the command was given.", "user-changed", mayHaveHappened: false);
+
+    /// <summary>Returns the tag of a user. All instances must agree on it, so it must never change.</summary>
+    public static string TagOf(string? user) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(user ?? "")), 0, 8);
+
+    public static bool NamesUser(string key) => TaggedKey().IsMatch(key);
+
+    /// <summary>Whether the key of a command names another user.</summary>
+    public static bool IsForeign(string key, string? user) => TaggedKey().Match(key) is { Success: true } match && match.Groups["tag"].Value != TagOf(user);
+
+    [GeneratedRegex(@"^command\([0-9a-f]{32}-user-(?<tag>[0-9a-f]{16}),")]
+    private static partial Regex TaggedKey();
+}
