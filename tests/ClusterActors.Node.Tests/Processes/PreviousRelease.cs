@@ -4,6 +4,7 @@ namespace ClusterActors.Node.Tests.Processes;
 internal static class PreviousRelease
 {
     private const string Variable = "CLUSTERACTORS_PREVIOUS_RELEASE";
+    private const string Version09 = "CLUSTERACTORS_RELEASE_0_9";
 
     /// <summary>The assembly of the program of the last release.</summary>
     public static string Node => FileOf(Variable, "src/ClusterActors.Node", "ClusterActors.Node.dll");
@@ -16,6 +17,12 @@ internal static class PreviousRelease
 
     /// <summary>The same for version 0.7, whose partitions have another format.</summary>
     public static string[] OuterOfVersion07 => Replace(FileOf("CLUSTERACTORS_RELEASE_0_7", "src/ClusterActors.Node", "ClusterActors.Node.dll"));
+
+    /// <summary>The same for version 0.9, which knows no requests about jobs.</summary>
+    public static string[] OuterOfVersion09 => Replace(FileOf(Version09, "src/ClusterActors.Node", "ClusterActors.Node.dll"));
+
+    /// <summary>The handler of the sample Auction, compiled against version 0.9.</summary>
+    public static string AuctionWorkerOfVersion09 => FileOf(Version09, "samples/Auction/Worker", "Auction.Worker.dll");
 
     private static string[] Replace(string program) => ["sh", "-c", "while [ \"$1\" != run ]; do shift; done; exec dotnet \"$0\" \"$@\"", program];
 

@@ -10,10 +10,10 @@ public sealed class DatabaseUpgradeSpecs(PostgreSqlServer server) : IClassFixtur
     private const int Writes = 50;
 
     [SkippableTheory]
-    [InlineData(true, true, "revision 3")]
-    [InlineData(false, true, "revision 3")]
-    [InlineData(true, false, "revision 2")]
-    public async Task Both_versions_see_all_writes_in_one_order_and_the_previous_one_continues_alone(bool isPreviousFirst, bool mayMigrate, string revision)
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public async Task Both_versions_see_all_writes_in_one_order_and_the_previous_one_continues_alone(bool isPreviousFirst, bool mayMigrate)
     {
         var outer = PreviousRelease.Outer;
         var owner = await server.CreateSchemaAsync();
@@ -34,7 +34,7 @@ public sealed class DatabaseUpgradeSpecs(PostgreSqlServer server) : IClassFixtur
         var events = await ReceiveAsync(firstWatcher);
         Assert.All(events, change => Assert.StartsWith("event=put&key=shared/", change, StringComparison.Ordinal));
         Assert.Equal(events, await ReceiveAsync(secondWatcher));
-        Assert.Equal(revision, await PostgreSqlServer.ExecuteAsync(owner, "SELECT obj_description('clusteractors_store_write'::regproc)"));
+        Assert.Equal("revision 3", await PostgreSqlServer.ExecuteAsync(owner, "SELECT obj_description('clusteractors_store_write'::regproc)"));
 
         (isPreviousFirst ? second : first).Send(Signal.Kill);
         await using var survivor = await TextClient.ConnectAsync(isPreviousFirst ? first : second);

@@ -75,11 +75,11 @@ public sealed class JobOperatorSpecs(PostgreSqlServer server) : IClassFixture<Po
     }
 
     [SkippableFact]
-    public async Task Nodes_of_the_last_release_are_named_and_get_no_request_about_jobs()
+    public async Task Nodes_of_version_0_9_are_named_and_get_no_request_about_jobs()
     {
-        var handler = $"worker.handler=\"Auction.Worker.AuctionHandler, {PreviousRelease.AuctionWorker}\"";
+        var handler = $"worker.handler=\"Auction.Worker.AuctionHandler, {PreviousRelease.AuctionWorkerOfVersion09}\"";
         await using var manager = await NodeProcess.RunManagerAsync();
-        await using var old = await NodeProcess.ReadyAsync(NodeProcess.StartWithin(PreviousRelease.Outer, NodeProcess.Call(Worker("old"))));
+        await using var old = await NodeProcess.ReadyAsync(NodeProcess.StartWithin(PreviousRelease.OuterOfVersion09, NodeProcess.Call(Worker("old"))));
         await ShowsAsync(1, "All workers run version 0.9 or older", "jobs", "drop", "auction", "lot-7", "--all", "--yes");
 
         await using var current = await NodeProcess.RunAsync(Worker("current"));

@@ -95,9 +95,7 @@ public sealed class RoomUpgradeSpecs
                     && counts[0] <= counts[1] && counts[1] <= counts[2] && counts[2] == counts[3],
                 () => $"the calls of {id} have reached all rooms behind it: {string.Join(", ", counts)}\n{fleet.Output}");
             Assert.InRange(counts[0], acknowledged[room].Count(), acknowledged[room].Count() + load.UnknownOf(room));
-
-            // Version 0.9 gives an awaited call no key. It therefore runs again if a restart interrupts one of the two rooms that wait.
-            Assert.InRange(counts[2] - counts[0], 0, 2 * fleet.Members.Count);
+            Assert.InRange(counts[2] - counts[0], 0, load.UnknownOf(room));
         }
     }
 
