@@ -36,11 +36,11 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     private sealed record Polled(
         long Version, bool IsLogged, bool HasGarbage, long Oldest, long[] Alarms, List<Change> Changes, long Nodes, DateTimeOffset? LastBackup);
 
+    /// <summary>How long the function keeps changes (P4), in microseconds.</summary>
+    public const long Retention = 60_000_000;
+
     private const int MaxChanges = 1000;
     private const int MaxChangeBytes = 8 << 20;
-
-    // P4: how long the function keeps changes, in microseconds.
-    private const long Retention = 60_000_000;
 
     // P4: a watcher renews watched_until when less than this is left.
     private const string RenewalLead = "interval '8 s'";
@@ -65,6 +65,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     private readonly Channel<bool> _wakeUps = Channel.CreateBounded<bool>(1);
     private readonly WatchedNames<byte[]> _watched = new();
     private readonly StoreLock _lock = new(database, log);
+    private readonly VersionsAhead _ahead = new(database, TimeProvider.System, log);
     private readonly UpkeepTask _sweep = new("remove expired entries", log);
     private readonly UpkeepTask _renewal = new("keep the log of changes for watches", log);
 
@@ -244,6 +245,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         Volatile.Write(ref _askedAt, 0);
         _last = polled;
         _idlePause = isWatching && PausePerNode * Math.Max(polled.Nodes, 2) is var shared && shared < MaxPause ? shared : MaxPause;
+        _ = _ahead.NoteAsync(polled.Version, polled.Oldest);
         if (polled.HasGarbage)
             Sweep(polled.Oldest - CommitMargin);
         if (!isWatching)
