@@ -47,6 +47,58 @@ public class NestedKeySpecs
         Assert.Equal("3", await rooms["d"].CallOnceAsync(outer, "k"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_key_that_was_refused_after_only_reading_reads_again_when_it_is_repeated(bool isIndirect)
+    {
+        await using var rooms = new RoomHarness();
+        var direct = rooms.Script.Step(async (room, cancel) => $"{await room.Other("c").CallAsync(new Count(), cancel)}");
+        var read = isIndirect ? rooms.Script.Step((room, cancel) => room.Other("b").CallAsync(direct, cancel)) : direct;
+        var order = rooms.Script.Step(async (room, cancel) =>
+            await rooms.Script.RunAsync(read.Step, room, cancel) is var count && count == "2" ? count : throw new RoomException(RoomError.Refused, count));
+
+        foreach (var count in (string[])["0", "1"])
+        {
+            var refusal = await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(order, "k"));
+            Assert.Equal((count, false), (refusal.Message, refusal.MayHaveHappened));
+            await rooms["c"].CallAsync(Increment);
+            await rooms.StopRoomsAsync();
+        }
+
+        Assert.Equal("2", await rooms.Room.CallOnceAsync(order, "k"));
+    }
+
+    [Theory]
+    [InlineData("failure")]
+    [InlineData("crash")]
+    public async Task A_run_that_has_changed_another_room_gets_the_same_reads_when_it_is_repeated(string interruption)
+    {
+        await using var rooms = new RoomHarness();
+        List<int> reads = [];
+        var order = rooms.Script.Step(async (room, cancel) =>
+        {
+            reads.Add(await room.Other("b").CallAsync(new Count(), cancel));
+            if (reads.Count is 1 or 3)
+                throw new InvalidOperationException("It fails before its change.");
+            await room.Other("b").CallAsync(Increment, cancel);
+            if (reads.Count == 2 && interruption == "failure")
+                throw new InvalidOperationException("It fails after its change.");
+            if (reads.Count == 2)
+                rooms.Store.OnNextWrite(_ => throw new IOException("The worker has died."));
+            return "";
+        });
+
+        await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(order, "k"));
+        await rooms["b"].CallAsync(Increment);
+        while (reads.Count < 3)
+            await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(order, "k"));
+        await rooms.Room.CallOnceAsync(order, "k");
+
+        Assert.Equal([0, 1, 1, 1], reads);
+        Assert.Equal(2, await rooms["b"].CallAsync(new Count()));
+    }
+
     [Fact]
     public async Task When_a_one_way_call_is_tried_again_its_inner_call_takes_effect_once()
     {

@@ -4,6 +4,8 @@ using System.Text.RegularExpressions;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.OneWay;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
 using ClusterActors.Rooms.Storage;
@@ -74,6 +76,60 @@ public sealed class SetAsideSpecs : IAsyncLifetime
         Assert.Equal("!", await TextOfAsync("b"));
         Assert.Equal(0, (await CallsAsync()).SetAsideCount);
     }
+
+    [Fact]
+    public async Task The_inner_call_of_a_retried_call_takes_effect_once_also_after_later_calls_of_its_stream()
+    {
+        await SendAsync("b", ChargeAndFail(), _script.Step(async (room, cancel) => $"{await room.Other("c").CallAsync(new Increment(), cancel)}"));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => _room.AdvanceAsync(TimeSpan.FromSeconds(50)));
+        await ResolveAsync(RoomsRequest.Retry, key: null);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => _room.AdvanceAsync(TimeSpan.Zero));
+        await _room.RestartAsync();
+
+        _isBroken = false;
+        Assert.Equal(new ResolvedCalls(1), await ResolveAsync(RoomsRequest.Retry, key: null));
+        await _room.AdvanceAsync(TimeSpan.Zero);
+
+        Assert.Equal(("!", 2), (await TextOfAsync("b"), await ChargesAsync()));
+    }
+
+    [Fact]
+    public async Task A_retry_after_the_inner_calls_are_forgotten_needs_a_confirmation_only_if_they_have_changed_something()
+    {
+        var reading = _script.Step(async (room, cancel) => $"{await room.Other("c").CallAsync(new Count(), cancel)}{await PoisonAsync(room, cancel)}");
+        await SendAsync("b", ChargeAndFail(), reading);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => _room.AdvanceAsync(TimeSpan.FromSeconds(50)));
+        await _room.AdvanceAsync(TimeSpan.FromDays(3));
+        _isBroken = false;
+        Assert.Equal([true, false], (await CallsAsync()).SetAside.Select(call => call.RepeatsEffects));
+
+        var unconfirmed = await ResolveAsync(RoomsRequest.Retry, key: null);
+        var decided = await new WorkDecision(WorkAction.Retry, Key: null).SendAsync((RoomRuntime)_room.Rooms, RoomHarness.Key, default);
+        await _room.AdvanceAsync(TimeSpan.Zero);
+        Assert.Equal((1, 1, 0), (unconfirmed!.Count, unconfirmed.Unconfirmed, decided.Count));
+        Assert.All([unconfirmed.Problem, decided.Problem], problem => Assert.Contains("would do so again", problem, StringComparison.Ordinal));
+        Assert.Equal(("!", 1), (await TextOfAsync("b"), await ChargesAsync()));
+
+        Assert.Equal(new ResolvedCalls(1), (await AskAsync(new RoomsRequest { Resolve = RoomsRequest.Retry, IsConfirmed = true })).Resolved);
+        await _room.AdvanceAsync(TimeSpan.Zero);
+        Assert.Equal(("!!", 2), (await TextOfAsync("b"), await ChargesAsync()));
+    }
+
+    [Fact]
+    public async Task A_failing_call_is_set_aside_before_its_inner_calls_are_forgotten()
+    {
+        ((RoomRuntime)_room.Rooms).Options.MaxSendAttempts = 1000;
+        await SendAsync("b", ChargeAndFail());
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => _room.AdvanceAsync(TimeSpan.FromHours(1)));
+
+        Assert.True(Assert.Single((await CallsAsync()).SetAside).RepeatsEffects);
+        Assert.Equal(1, await ChargesAsync());
+    }
+
+    [Fact]
+    public void A_call_that_version_0_10_has_set_aside_may_repeat_its_inner_calls() =>
+        Assert.True(NestedEffects.WouldRepeat((RoomRuntime)_room.Rooms, new OneWayCall("script", "b", nameof(RunOneWay), [], 7, 1) { IsSetAside = true }));
 
     [Theory]
     [InlineData(999, 1, "1000 one-way calls to it")]
@@ -158,6 +214,13 @@ public sealed class SetAsideSpecs : IAsyncLifetime
     }
 
     private static OneWayCall[] OutgoingOf(RoomHarness rooms) => [.. rooms.Runtime.InspectAsync(RoomHarness.Key, default).Result?.Relations.Outgoing ?? []];
+
+    private Task<string> PoisonAsync(ScriptRoom room, CancellationToken cancel) => _script.RunAsync(_poison.Step, room, cancel);
+
+    private Run ChargeAndFail() =>
+        _script.Step(async (room, cancel) => $"{await room.Other("c").CallAsync(new Increment(), cancel)}{await PoisonAsync(room, cancel)}");
+
+    private Task<int> ChargesAsync() => _room.Rooms.Get<ScriptRoom>("c").CallAsync(new Count());
 
     private Run Append(string text) => _script.Step(room => room.Save(new Tally { Text = room.State.Text + text }));
 

@@ -41,7 +41,8 @@ internal static class RoomLines
     ];
 
     private static IEnumerable<string> Of(RoomCall call) => Failures(call.Failures, call.RetryAt, call.Problem)
-        .Prepend($"  {(call.Key is null ? "" : $"{call.Key}  ")}{call.Call} to {call.Type}/{call.Id}  {call.Json}");
+        .Prepend($"  {(call.Key is null ? "" : $"{call.Key}  ")}{call.Call} to {call.Type}/{call.Id}  {call.Json}")
+        .Concat(call.RepeatsEffects ? ["    A retry would repeat what its calls to other rooms have done."] : []);
 
     private static IEnumerable<string> Of(RoomJob job) => Failures(job.Failures, job.RetryAt, job.Problem)
         .Prepend($"  {(job.Key is null ? "" : $"{job.Key}  ")}{job.Name} ({job.Input})  {ProgressOf(job)}");

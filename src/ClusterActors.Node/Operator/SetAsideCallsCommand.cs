@@ -5,11 +5,14 @@ using ClusterActors.Protocol.Rooms;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary><c>rooms retry TYPE ID (KEY | --all)</c> and <c>rooms drop TYPE ID (KEY | --all) [--yes]</c> (action 80).</summary>
+/// <summary><c>rooms retry TYPE ID (KEY | --all) [--yes]</c> and <c>rooms drop TYPE ID (KEY | --all) [--yes]</c> (action 80).</summary>
 internal static class SetAsideCallsCommand
 {
-    public static Command CreateRetry(OperatorConsole console) =>
-        Create(console, RoomsRequest.Retry, "Give one-way calls that a room has set aside one more attempt.", yes: null);
+    public static Command CreateRetry(OperatorConsole console) => Create(
+        console,
+        RoomsRequest.Retry,
+        "Give one-way calls that a room has set aside one more attempt.",
+        new Option<bool>("--yes", "-y") { Description = "Retry also a call whose calls to other rooms would take effect again, without a prompt." });
 
     public static Command CreateDrop(OperatorConsole console) => Create(
         console,
@@ -17,16 +20,14 @@ internal static class SetAsideCallsCommand
         "Drop one-way calls that a room has set aside.",
         new Option<bool>("--yes", "-y") { Description = "Skip the confirmation prompt." });
 
-    private static Command Create(OperatorConsole console, string name, string description, Option<bool>? yes)
+    private static Command Create(OperatorConsole console, string name, string description, Option<bool> yes)
     {
         var options = new OperatorOptions();
         var type = new Argument<string>("TYPE") { Description = "The type of the room that has sent the calls." };
         var id = new Argument<string>("ID") { Description = "That room's id." };
         var key = new Argument<string?>("KEY") { Description = "The key of one call, from 'rooms show'.", Arity = ArgumentArity.ZeroOrOne };
         var all = new Option<bool>("--all") { Description = "Select all calls that the room has set aside." };
-        var command = new Command(name, description) { type, id, key, all };
-        if (yes is not null)
-            command.Add(yes);
+        var command = new Command(name, description) { type, id, key, all, yes };
         options.AddTo(command);
         command.Validators.Add(result =>
         {
@@ -44,16 +45,29 @@ internal static class SetAsideCallsCommand
                 Id = parsed.GetValue(id),
                 Resolve = name,
                 Key = parsed.GetValue(key),
+                IsConfirmed = name == RoomsRequest.Retry && parsed.GetValue(yes),
                 By = console.By,
             };
-            if (yes is not null && !parsed.GetValue(yes) && await ConfirmAsync(console, request, cancellation) is { } no)
+            if (name == RoomsRequest.Drop && !parsed.GetValue(yes) && await ConfirmAsync(console, request, cancellation) is { } no)
             {
                 console.WriteError(no);
                 return ExitCodes.Failed;
             }
 
             await using var client = options.Client(parsed, console);
-            return Report(console, request, (await client.RoomsAsync(request, cancellation)).Resolved ?? ResolvedCalls.NotDone, parsed.GetValue(options.Json));
+            var resolved = await ResolveAsync(request);
+            if (resolved.Unconfirmed > 0 && !request.IsConfirmed)
+            {
+                console.WriteError(resolved.Problem!);
+                var rest = await Confirmation.AskAsync(console, request.Type!, "use --yes to retry all the same", cancellation) is null
+                    ? await ResolveAsync(request with { IsConfirmed = true })
+                    : new ResolvedCalls(0, $"Not confirmed. Check those rooms, and then use --yes, or 'rooms drop'. Calls that are tried again: {resolved.Count}");
+                resolved = rest with { Count = resolved.Count + rest.Count };
+            }
+
+            return Report(console, request, resolved, parsed.GetValue(options.Json));
+
+            async Task<ResolvedCalls> ResolveAsync(RoomsRequest asked) => (await client.RoomsAsync(asked, cancellation)).Resolved ?? ResolvedCalls.NotDone;
         });
         return command;
     }

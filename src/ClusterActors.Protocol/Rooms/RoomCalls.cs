@@ -19,12 +19,14 @@ internal sealed record RoomCall(
     [Description("How often the target has failed to handle it.")] int Failures,
     [Description("Identifies a call that is set aside.")] string? Key = null,
     [Description("When it is tried again, as Unix time in milliseconds.")] long? RetryAt = null,
-    [Description("Why the last attempt has failed.")] string? Problem = null);
+    [Description("Why the last attempt has failed.")] string? Problem = null,
+    [Description("Whether a retry would repeat what its calls to other rooms have done, and must be confirmed.")] bool RepeatsEffects = false);
 
 /// <summary>The outcome of a request to retry or drop calls that are set aside.</summary>
 /// <param name="Count">How many calls were found.</param>
 /// <param name="Problem">Why it was not done.</param>
-internal sealed record ResolvedCalls(int Count, string? Problem = null)
+/// <param name="Unconfirmed">How many further calls are retried only with <see cref="RoomsRequest.IsConfirmed"/>.</param>
+internal sealed record ResolvedCalls(int Count, string? Problem = null, int Unconfirmed = 0)
 {
     public static ResolvedCalls NotDone { get; } = new(0, "No worker did it. That needs a worker with rooms, and version 0.9 on all nodes.");
 }

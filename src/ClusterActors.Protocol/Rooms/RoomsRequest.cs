@@ -61,6 +61,9 @@ public sealed record RoomsRequest : Message
     /// <summary>Parameter <c>key</c>: selects one of those calls.</summary>
     internal string? Key { get; init; }
 
+    /// <summary>Parameter <c>confirm</c>: also retries the calls that would repeat what their calls to other rooms have done. Version 0.10 drops it.</summary>
+    internal bool IsConfirmed { get; init; }
+
     /// <summary>Returns why the request is invalid, or null.</summary>
     public string? WhyNot() => this switch
     {
@@ -96,6 +99,7 @@ public sealed record RoomsRequest : Message
             By = given.Text("by", notUtf8: ""),
             Resolve = given.Text("resolve", notUtf8: ""),
             Key = given.Text("key", notUtf8: ""),
+            IsConfirmed = given.Flag("confirm") ?? false,
             Deletes = given.Flag("delete") ?? false,
         };
         return request.WhyNot() is { } wrong ? given.Refuse(wrong) : request;
@@ -115,6 +119,8 @@ public sealed record RoomsRequest : Message
         parameters.AddIfAny("after"u8, After);
         parameters.AddIfAny("resolve"u8, Resolve);
         parameters.AddIfAny("key"u8, Key);
+        if (IsConfirmed)
+            parameters.Add("confirm"u8, "1");
         parameters.AddIfAny("by"u8, By);
     }
 

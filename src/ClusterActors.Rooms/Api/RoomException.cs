@@ -40,6 +40,9 @@ public sealed class RoomException(RoomError error, string message) : Exception(m
 
     /// <inheritdoc cref="Requests.RoomReply.ProvesNoEffect"/>
     internal bool ProvesNoEffect { get; init; }
+
+    /// <summary>Whether the room has reported that its calls to other rooms may have taken effect.</summary>
+    internal bool HasNestedEffects { get; init; }
 }
 
 /// <summary>The kinds of <see cref="RoomException"/>.</summary>

@@ -56,6 +56,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     private volatile string? _lastProblem;
     private volatile bool _isHeld;
     private volatile bool _mayHaveEffects;
+    private volatile bool _hasNestedEffects;
     private CancellationTokenRegistration _cancellation;
     private long _nextAttempt = long.MaxValue;
     private long _forgottenAt;
@@ -124,6 +125,9 @@ internal abstract class PendingCall : IRoomReplyTarget
     /// <inheritdoc/>
     public void OnReply(RoomReply reply)
     {
+        if (reply.MayHaveEffects)
+            _hasNestedEffects = true;
+
         // The senders of other requests decide by what the room itself has saved.
         if (reply.MayHaveEffects && _body is CallRequest or JobCallRequest)
             _mayHaveEffects = true;
@@ -233,7 +237,9 @@ internal abstract class PendingCall : IRoomReplyTarget
     private void Finish(RoomReply reply, bool mayHaveHappened)
     {
         Release();
-        NoteEffects(mayHaveHappened || reply is { Status: RoomStatus.Done, IsRecorded: true });
+        if (reply.HasOnlyRead)
+            _outer?.NoteRead();
+        NoteEffects(mayHaveHappened || reply is { Status: RoomStatus.Done, IsRecorded: true, HasOnlyRead: false });
         if (reply.ErrorType?.StartsWith(RoomReply.RefusalType, StringComparison.Ordinal) == true)
         {
             var code = reply.ErrorType[RoomReply.RefusalType.Length..];
@@ -293,6 +299,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         var failure = new RoomException(error, $"The call {_body.Name} to {Room} failed. {problem}{(problem.EndsWith('.') ? "" : ".")} {outcome}")
         {
             MayHaveHappened = mayHaveHappened || _mayHaveEffects,
+            HasNestedEffects = _hasNestedEffects,
             ExceptionType = exceptionType,
         };
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.OneWay;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 
@@ -41,7 +42,10 @@ internal sealed record WorkDecision(WorkAction Action, string? Key)
     }
 
     /// <summary>Returns a record after the decision.</summary>
-    public (RoomRecord Record, WorkResult Result) ApplyTo(RoomRecord record, long now)
+    /// <param name="record">The record.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="repeatsEffects">Whether the retry of a one-way call needs a confirmation, which only <c>rooms retry</c> can give.</param>
+    public (RoomRecord Record, WorkResult Result) ApplyTo(RoomRecord record, long now, Func<OneWayCall, bool> repeatsEffects)
     {
         var jobs = record.Jobs;
         var count = 0;
@@ -62,7 +66,10 @@ internal sealed record WorkDecision(WorkAction Action, string? Key)
         record = record with { Jobs = jobs };
         if (Action == WorkAction.Cancel)
             return (record, new WorkResult(count, count > 0 ? null : problem));
-        var (relations, calls) = record.Relations.Resolved(new Resolution(Action == WorkAction.Drop, Key));
+        var resolution = new Resolution(Action == WorkAction.Drop, Key);
+        var (relations, calls) = record.Relations.Resolved(resolution, repeatsEffects);
+        if (relations.Outgoing.Find(resolution.Names) is { } left)
+            problem = $"The call {left.Key} was not retried. {NestedEffects.Problem} Use 'clusteractors rooms retry' to confirm that.";
         var names = record.Alarms.Keys.Where(name => record.Alarms[name].IsSetAside && (Key is null || Key == WorkItem.KeyOfAlarm(name))).ToList();
         var alarms = Action == WorkAction.Drop
             ? record.Alarms.RemoveRange(names)

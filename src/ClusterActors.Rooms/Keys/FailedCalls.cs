@@ -23,19 +23,20 @@ internal static class FailedCalls
     /// <returns>The reply to send, and whether the record has changed.</returns>
     public static (RoomReply Reply, bool ChangesRecord) Keep(RoomRuntime runtime, RoomInstance room, RoomTurn turn, RoomReply reply)
     {
-        if (turn.Request is not { Body.Envelope.Key: { Origin: KeyOrigin.Given } key } request)
+        if (turn.Request is not { Body.Envelope.Key: { IsRequired: true } key } request)
             return (reply, false);
         var expires = runtime.Node.Now + (long)runtime.Options.KeyLifetime.TotalMilliseconds;
 
         // A page takes the refusal of its command as final, while a copy of the command may still be on its way through a worker that hangs.
-        if (turn.Refusal is not null && key.Session is not null)
+        if (turn.Refusal is not null && key is { Origin: KeyOrigin.Given, Session: not null })
         {
             room.Keys.Table.Add(UsedKey.Of(key, reply, expires));
             return (WithProof(room, request, reply), true);
         }
 
-        if (!reply.MayHaveEffects || StatusOfMark(runtime, room, request) != KeyStatus.New)
-            return (reply, false);
+        var hasRound = ReadRounds.KeepNext(runtime, room, key, beginsAfresh: !reply.MayHaveEffects && request.Nested is { HaveOnlyRead: true });
+        if (key.Origin != KeyOrigin.Given || !reply.MayHaveEffects || StatusOfMark(runtime, room, request) != KeyStatus.New)
+            return (reply, hasRound);
         room.Keys.Table.Add(new UsedKey(MarkOf(key), expires, isRefusal: false, []));
         return (reply, true);
     }

@@ -25,6 +25,9 @@ internal static class KeyAnswers
         foreach (var id in envelope.Released)
             table.Release(id, EndOfAttempts(room.Runtime, request));
         var status = table.Find(key, now, out var first);
+        if (first is null && key.Origin == KeyOrigin.Inherited && (first = table.Get(ReadRounds.KeyOfRead(key, envelope.Round).Id, now)) is not null)
+            status = KeyStatus.Repeated;
+        request.OwnRound = ReadRounds.Of(table, key, now);
         if (status == KeyStatus.Repeated)
             room.Outbox.Hold(new HeldReply(request, FailedCalls.WithProof(room.Instance, request, first!.ReplyTo(request.Id))));
         else if (status == KeyStatus.New || RefusalOf(room, request, key, status) is not { } refusal)
@@ -45,8 +48,16 @@ internal static class KeyAnswers
         if (turn.Request is not { } request)
             return changesRecord;
 
+        // The position of a one-way call shows that it has run. Its key is only for its nested calls.
+        var key = request.Body is OneWayRequest ? null : request.Body.Envelope?.Key;
+        if (key is { Origin: KeyOrigin.Inherited } && !changesRecord && turn.Publications is null && request.Nested is not { MayHaveEffects: true })
+        {
+            key = ReadRounds.KeyOfRead(key, request.Body.Envelope!.Round);
+            turn.NoteOnlyRead();
+        }
+
         // A plain nested call that only reads is not worth a write, and may as well run again.
-        var isUsed = request.Body.Envelope?.Key is { } key && (changesRecord || key.IsRequired) && TryAdd(runtime, room, request, key, turn.Reply!);
+        var isUsed = key is not null && (changesRecord || key.IsRequired) && TryAdd(runtime, room, request, key, turn.Reply!);
         if (isUsed || request.Body is OneWayRequest)
             request.Nested?.Settle();
         return changesRecord || isUsed;

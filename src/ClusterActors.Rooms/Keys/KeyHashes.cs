@@ -48,9 +48,15 @@ internal static partial class KeyHashes
     public static CallKey Outer(RoomRequest request) => request.Body switch
     {
         { Envelope.Key: { } key } => key,
-        OneWayRequest oneWay => OfStream(oneWay.Position),
+        OneWayRequest oneWay => OfStream(oneWay.Position, oldest: oneWay.Position.Sequence),
         _ => OfSlot(request.Id),
     };
+
+    /// <summary>Returns what identifies a one-way call.</summary>
+    /// <param name="position">Its first position.</param>
+    /// <param name="oldest">No call of the stream with a lower sequence number will run again.</param>
+    public static CallKey OfStream(CallPosition position, long oldest) =>
+        InSession(KeyOrigin.OneWay, new KeySession(Hash(Subject.Stream, writer => writer.Write(position.Stream)), position.Sequence, oldest));
 
     /// <summary>Returns the key of a nested call.</summary>
     /// <param name="outer">The key of the outer call.</param>
@@ -93,9 +99,6 @@ internal static partial class KeyHashes
 
     [GeneratedRegex(@"^command\((?<page>[0-9A-Za-z_-]{16,64}),(?<number>[0-9]{1,16}),(?<oldest>[0-9]{1,16})\)\z")]
     private static partial Regex Command();
-
-    private static CallKey OfStream(CallPosition position) =>
-        InSession(KeyOrigin.OneWay, new KeySession(Hash(Subject.Stream, writer => writer.Write(position.Stream)), position.Sequence, position.Sequence));
 
     private static CallKey OfSlot(RoomCallId id)
     {

@@ -109,7 +109,7 @@ internal sealed class KeyTable
     public KeyStatus Find(CallKey key, long now, out UsedKey? first)
     {
         Sweep(now);
-        first = Unexpired(key.Id, now) ?? Unexpired(UsedKey.PlaceOfRefusal(key), now);
+        first = Get(key.Id, now) ?? Get(UsedKey.PlaceOfRefusal(key), now);
         if (first is not null)
             return first.Key.Fingerprint == key.Fingerprint ? KeyStatus.Repeated : KeyStatus.Reused;
         var session = key.Session is null ? null : _sessions.GetValueOrDefault(key.Session.Id);
@@ -123,6 +123,9 @@ internal sealed class KeyTable
         var isFull = key.Origin == KeyOrigin.Given ? (_given >= MaxKeys && !replacesOne) || _givenBytes >= MaxBytes : _nestedBytes >= MaxBytes;
         return isFull ? KeyStatus.Full : KeyStatus.New;
     }
+
+    /// <summary>Returns the key at a <see cref="UsedKey.Place"/>, unless it has expired.</summary>
+    public UsedKey? Get(UInt128 place, long now) => _byPlace.TryGetValue(place, out var used) && used.Expires > now ? used : null;
 
     public void Add(UsedKey used)
     {
@@ -205,8 +208,6 @@ internal sealed class KeyTable
         home.LiveBytes += used.Bytes;
         home.FirstExpiry = Math.Min(home.FirstExpiry, used.Expires);
     }
-
-    private UsedKey? Unexpired(UInt128 place, long now) => _byPlace.TryGetValue(place, out var used) && used.Expires > now ? used : null;
 
     private void Insert(UsedKey used, KeySegment home)
     {

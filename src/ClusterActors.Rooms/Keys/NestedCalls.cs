@@ -8,11 +8,13 @@ internal sealed class NestedCalls
     private readonly Lock _lock = new();
     private readonly RoomKey _room;
     private readonly CallKey _outer;
+    private readonly ulong _round;
     private readonly ReleasedKeys _released;
     private readonly Dictionary<(RoomKey Target, Caller Caller, ulong Fingerprint), (int Earlier, Task Reply)> _last = [];
     private readonly List<(RoomKey Target, UInt128 Id)> _lasting = [];
     private readonly List<Task> _replies;
     private int _mayHaveEffects;
+    private volatile bool _hasRead;
     private volatile bool _isSettled;
 
     /// <param name="request">The outer request.</param>
@@ -24,6 +26,7 @@ internal sealed class NestedCalls
         _released = released;
         _replies = previous?.Unanswered() ?? [];
         _outer = KeyHashes.Outer(request);
+        _round = request.OwnRound ^ (request.Body.Envelope?.Round ?? 0);
 
         // An earlier turn has not awaited a call. If these overtake it, they must not make its target refuse it.
         if (_replies.Count > 0 && _outer.Session is { } session)
@@ -31,6 +34,9 @@ internal sealed class NestedCalls
     }
 
     public bool MayHaveEffects => Volatile.Read(ref _mayHaveEffects) > 0;
+
+    /// <summary>Whether a target remembers a read, and none of the calls has changed anything. See <see cref="ReadRounds"/>.</summary>
+    public bool HaveOnlyRead => _hasRead && !MayHaveEffects;
 
     /// <summary>Makes a request.</summary>
     /// <param name="target">Its room.</param>
@@ -47,17 +53,23 @@ internal sealed class NestedCalls
             // The same call after a failure is another try, and gets the same key.
             var earlier = _last.TryGetValue(alike, out var last) ? last.Earlier + (last.Reply.IsFaulted || last.Reply.IsCanceled ? 0 : 1) : 0;
             var key = KeyHashes.Nested(_outer, _room, envelope.Caller, alike.Fingerprint, earlier);
-            var reply = send(body.In(envelope with { Key = key, IsRequired = envelope.IsRequired || key.IsRequired, Released = _released.Take(target) }));
+            var isRequired = envelope.IsRequired || key.IsRequired;
+            var reply = send(body.In(envelope with { Key = key, IsRequired = isRequired, Released = _released.Take(target), Round = _round }));
             _last[alike] = (earlier, reply);
             _replies.Add(reply);
             if (key.Origin != KeyOrigin.Attempts)
                 _lasting.Add((target, key.Id));
+            if (key.Origin == KeyOrigin.Inherited)
+                _lasting.Add((target, ReadRounds.KeyOfRead(key, _round).Id));
             return reply;
         }
     }
 
     /// <summary>Notes that one of the requests has ended, and has certainly changed nothing.</summary>
     public void NoteNoEffect() => Interlocked.Decrement(ref _mayHaveEffects);
+
+    /// <summary>Notes that a target has replied with <see cref="RoomReply.HasOnlyRead"/>.</summary>
+    public void NoteRead() => _hasRead = true;
 
     /// <summary>Notes that the outer request cannot run again once its turn is durable.</summary>
     public void Settle() => _isSettled = true;

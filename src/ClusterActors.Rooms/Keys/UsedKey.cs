@@ -12,6 +12,8 @@ internal sealed class UsedKey(CallKey key, long expires, bool isRefusal, byte[] 
 {
     public CallKey Key => key;
 
+    public byte[] Content => content;
+
     /// <summary>Its place in a <see cref="KeyTable"/>. A refusal applies to one call only, and leaves the key to any other.</summary>
     public UInt128 Place => isRefusal ? PlaceOfRefusal(key) : key.Id;
 

@@ -34,6 +34,8 @@ internal sealed class RoomChores(RoomRuntime runtime, RoomInstance instance, IAc
         {
             case RoomCourier.Ended ended when ended.Owner == _courier && isOpen:
                 return _courier.End(ended);
+            case RoomCourier.TooLate late when late.Owner == _courier && isOpen:
+                return _courier.End(late);
             case HistoryArchivist.Ended ended when isOpen:
                 return _archivist.End(ended);
             case RunningJobs.Ended ended:

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
@@ -13,14 +14,19 @@ namespace ClusterActors.Rooms.OneWay;
 /// <remarks>The time of a retry is in the record, and the alarm index wakes the room for it.</remarks>
 internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IActorRef actor) : IDisposable
 {
-    /// <summary>Tells the room's actor how a delivery has ended.</summary>
-    public sealed record Ended(RoomCourier Owner, OneWayCall Call, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    /// <summary>Tells the room's actor how a delivery that began at a time has ended.</summary>
+    public sealed record Ended(RoomCourier Owner, OneWayCall Call, long Began, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>Tells the room's actor that a failing call must not be tried again without an operator.</summary>
+    public sealed record TooLate(RoomCourier Owner, OneWayCall Call) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<long> _sending = [];
 
     // The calls that the room's previous instance may have sent.
     private readonly HashSet<OneWayCall> _inherited = [.. instance.Committed.Relations.Heads];
+
+    private bool MaySetAside => runtime.Options.MaxSendAttempts != int.MaxValue;
 
     /// <summary>Starts the deliveries that can start.</summary>
     /// <returns>Whether any call is due or not durable yet.</returns>
@@ -34,7 +40,10 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
         foreach (var call in due.Where(call => !_sending.Contains(call.Stream)).Intersect(committed))
         {
             _sending.Add(call.Stream);
-            SendAsync(call).PipeTo(actor, success: _ => new Ended(this, call, null), failure: failure => new Ended(this, call, failure));
+            if (call.Failures > 0 && MaySetAside && NestedEffects.WouldRepeat(runtime, call))
+                actor.Tell(new TooLate(this, call), ActorRefs.NoSender);
+            else
+                SendAsync(call).PipeTo(actor, success: _ => new Ended(this, call, now, null), failure: failure => new Ended(this, call, now, failure));
         }
 
         return due.Count > 0 || instance.Relations.Outgoing != committed;
@@ -44,31 +53,53 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
     /// <returns>Whether the record has changed.</returns>
     public bool End(Ended ended)
     {
-        var (_, call, failure) = ended;
-        _sending.Remove(call.Stream);
-
-        // An operator may have deleted the room meanwhile.
-        if (!instance.Relations.Outgoing.Contains(call))
+        var (_, call, began, failure) = ended;
+        if (!TryEndSending(call))
             return false;
         var isRefused = failure is RoomException { Error: RoomError.Refused };
         if (isRefused)
             runtime.Monitor!.OneWayRefused(instance.Key, call, failure!.Message);
-        instance.Relations = failure is null || isRefused ? instance.Relations.WithoutOutgoing(call) : AfterFailure(call, failure);
+        instance.Relations = failure is null || isRefused ? instance.Relations.WithoutOutgoing(call) : AfterFailure(call, began, failure);
+        return true;
+    }
+
+    /// <summary>Sets a call aside.</summary>
+    /// <returns>Whether the record has changed.</returns>
+    public bool End(TooLate late)
+    {
+        if (!TryEndSending(late.Call))
+            return false;
+        instance.Relations = SetAside(late.Call, late.Call, $"{late.Call.Problem} {NestedEffects.Problem}".TrimStart());
         return true;
     }
 
     /// <summary>Stops the attempts. The room's next instance repeats them.</summary>
     public void Dispose() => _ = _stop.CancelAsync();
 
-    private static RequestBody RequestOf(OneWayCall call)
-    {
-        var position = new CallPosition(call.Stream, call.Sequence);
-        return call.IsEnd ? new EndOfStreamRequest(position) : new OneWayRequest(new SerializedCall(call.Call, call.Json), position);
-    }
-
     /// <summary>Whether the call itself may be at fault, and has certainly had no effect. An outage ends by itself, and sets no call aside.</summary>
     private static bool CountsAsAttempt(Exception failure) =>
         failure is RoomException { MayHaveHappened: false, Error: RoomError.Failed or RoomError.Unknown or RoomError.TooLarge or RoomError.Cycle };
+
+    /// <returns>Whether the call is still to be delivered. An operator may have deleted the room meanwhile.</returns>
+    private bool TryEndSending(OneWayCall call)
+    {
+        _sending.Remove(call.Stream);
+        return instance.Relations.Outgoing.Contains(call);
+    }
+
+    private RequestBody RequestOf(OneWayCall call)
+    {
+        if (call.IsEnd)
+            return new EndOfStreamRequest(call.Position);
+
+        // The target finds the key from the position, unless this call or an earlier one of its stream has been set aside.
+        var request = new OneWayRequest(new SerializedCall(call.Call, call.Json), call.Position);
+        var origin = call.Origin ?? call.Position;
+        var oldest = instance.Relations.OldestRepeatable(origin);
+        return call.Origin is null && oldest == call.Sequence
+            ? request
+            : request.In(new Requests.Envelope(Caller.None, IsRequired: false) { Key = KeyHashes.OfStream(origin, oldest) });
+    }
 
     private Task<NoReply> SendAsync(OneWayCall call)
     {
@@ -81,26 +112,30 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
         return runtime.Caller.Start<NoReply>(attempt, _stop.Token);
     }
 
-    private RoomRelations AfterFailure(OneWayCall call, Exception failure)
+    private RoomRelations AfterFailure(OneWayCall call, long began, Exception failure)
     {
         var now = runtime.Node.Now;
         var counts = CountsAsAttempt(failure);
-        var monitor = runtime.Monitor!;
         var failed = call.AfterFailure(now, failure.Message, counts);
-        var isFatal = failure is RoomException { ExceptionType: CrashGuard.ErrorType } && runtime.Options.MaxSendAttempts != int.MaxValue;
+        if (call.EffectsSince == 0 && NestedEffects.MayBeLeftBy(runtime, call, failure))
+            failed = failed with { EffectsSince = began };
+        var isFatal = failure is RoomException { ExceptionType: CrashGuard.ErrorType } && MaySetAside;
         if (!counts || (!isFatal && failed.Failures < runtime.Options.MaxSendAttempts))
         {
             var waiting = instance.Relations.Outgoing.Count(each => each.Stream == call.Stream) - 1;
             var problem = $"{failure.Message} It is tried again in {(failed.RetryAt - now) / 1000} s. Calls that wait for it: {waiting}.";
-            monitor.SendFailed(instance.Type, instance.Key.Id, call, problem);
+            runtime.Monitor!.SendFailed(instance.Type, instance.Key.Id, call, problem);
             return instance.Relations.WithFailed(call, failed);
         }
 
         // The target only remembers the stream for longer.
-        if (call.IsEnd)
-            return instance.Relations.WithoutOutgoing(call);
+        return call.IsEnd ? instance.Relations.WithoutOutgoing(call) : SetAside(call, failed, failure.Message);
+    }
+
+    private RoomRelations SetAside(OneWayCall call, OneWayCall failed, string problem)
+    {
         var aside = failed.SetAside();
-        monitor.SetAside(instance.Type, instance.Key.Id, aside, failure.Message);
+        runtime.Monitor!.SetAside(instance.Type, instance.Key.Id, aside, problem);
         return instance.Relations.WithSetAside(call, aside);
     }
 }

@@ -15,12 +15,12 @@ internal static class SetAsideCalls
     /// <summary>Returns as much of a value's JSON as operators see in a list.</summary>
     public static string StartOf(string json) => string.Concat(json.EnumerateRunes().Take(MaxJsonLength));
 
-    public static RoomCalls Describe(RoomRelations relations)
+    public static RoomCalls Describe(RoomRuntime runtime, RoomRelations relations)
     {
         var calls = relations.Outgoing.Where(call => !call.IsEnd).ToLookup(call => call.IsSetAside);
         return new RoomCalls(calls[false].Count(), List(calls[false].OrderBy(call => call.RetryAt == 0)), calls[true].Count(), List(calls[true]));
 
-        static RoomCall[] List(IEnumerable<OneWayCall> calls) =>
+        RoomCall[] List(IEnumerable<OneWayCall> calls) =>
         [
             .. calls.Take(RoomsView.MaxItems).Select(call => new RoomCall(
                 call.Type,
@@ -30,7 +30,8 @@ internal static class SetAsideCalls
                 call.Failures,
                 call.IsSetAside ? call.Key : null,
                 call.RetryAt == 0 ? null : call.RetryAt,
-                call.Problem)),
+                call.Problem,
+                RepeatsEffects: call.IsSetAside && NestedEffects.WouldRepeat(runtime, call))),
         ];
     }
 
@@ -38,19 +39,29 @@ internal static class SetAsideCalls
     public static async Task<ResolvedCalls> ResolveAsync(RoomRuntime runtime, RoomsRequest request)
     {
         using var timeout = new CancellationTokenSource(RoomDeletion.Timeout);
-        var resolution = new Resolution(request.Resolve == RoomsRequest.Drop, request.Key);
+        var resolution = new Resolution(request.Resolve == RoomsRequest.Drop, request.Key) { IsConfirmed = request.IsConfirmed };
         try
         {
             var room = new RoomKey(request.Type!, request.Id!);
             var count = await runtime.AskAsync<int>(room, new ResolveRequest(resolution), timeout.Token).ConfigureAwait(false);
             runtime.SetAside.Expire();
             runtime.Monitor!.Resolved(request, count);
-            return new ResolvedCalls(count);
+            return resolution is { Drops: false, IsConfirmed: false } && await CountUnconfirmedAsync(room).ConfigureAwait(false) is > 0 and var left
+                ? new ResolvedCalls(count, Unconfirmed(left), left)
+                : new ResolvedCalls(count);
         }
         catch (Exception failure)
         {
             var late = $"The room did not reply within {RoomDeletion.Timeout.TotalSeconds} s. It may still do it.";
             return new ResolvedCalls(0, timeout.IsCancellationRequested ? late : failure.Message);
         }
+
+        async Task<int> CountUnconfirmedAsync(RoomKey room) =>
+            (await runtime.InspectAsync(room, timeout.Token).ConfigureAwait(false))?.Relations.Outgoing
+            .Count(call => resolution.Names(call) && NestedEffects.WouldRepeat(runtime, call)) ?? 0;
     }
+
+    private static string Unconfirmed(int count) => count == 1
+        ? $"One call was not retried. {NestedEffects.Problem}"
+        : $"{count} calls were not retried. Their calls to other rooms may have taken effect, and would do so again, because those rooms no longer remember them.";
 }

@@ -44,6 +44,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
         Key = 2,
         Released = 4,
         NeedsRules = 8,
+        Round = 16,
     }
 
     /// <summary>The key of a call that must take effect once.</summary>
@@ -54,6 +55,9 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
 
     /// <summary>Whether the sender's version of the room type has access rules, so that a version without them must refuse the request.</summary>
     public bool NeedsRules { get; init; }
+
+    /// <summary>The round of the outer call, if this is a nested one. See <see cref="ReadRounds"/>. Version 0.10 ignores it.</summary>
+    public ulong Round { get; init; }
 
     /// <summary>Reads an envelope. Later versions can add parts at its end.</summary>
     /// <exception cref="FormatException">The bytes are malformed.</exception>
@@ -69,6 +73,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
             NeedsRules = parts.HasFlag(Parts.NeedsRules),
             Key = parts.HasFlag(Parts.Key) ? CallKey.Read(reader) : null,
             Released = parts.HasFlag(Parts.Released) ? [.. Enumerable.Range(0, reader.ReadByte()).Select(_ => reader.ReadUInt128())] : [],
+            Round = parts.HasFlag(Parts.Round) ? reader.ReadUInt64() : 0,
         };
     });
 
@@ -101,7 +106,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
         writer.Write((byte)Caller.Kind);
         writer.Write((byte)(
             (Caller.User is null ? Parts.None : Parts.User) | (Key is null ? Parts.None : Parts.Key) | (Released.Length == 0 ? Parts.None : Parts.Released)
-            | (NeedsRules ? Parts.NeedsRules : Parts.None)));
+            | (NeedsRules ? Parts.NeedsRules : Parts.None) | (Round == 0 ? Parts.None : Parts.Round)));
         if (Caller.User is { } user)
             writer.Write(user);
         Key?.Write(writer);
@@ -109,5 +114,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
             writer.Write(checked((byte)Released.Length));
         foreach (var id in Released)
             writer.WriteUInt128(id);
+        if (Round != 0)
+            writer.Write(Round);
     });
 }

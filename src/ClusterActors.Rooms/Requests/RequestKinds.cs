@@ -7,6 +7,7 @@ using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.OneWay;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Turns;
 using ClusterActors.Rooms.Types;
@@ -241,7 +242,7 @@ internal sealed class ResolveRequest(Resolution resolution) : RecordRequest
 
     protected override void Answer(RoomDispatcher room, RoomRequest request)
     {
-        var (relations, count) = room.Instance.Relations.Resolved(resolution);
+        var (relations, count) = room.Instance.Relations.Resolved(resolution, call => NestedEffects.WouldRepeat(room.Runtime, call));
         room.Instance.Relations = relations;
         room.Outbox.Answer(request, RoomReply.WithNumber(request, count), changesRecord: count > 0);
     }
@@ -435,7 +436,7 @@ internal sealed class DecideRequest(WorkDecision decision) : RecordRequest
 
     protected override void Answer(RoomDispatcher room, RoomRequest request)
     {
-        var (record, result) = decision.ApplyTo(room.Instance.Record, room.Runtime.Node.Now);
+        var (record, result) = decision.ApplyTo(room.Instance.Record, room.Runtime.Node.Now, call => NestedEffects.WouldRepeat(room.Runtime, call));
         if (result.Count > 0)
             room.Change(record);
         var json = JsonSerializer.SerializeToUtf8Bytes(result, RoomRelations.Format);

@@ -38,6 +38,9 @@ internal sealed record RoomRequest(RoomKey Room, RequestBody Body, RoomCallId Id
     /// <summary>The calls that the room's code has made for this request, if any. It is not serialized.</summary>
     public NestedCalls? Nested { get; set; }
 
+    /// <summary>The round that the room has stored for the request's key. See <see cref="ReadRounds"/>. It is not serialized.</summary>
+    public ulong OwnRound { get; set; }
+
     /// <summary>Whether it asks for the next change of a watch.</summary>
     public bool IsPoll => Body is WatchRequest;
 
@@ -124,6 +127,9 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
     /// stored receipt does not have it.
     /// </summary>
     public bool ProvesNoEffect { get; init; }
+
+    /// <summary>Whether a nested call has just run, and was recorded although it has changed nothing. Version 0.10 ignores it.</summary>
+    public bool HasOnlyRead { get; init; }
 
     /// <summary>Why the call failed.</summary>
     public string? Error { get; init; }

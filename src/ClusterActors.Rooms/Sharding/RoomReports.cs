@@ -77,7 +77,7 @@ internal static class RoomReports
                 return null;
             return new SavedRoom(Encoding.UTF8.GetBytes(stored.State ?? ""), stored.Alarms, stored.Problem)
             {
-                Calls = SetAsideCalls.Describe(stored.Relations),
+                Calls = SetAsideCalls.Describe(runtime, stored.Relations),
                 Jobs = JobReports.JobsOf(key, stored.Record, runtime.Node.Now),
                 SetAsideAlarms = [.. stored.Record.Alarms.Where(alarm => alarm.Value.IsSetAside).Select(alarm => alarm.Key).Order(StringComparer.Ordinal)],
                 History = await HistoryReports.HistoryOfAsync(runtime, key, stored.Record.History, timeout.Token).ConfigureAwait(false),

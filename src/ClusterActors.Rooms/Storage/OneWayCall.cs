@@ -31,12 +31,23 @@ internal sealed record OneWayCall(string Type, string Id, string Call, byte[] Js
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsSetAside { get; init; }
 
+    /// <summary>Its first position, once it has been set aside. The keys of its nested calls come from that one. Version 0.10 drops it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public CallPosition? Origin { get; init; }
+
+    /// <summary>When the first failed attempt began whose nested calls may have taken effect, in Unix milliseconds; 0 if none. Version 0.10 drops it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long EffectsSince { get; init; }
+
     /// <summary>The turn that has sent it, if that was traced. Version 0.9 drops it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public TraceOrigin? Trace { get; init; }
 
     [JsonIgnore]
     public RoomKey Target => new(Type, Id);
+
+    [JsonIgnore]
+    public CallPosition Position => new(Stream, Sequence);
 
     [JsonIgnore]
     public bool IsEnd => Call.Length == 0;
@@ -60,15 +71,25 @@ internal sealed record OneWayCall(string Type, string Id, string Call, byte[] Js
         Problem = string.Concat(problem.EnumerateRunes().Take(MaxProblemLength)),
     };
 
-    public OneWayCall SetAside() => this with { IsSetAside = true, RetryAt = 0, Stream = Random.Shared.NextInt64(), Sequence = 1 };
+    public OneWayCall SetAside() => this with { IsSetAside = true, RetryAt = 0, Origin = Origin ?? Position, Stream = Random.Shared.NextInt64(), Sequence = 1 };
+
+    /// <summary>Returns the call as one whose nested calls all run again.</summary>
+    public OneWayCall Renewed() => this with { Origin = null, EffectsSince = 0 };
 }
 
 /// <summary>An operator's decision about calls that are set aside.</summary>
 /// <param name="Drops">Whether to drop them. Otherwise each gets one more attempt.</param>
 /// <param name="Key">The <see cref="OneWayCall.Key"/> of one call; <see langword="null"/> for all.</param>
-internal sealed record Resolution(bool Drops, string? Key);
+internal sealed record Resolution(bool Drops, string? Key)
+{
+    /// <summary>Whether to retry also the calls whose nested calls would take effect a second time. Version 0.10 retries them in any case.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsConfirmed { get; init; }
 
-/// <summary>The place of a one-way call among those from one room to another.</summary>
+    public bool Names(OneWayCall call) => call.IsSetAside && (Key ?? call.Key) == call.Key;
+}
+
+/// <summary>The place of a one-way call among those from one room to another. The names of its members are part of the stored format.</summary>
 /// <param name="Stream">The <see cref="OneWayCall.Stream"/>.</param>
 /// <param name="Sequence">The <see cref="OneWayCall.Sequence"/>.</param>
 internal readonly record struct CallPosition(long Stream, long Sequence);

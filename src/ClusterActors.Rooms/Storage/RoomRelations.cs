@@ -166,12 +166,21 @@ internal sealed record RoomRelations(
     }
 
     /// <summary>Drops calls that are set aside, or appends them to their targets' streams. They keep their failures, so they get one attempt.</summary>
-    public (RoomRelations Relations, int Count) Resolved(Resolution resolution)
+    /// <param name="resolution">The operator's decision.</param>
+    /// <param name="repeatsEffects">Whether the nested calls of a call would take effect a second time. Such a call is retried only if that is confirmed.</param>
+    public (RoomRelations Relations, int Count) Resolved(Resolution resolution, Func<OneWayCall, bool> repeatsEffects)
     {
-        var calls = Outgoing.FindAll(call => call.IsSetAside && (resolution.Key ?? call.Key) == call.Key);
+        var calls = Outgoing.FindAll(call => resolution.Names(call) && (resolution.Drops || resolution.IsConfirmed || !repeatsEffects(call)));
         var rest = calls.IsEmpty ? this : this with { Outgoing = Outgoing.RemoveRange(calls) };
-        return (resolution.Drops ? rest : calls.Aggregate(rest, (all, call) => all.WithOutgoing(call with { IsSetAside = false })), calls.Count);
+        var retried = resolution.Drops ? [] : calls.Select(call => (IsRenewed(call) ? call.Renewed() : call) with { IsSetAside = false });
+        return (retried.Aggregate(rest, (all, call) => all.WithOutgoing(call)), calls.Count);
+
+        bool IsRenewed(OneWayCall call) => resolution.IsConfirmed && repeatsEffects(call);
     }
+
+    /// <summary>Returns the lowest sequence number of a stream whose call may run again, because it is or was set aside.</summary>
+    public long OldestRepeatable(CallPosition upTo) => Outgoing.Aggregate(
+        upTo.Sequence, (oldest, call) => call.Origin is { } origin && origin.Stream == upTo.Stream ? Math.Min(oldest, origin.Sequence) : oldest);
 
     /// <summary>Forgets the streams that ended long ago, and the oldest of too many.</summary>
     public RoomRelations Trimmed(long now)

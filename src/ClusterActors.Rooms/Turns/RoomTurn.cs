@@ -210,6 +210,9 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         ? request.Nested = Object.LastCalls = LazyInitializer.EnsureInitialized(ref _nested, () => new(request, Object.LastCalls, runtime.Caller.Released))
         : null;
 
+    /// <summary>Tells the calling room in the reply that the turn has changed nothing.</summary>
+    public void NoteOnlyRead() => Reply = Reply! with { HasOnlyRead = true };
+
     /// <summary>Lists the turn's calls to a room that have no reply yet. Thread-safe.</summary>
     public IEnumerable<NestedCall> PendingCallsTo(RoomKey room) => Volatile.Read(ref _calls).Where(call => call.Room == room && !call.Reply.IsCompleted);
 

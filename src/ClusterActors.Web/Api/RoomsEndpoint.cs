@@ -53,6 +53,7 @@ internal static class RoomsEndpoint
                 Id = body.Id.Required(),
                 Key = body.Key.Optional(),
                 Resolve = action,
+                IsConfirmed = body.Confirm.IsSet(),
                 By = ApiEndpoints.By(context),
             };
             if (request.Key is null != body.All.IsSet())
@@ -60,7 +61,9 @@ internal static class RoomsEndpoint
             var resolved = (await AskAsync(requests, node, request, context.RequestAborted)).Resolved ?? ResolvedCalls.NotDone;
             if (resolved.Problem is null)
                 return new ResolvedCallsJson(resolved.Count);
-            await Problem.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, FailureCode.Unreachable, resolved.Problem);
+            await (resolved.Unconfirmed > 0
+                ? Problem.WriteAsync(context, StatusCodes.Status409Conflict, FailureCode.Conflict, $"{resolved.Problem} Add \"confirm\": true to accept that.")
+                : Problem.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, FailureCode.Unreachable, resolved.Problem));
             return null;
         }
 
@@ -180,6 +183,7 @@ internal sealed record SetAsideCallsBody(
     [Required, Description("The type of the room that has sent the calls.")] Input<string> Type,
     [Required, Description("That room's id.")] Input<string> Id,
     [Description("The key of one call.")] Input<string> Key,
-    [Description("Selects all calls that the room has set aside.")] Input<bool?> All);
+    [Description("Selects all calls that the room has set aside.")] Input<bool?> All,
+    [Description("Retries also a call whose calls to other rooms would take effect again.")] Input<bool?> Confirm);
 
 internal sealed record ResolvedCallsJson([Description("How many calls were found.")] int Count);

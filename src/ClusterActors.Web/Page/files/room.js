@@ -9,7 +9,8 @@ import { indent } from "./roomfigures.js";
 export function Room({ type, id }) {
   const { reply, at, why, reload } = usePoll(`rooms/show?${new URLSearchParams({ type, id })}`);
   const [failure, setFailure] = useState();
-  const resolve = (action, key) => post(`rooms/${action}`, { type, id, key }).then(() => setFailure(), error => setFailure(error.message)).then(reload);
+  const resolve = (action, { key, repeatsEffects }) => post(`rooms/${action}`, { type, id, key, ...(repeatsEffects && { confirm: true }) })
+    .then(() => setFailure(), error => setFailure(error.message)).then(reload);
   const alarms = Object.entries(reply?.alarms ?? {}).sort(([, one], [, other]) => one - other);
   const history = reply?.history;
   return html`<section class="room ${reply && why ? "stale" : ""}">
@@ -25,7 +26,7 @@ export function Room({ type, id }) {
       <//>
       <${Part} title="Waiting one-way calls" count=${reply.waitingCount}>${reply.waiting.map(call => html`<${Call} ...${call}/>`)}<//>
       ${reply.setAsideCount > 0 && html`<${Part} title="Calls set aside" count=${reply.setAsideCount}>
-        ${reply.setAside.map(call => html`<${Call} ...${call} onResolve=${action => resolve(action, call.key)}/>`)}
+        ${reply.setAside.map(call => html`<${Call} ...${call} onResolve=${action => resolve(action, call)}/>`)}
       <//>`}
       ${reply.jobs.length > 0 && html`<${Part} title="Jobs" count=${reply.jobs.length}>${reply.jobs.map(job => html`<${Job} ...${job}/>`)}<//>`}
       <${Part} title="Alarms" count=${alarms.length}>
@@ -57,11 +58,13 @@ const Part = ({ title, count, children }) => html`
   ${children.length > 0 && html`<ul>${children}</ul>`}
   ${count > children.length && html`<p class="quiet">and ${number.format(count - children.length)} more</p>`}`;
 
-const Call = ({ type, id, call, json, failures, retryAt, problem, onResolve }) => html`<li>
+const Call = ({ type, id, call, json, failures, retryAt, problem, repeatsEffects, onResolve }) => html`<li>
   <div><span title=${json}>${call} to ${type}/${id}</span>${failures > 0 && html`<span class="level-2">failures: ${failures}</span>`}</div>
   ${problem && html`<div class="quiet">${problem}${retryAt && !onResolve && ` Next attempt: ${dueText(retryAt)}.`}</div>`}
   ${onResolve && html`<div class="actions">
-    <button onClick=${() => onResolve("retry")}>Retry</button>
+    <button onClick=${() => (!repeatsEffects || confirm(`The calls that ${call} has made to other rooms will take effect again. Retry it?`)) && onResolve("retry")}>
+      Retry${repeatsEffects && " …"}
+    </button>
     <button onClick=${() => confirm(`Drop the call ${call} to ${type}/${id} for good?`) && onResolve("drop")}>Drop …</button>
   </div>`}
 </li>`;
