@@ -79,17 +79,21 @@ public class CallReceiptsSpecs
     }
 
     [Theory]
-    [InlineData(5, true)]
-    [InlineData(60, false)]
-    public void Receipts_that_were_dropped_under_a_clock_far_ahead_refuse_no_calls_after_its_correction(int minutesAhead, bool isRefused)
+    [InlineData(1)]
+    [InlineData(60)]
+    public void Receipts_that_were_dropped_under_a_clock_that_was_ahead_refuse_only_calls_of_that_time(int minutesAhead)
     {
-        var wrong = minutesAhead * TimeSpan.MillisecondsPerMinute;
+        const long Now = 1_000_000;
+        var wrong = Now + (minutesAhead * TimeSpan.MillisecondsPerMinute);
+        var forgotten = new ForgottenCalls();
         Record(Request(slot: 0, sequence: 1, sentAt: wrong, isResend: true));
         _receipts.Trim(sentBefore: wrong + 1);
 
-        _receipts.FollowClock(now: 100);
+        forgotten.FollowClock(_receipts, RoomRelations.None, Now, longestCall: 40_000);
 
-        Assert.Equal(isRefused, _receipts.Find(Request(slot: 1, sequence: 1, sentAt: 101)) is not null);
+        var present = Request(slot: 1, sequence: 1, sentAt: Now - 1);
+        Assert.Null(_receipts.Find(present) ?? forgotten.Find(present, Now));
+        Assert.NotNull(forgotten.Find(Request(slot: 0, sequence: 1, sentAt: wrong, isResend: true), Now));
     }
 
     [Fact]

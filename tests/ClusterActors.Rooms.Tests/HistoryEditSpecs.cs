@@ -245,19 +245,50 @@ public partial class HistoryEditSpecs
         Assert.Empty(await StoredTextsAsync(rooms.Store));
     }
 
-    [Fact]
-    public async Task A_late_write_of_a_replaced_instance_does_not_bring_erased_text_back()
+    /// <summary>Each write of a replaced instance, in turn, is held up until the next instance has done its work.</summary>
+    [Theory]
+    [InlineData("erase")]
+    [InlineData("halve")]
+    [InlineData("trim")]
+    [InlineData("delete")]
+    public async Task A_late_write_of_a_replaced_instance_does_not_bring_erased_text_back(string change)
     {
-        await using var rooms = new RoomHarness();
-        await AppendTextsAsync(rooms, 70);
-        await HistorySpecs.SettleAsync(rooms);
-        var original = JsonSerializer.Deserialize<HistorySegment>(Assert.Single(await SegmentsAsync(rooms.Store)), RoomRelations.Format)!;
-        await rooms.RunAsync(room => room.History.Erase(1));
-        await HistorySpecs.SettleAsync(rooms);
+        for (var allowed = 0; allowed < 5; allowed++)
+        {
+            var store = new MemoryRoomStore();
+            await using var replaced = new RoomHarness(store);
+            await using var rooms = new RoomHarness(store);
+            await AppendTextsAsync(replaced, 1);
+            await HistorySpecs.SettleAsync(replaced);
+            var gate = RoomHarness.Gate();
+            var writes = -1;
+            replaced.Store.OnWrite = async write =>
+            {
+                if (Interlocked.Increment(ref writes) > allowed)
+                    await gate.Task;
+                return await write();
+            };
+            await AppendTextsAsync(replaced, 129);
+            await Eventually.HoldsAsync(() => writes > allowed, "a write is held up");
 
-        await rooms.Runtime.Segments.WriteAsync(RoomHarness.Key, original, default);
+            await ChangeAsync(rooms, room => room.History.Erase(40));
+            for (var number = 1; change == "halve" && number <= 12; number++)
+                await ChangeAsync(rooms, room => room.History.Replace(number, $"[{number}]".PadRight(30_000)));
+            if (change is "trim" or "delete")
+                await ChangeAsync(rooms, change == "trim" ? room => room.History.Keep(count: 2) : room => room.Delete());
+            gate.SetResult();
+            await HistorySpecs.SettleAsync(replaced);
 
-        Assert.Equal(Texts(2, 70).Order(), await StoredTextsAsync(rooms.Store));
+            var left = change switch { "trim" => Texts(129, 130), "delete" => [], _ => Texts(1, 39).Concat(Texts(41, 130)) };
+            Assert.Equal(left.Order(), await StoredTextsAsync(store));
+            Assert.Equal(left.Reverse(), (await rooms.Room.ReadHistoryAsync<string>(limit: 200)).Select(entry => entry.Value.TrimEnd()));
+        }
+
+        static async Task ChangeAsync(RoomHarness rooms, Action<ScriptRoom> step)
+        {
+            await rooms.RunAsync(step);
+            await HistorySpecs.SettleAsync(rooms);
+        }
     }
 
     [Fact]

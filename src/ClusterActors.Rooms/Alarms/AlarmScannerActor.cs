@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 
@@ -13,7 +14,8 @@ namespace ClusterActors.Rooms.Alarms;
 /// </summary>
 /// <remarks>
 /// Most passes list only the last seconds. A full pass also finds what was missed while no scanner ran, and the entries
-/// whose room could not be woken. Two scanners of one shard do no harm.
+/// whose room could not be woken. Two scanners of one shard do no harm. After its start, and after its clock was set back, a scanner
+/// also looks through the future for entries that a wrong clock has put there.
 /// </remarks>
 internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent) : UntypedActor, IWithTimers
 {
@@ -48,6 +50,8 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
     private int _fullPasses;
     private bool _isFullPass;
     private bool _isListing;
+    private bool _mustLookAhead = true;
+    private Task _lookingAhead = Task.CompletedTask;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -92,6 +96,28 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
             runtime.ReportOverdue(_shard, 0);
     }
 
+    /// <summary>Wakes the rooms whose entry was due soon when it was added, and is far away now. They then correct their times.</summary>
+    private static async Task WakeMisplacedAsync(RoomRuntime runtime, int shard, IRoomParent parent)
+    {
+        try
+        {
+            for ((long, long)? position = (runtime.Node.Now + ClockCorrection.LongestPause, 0); position is { } after && parent.MayAct;)
+            {
+                using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
+                var page = await runtime.Node.Store.ListAlarmsAsync(shard, after, long.MaxValue, PageSize, timeout.Token).ConfigureAwait(false);
+                position = page.Count == PageSize && page[^1].Due < RoomRecord.Never ? (page[^1].Due, page[^1].Token) : null;
+                await Parallel.ForEachAsync(
+                    page.Where(entry => entry.Due < RoomRecord.Never && AlarmIndex.WasDueSoon(entry)),
+                    (entry, _) => new(WakeAsync(runtime, entry))).ConfigureAwait(false);
+            }
+        }
+        catch (Exception failure)
+        {
+            runtime.Monitor!.IndexFailed("look for alarms that a wrong clock has postponed", failure);
+            throw;
+        }
+    }
+
     private void OnTick()
     {
         var now = runtime.Node.Now;
@@ -99,6 +125,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
         runtime.ReportOverdue(_shard, unfinished.Count(entry => entry.Due < now - OverdueAfter));
         if (_position is not null || _page.Count > 0)
             return;
+        _mustLookAhead |= now < _until - RoomActor.ClockTolerance || _lookingAhead.Exception is not null;
         _isFullPass = Environment.TickCount64 >= _nextFullPass;
         if (_isFullPass)
         {
@@ -133,6 +160,12 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
         _position = listed.Entries is [.., var last] && listed.Entries.Count == PageSize ? (last.Due, last.Token) : null;
         if (_position is not null || !_isFullPass)
             return;
+        if (_mustLookAhead && _lookingAhead.IsCompleted)
+        {
+            _mustLookAhead = false;
+            _lookingAhead = WakeMisplacedAsync(runtime, _shard, parent);
+        }
+
         foreach (var (entry, pass) in _failed)
         {
             if (pass != _fullPasses)

@@ -34,9 +34,12 @@ internal sealed record ArchiveStep(HistoryLog Log, long Durable)
     public static ArchiveStep Next(HistoryLog log, HistoryLog committed, long now)
     {
         var saved = log.Id == committed.Id ? committed : HistoryLog.Empty;
+
+        // A trim can move the start of the first segment. If that trim were lost, the next instance would not find the segment.
+        var segments = log.Origin > Math.Max(saved.Origin, log.Archived) ? [] : log.SegmentsToWrite();
         return new(log, saved.Last)
         {
-            Segments = [.. log.SegmentsToWrite().TakeWhile(segment => segment.Last <= saved.Last && segment.Revision <= saved.Revision).Take(MaxWrites)],
+            Segments = [.. segments.TakeWhile(segment => segment.Last <= saved.Last && segment.Revision <= saved.Revision).Take(MaxWrites)],
             Garbage =
             [
                 .. log.Garbage.Where(range => committed.Garbage.Exists(each => (each.Id, each.To) == (range.Id, range.To)))

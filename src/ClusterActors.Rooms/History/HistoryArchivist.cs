@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.History;
 
@@ -45,20 +46,25 @@ internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instanc
         {
             using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
             var store = runtime.Segments;
-            var writes = step.Segments.Select(segment => store.WriteAsync(instance.Key, segment, timeout.Token));
+            var writes = store.WriteAsync(instance.Storage, step.Segments, timeout.Token);
             var removals = step.Garbage.Select(block => store.RemoveAsync(instance.Key, block, timeout.Token));
             var edits = step.Edits.GroupBy(edit => HistoryLog.BlockOf(edit.Key)).Select(block => EditAsync(step.Log, block, timeout.Token));
-            await Task.WhenAll(writes.Concat(removals).Concat(edits)).ConfigureAwait(false);
+            await Task.WhenAll(removals.Concat(edits).Append(writes)).ConfigureAwait(false);
 
             // The copy must have the edits that this step has made.
             if (step.EndsPurge)
-                await store.BeginSegmentAtAsync(instance.Key, step.Log, step.Log.NextOrigin, timeout.Token).ConfigureAwait(false);
+                await store.BeginSegmentAtAsync(instance.Storage, step.Log, step.Log.NextOrigin, timeout.Token).ConfigureAwait(false);
             var trim = step.Trims ? await FindExpiredAsync(step.Log, step.Durable).ConfigureAwait(false) : null;
             return new Ended(log =>
             {
                 log = step.Complete(log);
                 return (trim?.Invoke(log) ?? log).WithPurgeBegun(runtime.Node.Now);
             });
+        }
+        catch (RoomReplacedException)
+        {
+            // The write that this asks for fails too, which reports it and stops the room.
+            return new Ended(log => log);
         }
         catch (Exception failure)
         {
@@ -70,28 +76,34 @@ internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instanc
 
     private async Task EditAsync(HistoryLog log, IEnumerable<KeyValuePair<long, HistoryItem>> edits, CancellationToken cancellation)
     {
-        foreach (var number in await runtime.Segments.EditAsync(instance.Key, log, edits, cancellation).ConfigureAwait(false))
+        foreach (var number in await runtime.Segments.EditAsync(instance.Storage, log, edits, cancellation).ConfigureAwait(false))
             runtime.Monitor!.Failed(instance.Type, instance.Key.Id, "entry", $"The store has lost entry {number}, so it cannot be replaced or erased.");
     }
 
     /// <summary>Reads the oldest entries until one is young enough, and returns the change that trims those before it.</summary>
+    /// <remarks>An entry from the future was appended under a wrong clock. Its age is unknown, but it expires no later than the entries after it.</remarks>
     private async Task<Func<HistoryLog, HistoryLog>> FindExpiredAsync(HistoryLog log, long durable)
     {
         var cursor = new HistoryCursor(runtime.Segments, instance.Key);
-        var expiredUpTo = runtime.Node.Now - log.KeepAge;
+        var now = runtime.Node.Now;
         var first = log.First;
-        var last = Math.Min(durable, log.First + (ArchiveStep.MaxBlocks * HistoryLog.BlockSize));
+        var next = first;
         HistoryItem? kept = null;
-        while (kept is null && first <= last)
+        while (kept is null && next <= durable && first <= log.First + (ArchiveStep.MaxBlocks * HistoryLog.BlockSize))
         {
             // An entry that the store has lost must not stop the trimming.
-            var items = await cursor.ReadFromAsync(log, first).ConfigureAwait(false);
-            var expired = items.TakeWhile(item => item.Time <= expiredUpTo).Count();
-            kept = items.ElementAtOrDefault(expired);
-            first = Math.Min(first + (items.Count == 0 ? 1 : expired), durable + 1);
+            var items = await cursor.ReadFromAsync(log, next).ConfigureAwait(false);
+            foreach (var item in items.DefaultIfEmpty(new HistoryItem(Time: 0)).TakeWhile(_ => kept is null && next <= durable))
+            {
+                next++;
+                if (item.Time <= now - log.KeepAge)
+                    first = next;
+                else if (item.Time <= now + RoomActor.ClockTolerance)
+                    kept = item;
+            }
         }
 
-        var trimAt = kept is null ? 0 : log.TrimTimeOf(kept);
+        var trimAt = kept is not null ? log.TrimTimeOf(kept) : first < next ? log.TrimTimeOf(new HistoryItem(now)) : 0;
         return current => (current.Id, current.KeepAge) == (log.Id, log.KeepAge) ? current.TrimmedBefore(first) with { TrimAt = trimAt } : current;
     }
 }

@@ -35,6 +35,10 @@ internal sealed record HistoryItem(
 /// <summary>Consecutive entries that are stored in a record of their own.</summary>
 internal sealed record HistorySegment(string Id, long First, IReadOnlyList<HistoryItem> Items)
 {
+    /// <summary>For a record without entries, how many are about to be written to it. See <see cref="SegmentStore"/>. Version 0.10 ignores it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Claimed { get; init; }
+
     [JsonIgnore]
     public long Last => First + Items.Count - 1;
 

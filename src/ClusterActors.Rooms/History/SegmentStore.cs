@@ -7,11 +7,24 @@ using ClusterActors.Rooms.Storage;
 namespace ClusterActors.Rooms.History;
 
 /// <summary>Keeps the segments of histories as records of a reserved room type, so that any <see cref="IRoomStore"/> and backup has them.</summary>
-/// <remarks>Thread-safe. The id begins with the room's key as a tag. In the fleet store, one partition and one snapshot then has both.</remarks>
+/// <remarks>
+/// Thread-safe. The id begins with the room's key as a tag. In the fleet store, one partition and one snapshot then has both.
+/// <para>
+/// A write can arrive long after its instance was replaced, and must not bring back an entry that was erased or removed meanwhile:
+/// <list type="number">
+/// <item>The writer claims the segment: it reads the version of its record, or creates one without entries.</item>
+/// <item>It checks that it still is the room's current instance. Any later instance therefore finds the claim.</item>
+/// <item>It writes the entries only if the record has that version. Writing or removing the segment changes the version.</item>
+/// </list>
+/// </para>
+/// </remarks>
 internal sealed class SegmentStore(RoomRuntime runtime)
 {
     /// <summary>A segment with the version of its record.</summary>
     private sealed record Found(HistorySegment Segment, string Version);
+
+    /// <summary>A segment to write, and the version that its record must have.</summary>
+    private sealed record Claim(RoomKey Key, HistorySegment Segment, string Version);
 
     /// <summary>A read that readers can share. One whose log no longer has an edit must not get a segment from before that edit.</summary>
     private readonly record struct SharedRead(RoomKey Key, long Revision, int PendingEdits);
@@ -22,9 +35,16 @@ internal sealed class SegmentStore(RoomRuntime runtime)
     // Replacements can make a segment grow. Beyond this size, it is halved before it is changed again.
     private const int MaxBytes = 256 * 1024;
 
+    private const string Contended = "Another instance of the room is writing its history.";
+
+    private static readonly HistorySegment None = new("", 0, []);
+
     // The store has no operation that removes a record, so a segment is replaced with an empty one that expires.
-    private static readonly byte[] Tombstone = JsonOf(new HistorySegment("", 0, []));
+    private static readonly byte[] Tombstone = JsonOf(None);
     private static readonly TimeSpan TombstoneLifetime = TimeSpan.FromSeconds(1);
+
+    // A removal finds a segment only through the earlier ones of its block, so the claim of one that a crash has left unwritten must last.
+    private static readonly TimeSpan ClaimLifetime = TimeSpan.FromDays(30);
 
     private readonly ConcurrentDictionary<SharedRead, Lazy<Task<IReadOnlyList<HistoryItem>>>> _reading = new();
 
@@ -34,18 +54,15 @@ internal sealed class SegmentStore(RoomRuntime runtime)
     public Task<IReadOnlyList<HistoryItem>> ReadAsync(RoomKey room, HistoryLog log, long first) =>
         _reading.GetOrAdd(new(KeyOf(room, log.Id, first), log.Revision, log.Edits?.Pending.Count ?? 0), read => new(() => ReadOnceAsync(read))).Value;
 
-    public async Task WriteAsync(RoomKey room, HistorySegment segment, CancellationToken cancellation)
+    /// <exception cref="RoomReplacedException">Another instance of the room has started. No entry was written then.</exception>
+    public async Task WriteAsync(RoomStorage room, IReadOnlyCollection<HistorySegment> segments, CancellationToken cancellation)
     {
-        var key = KeyOf(room, segment.Id, segment.First);
-        if (await Store.TryWriteAsync(key, JsonOf(segment), expected: null, lifetime: null, cancellation).ConfigureAwait(false) is not null)
+        if (segments.Count == 0)
             return;
-
-        // An earlier attempt has written the same segment, or the record was restored from a backup that is older than this segment.
-        // Or this instance has been replaced, and must not undo the edits of the next one. The time tells whether an entry is the same.
-        var stored = await Store.ReadAsync(key, cancellation).ConfigureAwait(false);
-        var others = ItemsOf(stored);
-        var items = segment.Items.Select((item, index) => others.ElementAtOrDefault(index) is { } other && other.Time == item.Time ? item.Edited(other) : item);
-        await ReplaceAsync(key, JsonOf(segment with { Items = [.. items] }), stored?.Version, lifetime: null, cancellation).ConfigureAwait(false);
+        var claims = await Task.WhenAll(segments.Select(segment => ClaimAsync(room.Key, segment, cancellation))).ConfigureAwait(false);
+        await room.RequireCurrentAsync(cancellation).ConfigureAwait(false);
+        await Task.WhenAll(claims.Select(claim => ReplaceAsync(claim.Key, JsonOf(claim.Segment), claim.Version, lifetime: null, cancellation)))
+            .ConfigureAwait(false);
     }
 
     /// <summary>Makes edits in the segments of one block.</summary>
@@ -54,7 +71,8 @@ internal sealed class SegmentStore(RoomRuntime runtime)
     /// <param name="edits">The edits by the numbers of their entries, in ascending order.</param>
     /// <param name="cancellation">Stops waiting.</param>
     /// <returns>The numbers of the entries that the store has lost.</returns>
-    public async Task<List<long>> EditAsync(RoomKey room, HistoryLog log, IEnumerable<KeyValuePair<long, HistoryItem>> edits, CancellationToken cancellation)
+    public async Task<List<long>> EditAsync(
+        RoomStorage room, HistoryLog log, IEnumerable<KeyValuePair<long, HistoryItem>> edits, CancellationToken cancellation)
     {
         var waiting = new Queue<KeyValuePair<long, HistoryItem>>(edits);
         List<long> lost = [];
@@ -76,30 +94,34 @@ internal sealed class SegmentStore(RoomRuntime runtime)
                 items[number - start] = items[number - start].Edited(edit);
             }
             while (waiting.Count > 0 && waiting.Peek().Key <= segment.Last && MiddleOf(edited) is null);
-            await ReplaceAsync(KeyOf(room, log.Id, start), JsonOf(edited), version, lifetime: null, cancellation).ConfigureAwait(false);
+            await ReplaceAsync(KeyOf(room.Key, log.Id, start), JsonOf(edited), version, lifetime: null, cancellation).ConfigureAwait(false);
         }
 
         return lost;
     }
 
     /// <summary>Copies the entries from a number to the end of their segment, unless a segment begins with that number.</summary>
-    public async Task BeginSegmentAtAsync(RoomKey room, HistoryLog log, long number, CancellationToken cancellation)
+    public async Task BeginSegmentAtAsync(RoomStorage room, HistoryLog log, long number, CancellationToken cancellation)
     {
         var found = await FindForChangeAsync(room, log.Id, log.ChainOf(number), number, cancellation).ConfigureAwait(false);
         if (found?.Segment is { } segment && segment.First < number)
-            await WriteAsync(room, segment.From(number), cancellation).ConfigureAwait(false);
+            await WriteAsync(room, [segment.From(number)], cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Removes the segments of one block. It begins with the last, so that another attempt still finds the rest.</summary>
     public async Task RemoveAsync(RoomKey room, HistoryRange block, CancellationToken cancellation)
     {
         var key = KeyOf(room, block.Id, block.From);
-        if (block.From > block.To || await Store.ReadAsync(key, cancellation).ConfigureAwait(false) is not { } stored || ItemsOf(stored) is not [_, ..] items)
+        if (block.From > block.To || await Store.ReadAsync(key, cancellation).ConfigureAwait(false) is not { } stored)
             return;
-        await RemoveAsync(room, block with { From = block.From + items.Count }, cancellation).ConfigureAwait(false);
+        var segment = SegmentOf(stored);
+        var length = Math.Max(segment.Items.Count, segment.Claimed);
+        if (length == 0)
+            return;
+        await RemoveAsync(room, block with { From = block.From + length }, cancellation).ConfigureAwait(false);
 
         // A crash may have left the second half of a segment that was being halved.
-        if (MiddleOf(new HistorySegment(block.Id, block.From, items)) is { } middle)
+        if (MiddleOf(segment with { First = block.From }) is { } middle)
             await RemoveAsync(room, block with { From = middle }, cancellation).ConfigureAwait(false);
         await ReplaceAsync(key, Tombstone, stored.Version, TombstoneLifetime, cancellation).ConfigureAwait(false);
     }
@@ -118,31 +140,48 @@ internal sealed class SegmentStore(RoomRuntime runtime)
     private static long? MiddleOf(HistorySegment segment) =>
         segment.Items.Count > 1 && segment.Bytes > MaxBytes ? segment.First + (segment.Items.Count / 2) : null;
 
-    private static IReadOnlyList<HistoryItem> ItemsOf(StoredRoom? stored)
+    private static IReadOnlyList<HistoryItem> ItemsOf(StoredRoom? stored) => SegmentOf(stored).Items;
+
+    private static HistorySegment SegmentOf(StoredRoom? stored)
     {
         try
         {
-            return stored is null ? [] : JsonSerializer.Deserialize<HistorySegment>(stored.Json.Span, RoomRelations.Format)?.Items ?? [];
+            return stored is null ? None : JsonSerializer.Deserialize<HistorySegment>(stored.Json.Span, RoomRelations.Format) ?? None;
         }
         catch (JsonException)
         {
             // Readers report it as lost. It must not stop the room from writing and trimming the other segments.
-            return [];
+            return None;
         }
+    }
+
+    private async Task<Claim> ClaimAsync(RoomKey room, HistorySegment segment, CancellationToken cancellation)
+    {
+        var key = KeyOf(room, segment.Id, segment.First);
+        var empty = JsonOf(segment with { Items = [], Claimed = segment.Items.Count });
+        if (await Store.TryWriteAsync(key, empty, expected: null, ClaimLifetime, cancellation).ConfigureAwait(false) is { } version)
+            return new Claim(key, segment, version);
+
+        // An earlier attempt has claimed or written the same segment, or the room was restored from a backup that is older than this segment.
+        // The edits in it then stay. The time tells whether an entry is the same.
+        var stored = await Store.ReadAsync(key, cancellation).ConfigureAwait(false) ?? throw new InvalidOperationException(Contended);
+        var others = ItemsOf(stored);
+        var items = segment.Items.Select((item, index) => others.ElementAtOrDefault(index) is { } other && other.Time == item.Time ? item.Edited(other) : item);
+        return new Claim(key, segment with { Items = [.. items] }, stored.Version);
     }
 
     /// <summary>Goes from the start of a segment to the segment that has an entry, and halves that until it has room to grow.</summary>
     /// <returns><see langword="null"/> if the store has lost the entry.</returns>
-    private async Task<Found?> FindForChangeAsync(RoomKey room, string id, long start, long number, CancellationToken cancellation)
+    private async Task<Found?> FindForChangeAsync(RoomStorage room, string id, long start, long number, CancellationToken cancellation)
     {
         while (start <= number)
         {
-            var key = KeyOf(room, id, start);
+            var key = KeyOf(room.Key, id, start);
             var stored = await Store.ReadAsync(key, cancellation).ConfigureAwait(false);
             var segment = new HistorySegment(id, start, ItemsOf(stored));
             if (MiddleOf(segment) is { } middle)
             {
-                await WriteAsync(room, segment.From(middle), cancellation).ConfigureAwait(false);
+                await WriteAsync(room, [segment.From(middle)], cancellation).ConfigureAwait(false);
                 await ReplaceAsync(key, JsonOf(segment.Before(middle)), stored!.Version, lifetime: null, cancellation).ConfigureAwait(false);
             }
             else if (number <= segment.Last)
@@ -161,7 +200,7 @@ internal sealed class SegmentStore(RoomRuntime runtime)
     private async Task ReplaceAsync(RoomKey key, byte[] json, string? version, TimeSpan? lifetime, CancellationToken cancellation)
     {
         if (await Store.TryWriteAsync(key, json, version, lifetime, cancellation).ConfigureAwait(false) is null)
-            throw new InvalidOperationException("Another instance of the room is writing its history.");
+            throw new InvalidOperationException(Contended);
     }
 
     private async Task<IReadOnlyList<HistoryItem>> ReadOnceAsync(SharedRead read)

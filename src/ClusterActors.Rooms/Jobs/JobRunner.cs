@@ -88,6 +88,9 @@ internal sealed class JobRunner
     /// <summary>Returns the policy of a job, or the default one if this worker cannot run the job.</summary>
     public JobPolicy PolicyOf(RoomKey room, Job job) => Find(room, job)?.Policy ?? _defaultPolicy;
 
+    /// <summary>Returns for how many milliseconds a job can wait for its next attempt. That has no known limit if this worker cannot run the job.</summary>
+    public long LongestPauseOf(RoomKey room, Job job) => Math.Max(Find(room, job)?.Policy.MaxDelay ?? long.MaxValue, LeaveDeadline - _runtime.Node.Now);
+
     /// <summary>Whether the last attempt of a job is in this process, and will report its end.</summary>
     public bool IsExecuting(Job job) => Array.Exists(Executing.ToArray(), entry => entry.Execution.Job.Run == job.Run && entry.Execution.Number == job.Attempt);
 

@@ -133,7 +133,6 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
             runtime.Schedules.Options.Adopt(Id, offer.Retries);
         }
 
-        HastenRetry();
         Settle();
         return new Standing(Status, NeedsGuest: Own is null);
     }
@@ -250,15 +249,6 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
     {
         if (State == ScheduleState.None && Current is null)
             throw Refuse($"The fleet has no schedule named {Id}.", "no-schedule");
-    }
-
-    /// <summary>Ends a pause after a failure that is longer than any can be. The clock was ahead when it began.</summary>
-    private void HastenRetry()
-    {
-        var now = Now.ToUnixTimeMilliseconds();
-        var longest = runtime.Schedules.Options.Find(Id).MaxRetryDelay + ScheduleState.ClockTolerance;
-        if (Turn.Jobs.GetValueOrDefault(RunName) is { } job && job.PhaseAt(now) == JobPhase.Pausing && job.RetryAt - now > longest.TotalMilliseconds)
-            Turn.Jobs = Turn.Jobs.SetItem(RunName, job with { RetryAt = now });
     }
 
     private void SettleOrForget()

@@ -32,7 +32,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
     private static readonly ImmutableDictionary<string, RoomTimer> NoTimers = ImmutableDictionary.Create<string, RoomTimer>(StringComparer.Ordinal);
 
-    private readonly RoomStorage _storage = loaded.Storage;
+    private readonly ForgottenCalls _forgotten = new();
     private RoomRecord _record = loaded.Record;
     private object? _loadedState = loaded.State?.Value;
     private StateLayout? _layout = loaded.State?.Layout;
@@ -44,6 +44,8 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     public RoomKey Key => key;
 
     public RoomType Type => type;
+
+    public RoomStorage Storage { get; } = loaded.Storage;
 
     /// <summary>Its link to the projections of its type; <see langword="null"/> if there are none.</summary>
     public ProjectedRoom? Projected { get; } = runtime.Projections.Connect(key);
@@ -141,6 +143,9 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
 
     private long FirstAlarm => IsHeld || _record.Alarms.IsEmpty ? long.MaxValue : _record.FirstDue * TimeSpan.TicksPerMillisecond;
 
+    /// <summary>For how many milliseconds a call can arrive after its first attempt.</summary>
+    private long LongestCall => (long)runtime.Options.CurrentCallTimeout.TotalMilliseconds + ReceiptMargin;
+
     private RoomMonitor Monitor => runtime.Monitor!;
 
     /// <summary>Lets its alarms fire and its jobs begin.</summary>
@@ -148,6 +153,32 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     {
         IsHeld = false;
         FindNextDue();
+    }
+
+    /// <summary>Returns the reply to a request that has run or may have, or <see langword="null"/> if it is new.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="now">The real time.</param>
+    public RoomReply? FindReceipt(RoomRequest request, long now)
+    {
+        if (_forgotten.FollowClock(Receipts, Relations, now, LongestCall) is var relations && !ReferenceEquals(relations, Relations))
+            Relations = relations;
+        return Receipts.Find(request) ?? _forgotten.Find(request, now);
+    }
+
+    /// <summary>Takes back the times that were set under a clock that was ahead. No turn may be running.</summary>
+    /// <returns>Whether the record has changed.</returns>
+    public bool FollowClock()
+    {
+        var now = runtime.Node.Now;
+        var ticks = runtime.Node.NowTicks;
+        var before = _record;
+        if (!Relations.Incoming.IsEmpty && _forgotten.WithPresentEnds(Relations, RoomRuntime.RealNow, LongestCall) is var relations && relations != Relations)
+            Relations = relations;
+        _recheckAt = Math.Min(_recheckAt, now + RecheckDelay);
+        foreach (var (name, timer) in _timers)
+            _timers = _timers.SetItem(name, timer with { Due = Math.Min(timer.Due, ticks + timer.Wait) });
+        Record = ClockCorrection.Apply(_record, now, job => runtime.Jobs.LongestPauseOf(key, job));
+        return !ReferenceEquals(before, _record);
     }
 
     /// <summary>Creates the turn of a call or, for <see langword="null"/>, the turn that creates and starts the user's object.</summary>
@@ -172,11 +203,11 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         }
 
         var name = FirstOf(_timers.Where(timer => timer.Value.Due == NextDue));
-        var (due, period) = _timers[name];
+        var (due, period, _) = _timers[name];
         var late = runtime.Node.NowTicks - due;
         _timers = period == 0
             ? _timers.Remove(name)
-            : _timers.SetItem(name, new RoomTimer(due + (period * (late > MaxCatchUp ? 1 + (late / period) : 1)), period));
+            : _timers.SetItem(name, new RoomTimer(due + (period * (late > MaxCatchUp ? 1 + (late / period) : 1)), period, Wait: period));
         return NewTurn(TurnKind.Timer, name, null, [], earlierSaves);
     }
 
@@ -307,7 +338,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
                 _record = _record with { PublishedAt = RoomRuntime.RealNow };
             if (_keys is not null)
                 _record = _record with { Keys = _keys.Save(Committed.Keys) };
-            Receipts.Trim(RoomRuntime.RealNow - (long)runtime.Options.CurrentCallTimeout.TotalMilliseconds - ReceiptMargin);
+            Receipts.Trim(RoomRuntime.RealNow - LongestCall);
             var projected = Projected?.Begin(_record, Committed);
             batch.Record = _record = projected?.Record ?? _record;
             var started = Stopwatch.GetTimestamp();
@@ -426,7 +457,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             if (projected is { Added: not null })
                 await projected.AddMarkersAsync(runtime.Node.Store.Using(reserve), timeout.Token).ConfigureAwait(false);
             outcome = BatchOutcome.Unknown;
-            if (await _storage.TryWriteAsync(key, record, json, reserve, timeout.Token).ConfigureAwait(false))
+            if (await Storage.TryWriteAsync(record, json, reserve, timeout.Token).ConfigureAwait(false))
             {
                 if (before.Indexed is { } entry && entry != record.Indexed)
                     _ = RemoveIndexEntryAsync(entry);

@@ -37,9 +37,6 @@ internal sealed class CallReceipts
     /// <summary>How many receipts without a reply are kept. Each has at most 80 bytes.</summary>
     public const int MaxIds = 2000;
 
-    // In milliseconds. It is the longest that a call can take.
-    private const long MaxClockDifference = 10 * TimeSpan.MillisecondsPerMinute;
-
     private Dictionary<(long Caller, int Slot), Receipt>? _bySlot;
     private long _recorded;
 
@@ -51,14 +48,9 @@ internal sealed class CallReceipts
 
     public IEnumerable<Receipt> All => _bySlot?.Values ?? Enumerable.Empty<Receipt>();
 
-    /// <summary>Takes back the times of dropped receipts that a wrong clock has put far into the future. The room would refuse calls until then.</summary>
-    public void FollowClock(long now)
-    {
-        if (ForgottenUpTo > now + MaxClockDifference)
-            ForgottenUpTo = now;
-        if (ResendsForgottenUpTo > now + MaxClockDifference)
-            ResendsForgottenUpTo = now;
-    }
+    /// <summary>Returns the reply to a request that may belong to a receipt that was dropped.</summary>
+    public static RoomReply TooOld(RoomRequest request) =>
+        RoomReply.Of(request, RoomStatus.Forgotten, "The room no longer remembers calls of that age. If this repeats, check the clocks of the workers.");
 
     /// <summary>Returns the reply for a request that must not run, or <see langword="null"/> if it is new.</summary>
     public RoomReply? Find(RoomRequest request)
@@ -66,9 +58,7 @@ internal sealed class CallReceipts
         var id = request.Id;
         if (_bySlot is not null && _bySlot.TryGetValue((id.Caller, id.Slot), out var receipt) && receipt.Reply.Id.Sequence >= id.Sequence)
             return receipt.Reply.Id == id ? receipt.Reply : RoomReply.Of(request, RoomStatus.Forgotten, "The caller has given up on this call.");
-        return request.SentAt <= (request.IsResend ? ForgottenUpTo : ResendsForgottenUpTo)
-            ? RoomReply.Of(request, RoomStatus.Forgotten, "The room no longer remembers calls of that age. If this repeats, check the clocks of the workers.")
-            : null;
+        return request.SentAt <= (request.IsResend ? ForgottenUpTo : ResendsForgottenUpTo) ? TooOld(request) : null;
     }
 
     /// <summary>Stores the outcome of a request, and returns the reply marked as recorded.</summary>

@@ -40,6 +40,9 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>After this many milliseconds, a room with subscribers is woken, and checks them.</summary>
     public const long SubscriberCheckDelay = 30_000;
 
+    /// <summary>The longest <see cref="RetryDelay"/>.</summary>
+    public const long MaxRetryDelay = 5 * TimeSpan.MillisecondsPerMinute;
+
     /// <summary>The time of work that is set aside. It is at the end of the year 9999, so that version 0.9 keeps the work and does not run it.</summary>
     public const long Never = 253_402_300_799_998;
 
@@ -96,7 +99,7 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     public long FirstDue => Alarms.IsEmpty ? long.MaxValue : Alarms.Min(alarm => alarm.Value.Due);
 
     /// <summary>Returns the milliseconds until an alarm, a job or a one-way call is tried again: 1 s, then 2 s, and so on up to 5 minutes.</summary>
-    public static long RetryDelay(int earlierFailures) => Math.Min(1000L << Math.Clamp(earlierFailures, 0, 16), 5 * 60 * 1000);
+    public static long RetryDelay(int earlierFailures) => Math.Min(1000L << Math.Clamp(earlierFailures, 0, 16), MaxRetryDelay);
 
     /// <summary>Whether its entry of the alarm index wakes the room as soon as a job needs that.</summary>
     public bool WakesForJobs(long now) => Jobs.Values.All(job => job.IsSetAside || Indexed?.Due <= Math.Max(now, job.IsGivenUp ? 0 : job.RetryAt));
@@ -122,6 +125,6 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
             needed = Math.Min(needed, isMoving ? now : Jobs.Values.Select(job => job.NextWake(now)).Append(Relations.NextWake(now)).Min());
         needed = Math.Min(needed, History.NextWake(now));
         var isUseful = Indexed is { } entry && entry.Due <= needed && (entry.Due > now || needed == now);
-        return isUseful ? this : this with { Indexed = new IndexPosition(needed, Random.Shared.NextInt64(1, long.MaxValue)) };
+        return isUseful ? this : this with { Indexed = AlarmIndex.NewPosition(needed, now) };
     }
 }

@@ -19,24 +19,34 @@ internal sealed record LoadedRoom(RoomStorage Storage, RoomRecord Record, CallRe
     public RoomKeys? Keys { get; init; }
 }
 
+/// <summary>Another instance of a room has started, so that this one must not write any more.</summary>
+internal sealed class RoomReplacedException() : Exception("Another instance of the room has started.");
+
 /// <summary>One instance's right to write a room's record. It lasts until another instance starts. Use it for one write at a time.</summary>
 internal sealed class RoomStorage
 {
+    /// <summary>The version of this instance's last write, and the number of its writes.</summary>
+    private sealed record Written(string Version, long Count);
+
     private const int MaxFenceAttempts = 3;
 
     // Longer than any call, so that a late attempt still finds the receipts of a deleted room.
     private static readonly TimeSpan EmptyLifetime = TimeSpan.FromMinutes(30);
 
     private readonly IRoomStore _store;
-    private string _version;
+    private volatile Written _written;
+    private volatile Task _writing = Task.CompletedTask;
     private bool _expires;
 
-    private RoomStorage(IRoomStore store, string version, bool expires)
+    private RoomStorage(IRoomStore store, RoomKey room, string version, bool expires)
     {
         _store = store;
-        _version = version;
+        Key = room;
+        _written = new Written(version, Count: 0);
         _expires = expires;
     }
+
+    public RoomKey Key { get; }
 
     /// <summary>Reads a record and writes it back unchanged. A save that an earlier instance still has in flight then fails.</summary>
     public static async Task<LoadedRoom> LoadAsync(
@@ -47,13 +57,13 @@ internal sealed class RoomStorage
             var stored = await store.ReadAsync(room, cancellation).ConfigureAwait(false);
             var (record, receipts, state, problem) = Parse(stored, format);
             if (problem is not null)
-                return new LoadedRoom(new RoomStorage(store, stored!.Version, expires: false), record, receipts, null) { Problem = problem };
+                return new LoadedRoom(new RoomStorage(store, room, stored!.Version, expires: false), record, receipts, null) { Problem = problem };
             if (!mayAct())
                 throw new InvalidOperationException("This worker may have been removed from the cluster.");
             var json = stored?.Json ?? RoomRecordJson.Write(record, receipts);
             var fencing = store.Using(ReserveRules.ForLoad(first, record));
             if (await fencing.TryWriteAsync(room, json, stored?.Version, LifetimeOf(record), cancellation).ConfigureAwait(false) is { } version)
-                return new LoadedRoom(new RoomStorage(store, version, record.Expires), record, receipts, state);
+                return new LoadedRoom(new RoomStorage(store, room, version, record.Expires), record, receipts, state);
         }
 
         throw new InvalidOperationException("Another instance of the room keeps writing its state.");
@@ -61,19 +71,27 @@ internal sealed class RoomStorage
 
     /// <summary>Writes a record.</summary>
     /// <returns>False if another instance has started. Nothing was written then.</returns>
-    public async Task<bool> TryWriteAsync(RoomKey room, RoomRecord record, ReadOnlyMemory<byte> json, ReserveUse reserve, CancellationToken cancellation)
+    public Task<bool> TryWriteAsync(RoomRecord record, ReadOnlyMemory<byte> json, ReserveUse reserve, CancellationToken cancellation)
     {
-        var store = _store.Using(reserve);
-        var version = await store.TryWriteAsync(room, json, _version, LifetimeOf(record), cancellation).ConfigureAwait(false);
+        var write = WriteAsync(record, json, _store.Using(reserve), cancellation);
+        _writing = write;
+        return write;
+    }
 
-        // An empty record may have expired under a live room. No record at all means the same state, so the history is intact.
-        if (version is null && _expires)
-            version = await store.TryWriteAsync(room, json, expected: null, LifetimeOf(record), cancellation).ConfigureAwait(false);
-        if (version is null)
-            return false;
-        _version = version;
-        _expires = record.Expires;
-        return true;
+    /// <summary>Makes sure that no other instance had started when this was called. Thread-safe.</summary>
+    /// <remarks>If it overlaps with a write, it can also throw for the current instance.</remarks>
+    /// <exception cref="RoomReplacedException">The stored record is not this instance's.</exception>
+    public async Task RequireCurrentAsync(CancellationToken cancellation)
+    {
+        var before = _written;
+        var stored = await _store.ReadAsync(Key, cancellation).ConfigureAwait(false);
+        if (stored?.Version == before.Version)
+            return;
+        await _writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // Of two writes that have succeeded meanwhile, the second has begun after this call.
+        if (_written is var after && stored?.Version != after.Version && after.Count < before.Count + 2)
+            throw new RoomReplacedException();
     }
 
     private static TimeSpan? LifetimeOf(RoomRecord record) => record.Expires ? EmptyLifetime + TimeSpan.FromMilliseconds(record.Keys?.Lifetime ?? 0) : null;
@@ -98,5 +116,19 @@ internal sealed class RoomStorage
             // The migrations, constructors and converters of the state's type can throw anything.
             return (record, receipts, null, failure.Message);
         }
+    }
+
+    private async Task<bool> WriteAsync(RoomRecord record, ReadOnlyMemory<byte> json, IRoomStore store, CancellationToken cancellation)
+    {
+        var version = await store.TryWriteAsync(Key, json, _written.Version, LifetimeOf(record), cancellation).ConfigureAwait(false);
+
+        // An empty record may have expired under a live room. No record at all means the same state, so the history is intact.
+        if (version is null && _expires)
+            version = await store.TryWriteAsync(Key, json, expected: null, LifetimeOf(record), cancellation).ConfigureAwait(false);
+        if (version is null)
+            return false;
+        _written = new Written(version, _written.Count + 1);
+        _expires = record.Expires;
+        return true;
     }
 }

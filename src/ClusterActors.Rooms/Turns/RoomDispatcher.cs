@@ -35,6 +35,9 @@ internal sealed class RoomDispatcher : IDisposable
     private long _answerWakesAt = CheckTimer.Never;
     private bool _lastTurnWasDue;
 
+    // The latest time that the room has seen. The maximum makes it check its times, as after a load.
+    private long _latest = long.MaxValue;
+
     public RoomDispatcher(RoomRuntime runtime, RoomInstance instance, LiveRoom live, RoomMailbox mailbox, IRoomParent parent)
     {
         Runtime = runtime;
@@ -162,6 +165,10 @@ internal sealed class RoomDispatcher : IDisposable
     public void Note(RoomRequest request)
     {
         _cycles.Note(request, _turns.Current);
+
+        // The options of a schedule may have become known since the last look at its job.
+        if (request.Body is ResumeRequest)
+            _latest = long.MaxValue;
         if (request.Body is not WakeRequest)
             return;
 
@@ -176,6 +183,7 @@ internal sealed class RoomDispatcher : IDisposable
     {
         if (_mailbox.Closed is null && (Instance.Problem is not null || Instance.Type.State is null))
             ServeWithoutCode();
+        FollowClock();
         do
         {
             while (CanBeginTurn && _mailbox.MayAct())
@@ -278,6 +286,23 @@ internal sealed class RoomDispatcher : IDisposable
         }
     }
 
+    /// <summary>Corrects the room's times after its load, and after its clock was set back.</summary>
+    private void FollowClock()
+    {
+        var now = Runtime.Node.Now;
+        if (now >= _latest - RoomActor.ClockTolerance)
+        {
+            _latest = Math.Max(_latest, now);
+        }
+        else if (_turns.Current is null && Instance is { Problem: null, Type.State: not null } && _mailbox.MayAct())
+        {
+            _latest = now;
+            if (Instance.FollowClock())
+                Outbox.RequestWrite();
+            WatchNextDue(force: true);
+        }
+    }
+
     private void ServeChores()
     {
         if ((_chores is not null || Instance.MustContinue || Instance.History.IsInUse) && _mailbox.MayAct())
@@ -330,8 +355,7 @@ internal sealed class RoomDispatcher : IDisposable
         if (request.Body.IsRepeatable)
             return request.Body.TryAnswer(this, request);
         var now = RoomRuntime.RealNow;
-        Instance.Receipts.FollowClock(now);
-        if (Instance.Receipts.Find(request) is { } known)
+        if (Instance.FindReceipt(request, now) is { } known)
             Outbox.Hold(new HeldReply(request, known));
         else if (RoomActor.HasExpired(request.Deadline, now))
             Refuse(request, RoomStatus.Retry, "The deadline had passed on the clock of the room's worker. If this repeats, check the clocks.");

@@ -33,7 +33,10 @@ internal enum TurnKind
 }
 
 /// <summary>An in-memory timer. Times are in the ticks of <see cref="RoomNode.NowTicks"/>, and a period of 0 means that it fires once.</summary>
-internal readonly record struct RoomTimer(long Due, long Period);
+/// <param name="Due">Its next tick.</param>
+/// <param name="Period">The time between ticks.</param>
+/// <param name="Wait">For how long it was set.</param>
+internal readonly record struct RoomTimer(long Due, long Period, long Wait);
 
 /// <summary>A message for a room's subscribers, or a change of its group that must keep its place among them.</summary>
 /// <param name="Kind">Text or binary.</param>
@@ -334,7 +337,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     {
         if (period < TimeSpan.FromMilliseconds(1))
             throw new ArgumentOutOfRangeException(nameof(period), period, "The period must be at least 1 ms, or null for one tick.");
-        Timers = With(Timers, name, new RoomTimer(After(delay), Math.Min(period?.Ticks ?? 0, MaxTicks)), $"timers. {KeepTimes}");
+        var timer = new RoomTimer(After(delay), Math.Min(period?.Ticks ?? 0, MaxTicks), Wait: Math.Clamp(delay.Ticks, 0, MaxTicks));
+        Timers = With(Timers, name, timer, $"timers. {KeepTimes}");
     }
 
     bool IRoomTimers.Stop(string name)
