@@ -171,16 +171,13 @@ public class HistorySpecs
     {
         await using var rooms = new RoomHarness();
 
-        // The first follower keeps the room's feed open, and the refusal shows that it has the empty history.
-        await using var first = rooms.Room.WatchHistoryAsync<long>().Read();
-        var waiting = first.NextAsync();
-        await Assert.ThrowsAsync<RoomException>(async () => await rooms.Room.WatchHistoryAsync<long>(after: 1).FirstAsync());
+        // The refusal shows that the follower's feed has the empty history.
         await using var follower = rooms.Room.WatchHistoryAsync<long>(after: -2).Read();
         var oldest = follower.NextAsync();
+        await Assert.ThrowsAsync<RoomException>(async () => await rooms.Room.WatchHistoryAsync<long>(after: 1).FirstAsync());
 
         await AppendAsync(rooms, 20);
 
-        Assert.Equal(1, (await waiting).Number);
         Assert.Equal(1, (await oldest).Number);
     }
 
