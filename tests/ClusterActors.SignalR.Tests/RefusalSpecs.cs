@@ -214,6 +214,10 @@ public class RefusalSpecs
         Assert.Equal("The door front is <locked>.", await ErrorOfAsync(bo.CallAsync<int>("Knock", [null])));
         Assert.Equal("We are closed. (closed)", await ErrorOfAsync(ann.CallAsync("Watch", "closed")));
 
+        // The tag is the start of the SHA-256 of "ann". Instances of all versions must agree on it.
+        var tags = await ann.Connection.StreamAsChannelAsync<string>(CommandUsers.Method);
+        Assert.Equal("49915e0d7d4b402e", await tags.ReadAsync().AsTask().WaitAsync(Eventually.Limit));
+
         await using var refused = await HubClient.ConnectAsync($"{url}?door=closed", reconnects: true);
         Assert.EndsWith("We are closed. (closed)", (await refused.Closed)!.Message, StringComparison.Ordinal);
 
