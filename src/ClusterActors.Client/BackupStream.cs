@@ -16,10 +16,14 @@ internal sealed class BackupStream : IAsyncDisposable
     private readonly BackupMessageReader _reader = new();
     private readonly FramedConnection _connection;
     private readonly TimeProvider _time;
+    private Task<WorkerMessage>? _next;
 
     private BackupStream(ServerAddress worker, FramedConnection connection, TimeProvider time) => (Worker, _connection, _time) = (worker, connection, time);
 
     public ServerAddress Worker { get; }
+
+    /// <summary>Whether the worker answers <see cref="BackupMessage.Pause"/> on this link. Version 0.10 does not.</summary>
+    public bool CanPause { get; private init; }
 
     public static Task<BackupStream> OpenAsync(
         ServerAddress worker, BackupStreamRequest request, ClientSettings settings, TimeProvider time, CancellationToken cancellation) =>
@@ -30,7 +34,7 @@ internal sealed class BackupStream : IAsyncDisposable
             {
                 var answer = await new ManagerLink(worker, connection).AskAsync(request, limited);
                 return answer.Reply.IsDone
-                    ? new BackupStream(worker, connection, time)
+                    ? new BackupStream(worker, connection, time) { CanPause = answer.Reply.Find("pause") == "1" }
                     : throw new LinkException($"refused ({answer.Reply.Code}): {answer.Reply.Msg?.TrimEnd('.')}")
                     {
                         Status = answer.Reply.Code == FailureCode.NotAuthorized ? (int)HttpStatusCode.Forbidden : null,
@@ -52,20 +56,33 @@ internal sealed class BackupStream : IAsyncDisposable
             return true;
         }, cancellation);
 
+    /// <summary>Answers the worker's pings until the next message arrives. The worker closes a link that stays silent.</summary>
+    public void KeepOpen() => _next ??= _connection.ReceiveAsync(CancellationToken.None);
+
     /// <summary>Receives the next message, which must be a <typeparamref name="T"/>.</summary>
     public Task<T> ReceiveAsync<T>(TimeSpan timeout, CancellationToken cancellation)
         where T : BackupMessage =>
         WithinAsync(Worker, timeout, _time, async limited =>
         {
-            var received = await _connection.ReceiveAsync(limited);
+            var received = await (_next?.WaitAsync(limited) ?? _connection.ReceiveAsync(limited));
+            _next = null;
             var reason = "a text message";
             if (received.IsText || _reader.Read(received.Payload.Span, out var message, out reason) != ReadStatus.Done)
                 throw new LinkException($"sent an invalid backup message: {reason}");
-            return message as T ?? throw new LinkException("sent another message instead of the requested entries");
+            return message as T ?? throw new LinkException("sent another message instead of the reply");
         }, cancellation);
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _connection.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        if (_next is Task receiving)
+        {
+            _connection.GiveUp("is no longer needed");
+            await receiving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await _connection.DisposeAsync();
+    }
 
     private static async Task<T> WithinAsync<T>(
         ServerAddress worker, TimeSpan timeout, TimeProvider time, Func<CancellationToken, Task<T>> ask, CancellationToken cancellation)

@@ -16,6 +16,9 @@ public sealed class OriginReader : IAsyncDisposable
 
     private OriginReader(BackupStream stream, TimeSpan timeout) => (_stream, _timeout) = (stream, timeout);
 
+    /// <inheritdoc cref="BackupStream.CanPause"/>
+    internal bool CanPause => _stream.CanPause;
+
     /// <summary>Opens a stream.</summary>
     /// <param name="worker">Cluster port of the worker.</param>
     /// <param name="origin">The name of the local store, or of a partition, such as <c>fleet/7</c>.</param>
@@ -46,4 +49,23 @@ public sealed class OriginReader : IAsyncDisposable
 
     /// <summary>Closes the stream.</summary>
     public ValueTask DisposeAsync() => _stream.DisposeAsync();
+
+    /// <summary>Keeps the stream open until the next call, however late that is.</summary>
+    internal void KeepOpen() => _stream.KeepOpen();
+
+    /// <summary>Takes the snapshot now, and pauses the writes of the partition. Returns why the worker refuses, or null.</summary>
+    /// <exception cref="WorkerUnreachableException">The connection has ended, or no reply arrived in time.</exception>
+    internal Task<string?> PauseAsync(CancellationToken cancellation) => AskAsync(new BackupMessage.Pause(), cancellation);
+
+    /// <summary>Lets the writes continue. Returns why the pause has not lasted until now, or null.</summary>
+    /// <exception cref="WorkerUnreachableException">The connection has ended, or no reply arrived in time.</exception>
+    internal Task<string?> ResumeAsync(CancellationToken cancellation) => AskAsync(new BackupMessage.Resume(), cancellation);
+
+    private async Task<string?> AskAsync(BackupMessage request, CancellationToken cancellation)
+    {
+        await _stream.SendAsync(request, _timeout, cancellation);
+        var reply = await _stream.ReceiveAsync<BackupMessage.Paused>(_timeout, cancellation);
+        KeepOpen();
+        return reply.Refused;
+    }
 }

@@ -181,7 +181,8 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
         else
             Accept(replica ?? StartReplica());
 
-        void Accept(IActorRef store) => offered.Link.Tell(new PeerLinkCommands.Accept(store, options.Stores.Node));
+        void Accept(IActorRef store) =>
+            offered.Link.Tell(new PeerLinkCommands.Accept(store, options.Stores.Node) { CanPause = offered.Use == StreamUse.Read });
 
         void Refuse(string code, string msg) => offered.Link.Tell(new PeerLinkCommands.Refuse(code, msg));
     }

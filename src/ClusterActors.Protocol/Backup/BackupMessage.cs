@@ -158,6 +158,16 @@ public abstract record BackupMessage
 
     /// <summary>Action 53: refuses or ends the stream.</summary>
     internal sealed record CloseChannel(string? Why) : BackupMessage;
+
+    /// <summary>Action 54: makes a primary open the link's snapshot, and complete no write until <see cref="Resume"/>.</summary>
+    internal sealed record Pause : BackupMessage;
+
+    /// <summary>Action 55: ends the link's pause.</summary>
+    internal sealed record Resume : BackupMessage;
+
+    /// <summary>Action 56, the reply to <see cref="Pause"/> and <see cref="Resume"/>.</summary>
+    /// <param name="Refused">Why the pause has not begun, or has not lasted; <see langword="null"/> if it has.</param>
+    internal sealed record Paused(string? Refused) : BackupMessage;
 }
 
 /// <summary>Why a replica refused a message (PROTOCOL.md section 4.10).</summary>

@@ -99,8 +99,14 @@ public sealed class BackupMessageReader
                 return new BackupMessage.ChannelOpened();
             case 53 when isShared:
                 return new BackupMessage.CloseChannel(line.Text("why"u8));
+            case 54 when !isShared:
+                return new BackupMessage.Pause();
+            case 55 when !isShared:
+                return new BackupMessage.Resume();
+            case 56 when !isShared:
+                return new BackupMessage.Paused(line.Text("refused"u8));
             default:
-                line.Fail($"action {action} is not valid on a backup stream; expected 41 to 47, or 50{(isShared ? " to 53" : "")}");
+                line.Fail($"action {action} is not valid on a backup stream; expected 41 to 47, or 50{(isShared ? " to 53" : ", or 54 to 56")}");
                 return null;
         }
     }

@@ -138,6 +138,16 @@ public sealed class BackupMessageWriter
                 line.Add("action"u8, 53);
                 AddText(ref line, "why"u8, close.Why);
                 break;
+            case BackupMessage.Pause:
+                line.Add("action"u8, 54);
+                break;
+            case BackupMessage.Resume:
+                line.Add("action"u8, 55);
+                break;
+            case BackupMessage.Paused paused:
+                line.Add("action"u8, 56);
+                AddText(ref line, "refused"u8, paused.Refused);
+                break;
         }
     }
 

@@ -30,6 +30,12 @@ internal sealed class Primary
     /// </summary>
     private sealed record DelayedFence(IActorRef Link, long Ownership, TimeSpan Until);
 
+    /// <summary>The pause in which a backup takes the snapshots of all partitions (rule B18).</summary>
+    private sealed record BackupPause(IActorRef Link, TimeSpan Until);
+
+    /// <summary>After this time, the next tick ends a pause. Together they stay below one second.</summary>
+    public static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(750);
+
     private readonly PrimaryOptions _options;
     private readonly OpenOrigin _origin;
     private readonly PrimaryReplicas _replicas;
@@ -42,6 +48,7 @@ internal sealed class Primary
     private readonly Dictionary<IActorRef, string> _readers = [];
     private TimeSpan? _noQuorumSince;
     private DelayedFence? _fence;
+    private BackupPause? _pause;
     private ScrubRound? _scrub;
     private TimeSpan _scrubAt;
 
@@ -97,7 +104,8 @@ internal sealed class Primary
     public long? Scrubbing => _scrub?.Entries;
 
     /// <summary>Whether nothing is due before the next heartbeat.</summary>
-    public bool IsAtRest => !_writer.HasUncommitted && _scrub is null && _writer.QuorumRefusal is null && _replicas.IsAtRest && Serves;
+    public bool IsAtRest =>
+        !_writer.HasUncommitted && _scrub is null && _pause is null && _writer.QuorumRefusal is null && _replicas.IsAtRest && Serves;
 
     private TimeSpan Now => _options.Clock.GetElapsedTime(0);
 
@@ -126,6 +134,11 @@ internal sealed class Primary
                 received.Taken();
                 EndScrub();
                 return true;
+            case PeerLinkEvents.Came { Message: BackupMessage.Pause or BackupMessage.Resume } received:
+                var refusal = received.Message is BackupMessage.Pause ? TryPause(received.Link) : TryResume(received.Link);
+                received.Link.Tell(new PeerLinkCommands.Send(new BackupMessage.Paused(refusal)));
+                received.Taken();
+                return true;
             case PeerLinkEvents.Came received when Answer(received) is { } answer:
                 received.Link.Tell(new PeerLinkCommands.Send(answer));
                 received.Taken();
@@ -137,6 +150,8 @@ internal sealed class Primary
                     _storeReader.End(ended.Link);
                     _scrub?.Lose(ended.Link);
                     EndScrub();
+                    if (ended.Link.Equals(_pause?.Link))
+                        EndPause();
                 }
 
                 var isHandled = _replicas.TryHandle(message);
@@ -149,6 +164,12 @@ internal sealed class Primary
     public void Tick()
     {
         _writer.Settle();
+        if (Now >= _pause?.Until)
+        {
+            _log.Info("A backup has not ended its pause of {Origin} within {Milliseconds} ms. Writes continue", _options.Origin, MaxPause.TotalMilliseconds);
+            EndPause();
+        }
+
         _replicas.Tick();
         AdvanceCommit();
         _writer.QuorumRefusal = WhyNoQuorum();
@@ -282,8 +303,43 @@ internal sealed class Primary
         return _storeReader.Answer(request.Link, request.Message);
     }
 
+    /// <summary>Opens the link's snapshot, and keeps the visible entries the same as that. Returns why it cannot, or null.</summary>
+    private string? TryPause(IActorRef link)
+    {
+        if (_pause is not null)
+            return "another backup has paused it";
+        if (!Serves || _fence is not null)
+            return "it is moving, or its replicas do not respond";
+        _pause = new BackupPause(link, Now + MaxPause);
+        _writer.IsPaused = true;
+        _origin.Entries.Apply();
+        _storeReader.Pin(link);
+        return null;
+    }
+
+    /// <summary>Ends the link's pause. Returns why the entries may have changed since it began, or null.</summary>
+    private string? TryResume(IActorRef link)
+    {
+        if (!link.Equals(_pause?.Link))
+            return $"its pause has ended early, because it took more than {MaxPause.TotalMilliseconds:0} ms or the partition is moving";
+
+        // The lease proves that no other primary has served meanwhile.
+        var refusal = Serves ? null : "it has lost its lease during the pause";
+        EndPause();
+        return refusal;
+    }
+
+    private void EndPause()
+    {
+        _pause = null;
+        _writer.IsPaused = false;
+        _writer.CompleteCommitted();
+    }
+
     private void FenceWhenSettled(IActorRef link, long ownership)
     {
+        if (_pause is not null && ownership > State.Term.Ownership)
+            EndPause();
         if (_fence is { } earlier && ownership > 0)
             Fence(earlier.Link, earlier.Ownership);
         if (!_writer.HasUncommitted || !Serves || ownership <= State.Term.Ownership)

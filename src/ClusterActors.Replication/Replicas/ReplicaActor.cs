@@ -305,6 +305,9 @@ internal sealed class ReplicaActor : PartActor
             case BackupMessage.Scrub scrub:
                 Compare(received.Link, scrub);
                 break;
+            case BackupMessage.Pause or BackupMessage.Resume:
+                received.Link.Tell(new PeerLinkCommands.Send(new BackupMessage.Paused("it has only a replica")));
+                break;
             case BackupMessage.Snapshot or BackupMessage.Release:
                 received.Link.Tell(new PeerLinkCommands.Close("this primary has opened a newer link; reconnect"));
                 break;

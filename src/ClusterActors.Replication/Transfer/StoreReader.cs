@@ -18,8 +18,16 @@ internal sealed class StoreReader(StoreDisk disk) : IDisposable
     // The record after which each link last read the log.
     private readonly Dictionary<IActorRef, long> _positions = [];
 
+    // The links whose snapshot was opened before their first read. They read no log.
+    private readonly HashSet<IActorRef> _pinned = [];
+
     /// <summary>The first log record that a reader may still request.</summary>
-    public long NeededFrom => _views.Values.Select(view => view.Applied.Sequence).Concat(_positions.Values).DefaultIfEmpty(long.MaxValue - 1).Min() + 1;
+    public long NeededFrom => _views
+        .Where(reader => !_pinned.Contains(reader.Key))
+        .Select(reader => reader.Value.Applied.Sequence)
+        .Concat(_positions.Values)
+        .DefaultIfEmpty(long.MaxValue - 1)
+        .Min() + 1;
 
     /// <summary>Handles a fetch request.</summary>
     /// <returns>The reply; <see langword="null"/> if the message is not a fetch request.</returns>
@@ -43,9 +51,17 @@ internal sealed class StoreReader(StoreDisk disk) : IDisposable
         return view;
     }
 
+    /// <summary>Opens the snapshot that all later reads of a link see.</summary>
+    public void Pin(IActorRef link)
+    {
+        _ = ViewOf(link, reopen: true);
+        _pinned.Add(link);
+    }
+
     /// <summary>Releases the snapshot of a link.</summary>
     public void End(IActorRef link)
     {
+        _pinned.Remove(link);
         _positions.Remove(link);
         if (_views.Remove(link, out var view))
             disk.Place.Offload(view.Dispose);
@@ -63,7 +79,7 @@ internal sealed class StoreReader(StoreDisk disk) : IDisposable
 
     private BackupMessage.Fetched Read(IActorRef link, BackupMessage.FetchEntries request)
     {
-        var view = ViewOf(link, reopen: request.After.IsEmpty);
+        var view = ViewOf(link, reopen: request.After.IsEmpty && !_pinned.Contains(link));
         var maxBytes = Math.Clamp(request.Most, 1, BackupMessage.MaxBodyBytes - RecordLimits.MaxRecordBytes);
         var chunk = view.Read(request.After.Span, maxBytes);
         return new BackupMessage.Fetched(FetchKind.Entries, view.Applied.ToPeer(), chunk.Count > 0, chunk.Records);

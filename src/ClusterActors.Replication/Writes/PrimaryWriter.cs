@@ -66,6 +66,9 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
     /// <summary>Why writes are rejected although the disk has space; null otherwise.</summary>
     public string? QuorumRefusal { get; set; }
 
+    /// <summary>Whether committed writes stay in flight, so that no reader, watcher or writer learns of them (rule B18).</summary>
+    public bool IsPaused { get; set; }
+
     /// <summary>Whether writes are in the log but not committed.</summary>
     public bool HasUncommitted => _inFlight.Count > 0;
 
@@ -118,7 +121,7 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
     public void CompleteCommitted()
     {
         var committed = replicas.State.Committed;
-        if (!_inFlight.HasCommitted(committed))
+        if (IsPaused || !_inFlight.HasCommitted(committed))
             return;
         _pace = _pace.Committed(_inFlight.WaitingThrough(committed), options.Store.Waiting, LeaseNow - _inFlight.Since, LeaseNow);
         _inFlight.CommitThrough(committed, replicas.State.Level);

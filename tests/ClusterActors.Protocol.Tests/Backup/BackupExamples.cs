@@ -32,6 +32,10 @@ internal static class BackupExamples
         (new BackupMessage.FetchLog(17, int.MaxValue), "action=47&what=log&after=17&most=2147483647", []),
         (new BackupMessage.Fetched(FetchKind.Entries, Point, true, Records), "action=47&what=entries&point=3.1.17&more=1", Records),
         (new BackupMessage.Fetched(FetchKind.Log, Point, false, default), "action=47&what=log&point=3.1.17&more=0", []),
+        (new BackupMessage.Pause(), "action=54", []),
+        (new BackupMessage.Resume(), "action=55", []),
+        (new BackupMessage.Paused(null), "action=56", []),
+        (new BackupMessage.Paused("it is moving"), "action=56&refused=it is moving", []),
     ];
 
     /// <summary>The payload of a message: the line with its check, LF, and the body.</summary>

@@ -60,7 +60,7 @@ internal static class ExportCommand
         var done = await TransferProgress.FollowAsync(console, json, $"export of {name}", async progress =>
         {
             await using var file = EntryFileWriter.Create(path);
-            var header = await FleetExport.CopyAsync(reader, file, name, console.Time, () => progress.Show(file.Count), cancellation);
+            var header = await FleetExport.CopyAsync(reader, file, name, console.Time.GetUtcNow(), () => progress.Show(file.Count), cancellation);
             await file.EndStoreAsync(cancellation);
             await file.CompleteAsync(cancellation);
             return new FileTransfer(path, name, primary.Node, file.Count) { Point = header.Point };
@@ -86,10 +86,12 @@ internal static class ExportCommand
     {
         var console = fleet.Console;
         var backup = await TransferProgress.FollowAsync(
-            console, json, "export of the fleet", progress => new FleetExport(fleet).RunAsync(path, skip, progress.ShowStores, cancellation));
+            console, json, "export of the fleet", progress => new FleetExport(fleet, path, skip, progress.ShowStores).RunAsync(cancellation));
         var warning = await RecordAsync(fleet, backup, cancellation);
         foreach (var line in json ? [ToJson(backup, isRecorded: warning is null)] : Describe(backup))
             console.WriteLine(line);
+        if (backup.WhyNotOneMoment is { } reason)
+            console.WriteError($"The partitions in the file show different moments, so rooms may disagree with each other after a restore. {reason}");
         if (warning is not null)
             console.WriteError(warning);
         return ExitCodes.Success;
@@ -102,6 +104,8 @@ internal static class ExportCommand
             return "The manager runs version 0.6 or older. The file has only the local stores that it knows, and the backup was not recorded.";
         if (backup.Skipped.Count > 0)
             return $"The file lacks {string.Join(", ", backup.Skipped)}, so it does not count as the fleet's last backup.";
+        if (backup is { WhyNotOneMoment: not null, HasOldWorker: false })
+            return "The file does not count as the fleet's last backup.";
         try
         {
             await fleet.RecordBackupAsync(cancellation);
@@ -122,11 +126,14 @@ internal static class ExportCommand
         foreach (var store in stores[false])
             yield return $"local store {store.Origin}: {CommandLines.Entries(store.Count)}";
         yield return $"export of the fleet: done, {CommandLines.Entries(backup.Count)} in {backup.File}";
-        if (backup.Stores.Count < 2)
+        var arePartitionsOne = backup.Header.IsOneMoment && stores[true].Any();
+        if (arePartitionsOne)
+            yield return $"The fleet store is a snapshot of one moment, with all writes acknowledged before {FileHeader.Format(backup.Header.Date)}.";
+        if (backup.Stores.Count < 2 || (arePartitionsOne && !stores[false].Any()))
             yield break;
-        yield return "Each partition and local store is a snapshot of its own, "
+        yield return $"Each {(backup.Header.IsOneMoment ? "" : "partition and ")}local store is a snapshot of its own, "
             + $"taken between {FileHeader.Format(backup.Header.Date)} and {FileHeader.Format(backup.Ended)}.";
-        yield return "All writes acknowledged before that are included. Writes to different partitions during that time may be included only in part.";
+        yield return "All writes acknowledged before that are included. Writes to different stores during that time may be included only in part.";
     }
 
     private static string ToJson(FleetBackup backup, bool isRecorded) => JsonLines.Serialize(new
@@ -136,6 +143,7 @@ internal static class ExportCommand
         backup.Header.Partitions,
         Started = FileHeader.Format(backup.Header.Date),
         Ended = FileHeader.Format(backup.Ended),
+        OneMoment = backup.Header.IsOneMoment,
         Recorded = isRecorded,
         Stores = backup.Stores.Select(store => JsonElement.Parse(JsonLines.Of(store))),
         backup.Skipped,

@@ -19,7 +19,7 @@ namespace ClusterActors.Node.Operator.Backups.Files;
 /// </code>
 /// Format 2 holds a fleet, with one section for each partition and local store:
 /// <code>
-/// clusteractors-entries=2&amp;partitions=16&amp;sections=18&amp;date=2026-01-02T12:00:00Z
+/// clusteractors-entries=2&amp;partitions=16&amp;sections=18&amp;date=2026-01-02T12:00:00Z&amp;moment=1
 /// each section: a store in format 1, or the line clusteractors-skipped=worker-2
 /// count=18&amp;sha256=[64 hex digits]              SHA-256 of the first line, and of the last line of each section
 /// </code>
@@ -61,7 +61,7 @@ internal abstract record FileHeader
                     && EntryVersion.TryParse(Encoding.UTF8.GetBytes(given.GetValueOrDefault("point", "")), out var point)
                 => new EntryFileHeader(origin, point, date),
             "2" when hasDate && Number("partitions") is <= FleetPartitions.MaxCount and { } partitions && Number("sections") is { } sections
-                => new FleetFileHeader(partitions, sections, date),
+                => new FleetFileHeader(partitions, sections, date) { IsOneMoment = Number("moment") == 1 },
             null when reader.Error is null && Name(Skipped) is { } origin => new SkippedHeader(origin),
             _ => null,
         };
@@ -94,6 +94,8 @@ internal abstract record FileHeader
                 line.Add("partitions"u8, fleet.Partitions);
                 line.Add("sections"u8, fleet.Sections);
                 line.Add("date"u8, Format(fleet.Date));
+                if (fleet.IsOneMoment)
+                    line.Add("moment"u8, 1);
                 break;
             case SkippedHeader skipped:
                 line.Add(Encoding.ASCII.GetBytes(Skipped), skipped.Origin);
@@ -115,7 +117,11 @@ internal sealed record EntryFileHeader(string Origin, EntryVersion Point, DateTi
 /// <param name="Partitions">The number of partitions of its fleet store; 0 if that was never used.</param>
 /// <param name="Sections">The number of partitions and local stores, including skipped ones.</param>
 /// <param name="Date">When the export started.</param>
-internal sealed record FleetFileHeader(int Partitions, int Sections, DateTimeOffset Date) : FileHeader;
+internal sealed record FleetFileHeader(int Partitions, int Sections, DateTimeOffset Date) : FileHeader
+{
+    /// <summary>Whether all partitions show the same moment. Version 0.10 neither writes nor reads this.</summary>
+    public bool IsOneMoment { get; init; }
+}
 
 /// <summary>Names a store that the operator left out of a fleet's backup.</summary>
 internal sealed record SkippedHeader(string Origin) : FileHeader;

@@ -1,60 +1,44 @@
 using ClusterActors.Client;
+using ClusterActors.Protocol;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Partitions;
 
 namespace ClusterActors.Node.Operator.Backups.Files;
 
 /// <summary>
-/// Writes all partitions and local stores of a fleet to one file, one snapshot after the other. If a store moves or its
-/// primary fails meanwhile, that store is read again from the start.
+/// Writes all partitions and local stores of a fleet to one file. The partitions show one moment, so the file is begun again if one of
+/// them moves or fails meanwhile. Each local store is a snapshot of its own, and so is each partition if that moment cannot be had.
 /// </summary>
-internal sealed class FleetExport(TransferFleet fleet)
+/// <param name="fleet">The fleet.</param>
+/// <param name="path">The file.</param>
+/// <param name="skip">The partitions and local stores to leave out.</param>
+/// <param name="progress">Called with the number of stores that are done, and their total.</param>
+internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCollection<string> skip, Action<long, long> progress)
 {
+    /// <summary>The snapshots of the partitions, with the view that named their primaries, and the time when they were taken.</summary>
+    private sealed record Moment(PartitionSnapshots Readers, DataView View, DateTimeOffset Date);
+
     // An attempt that has read entries extends the wait, because a large store can take longer than that.
     private const int MaxRestarts = 5;
 
+    // Each attempt may pause the fleet's writes, so they get time in between.
+    private static readonly TimeSpan FirstRest = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(10);
+
     private DataView _view = null!;
+    private string[] _names = [];
+    private FleetFileHeader _header = null!;
+    private bool _isFromOldManager;
+    private long _pagesRead;
 
     private TimeProvider Time => fleet.Console.Time;
 
-    /// <summary>Writes the file, which exists only if this method returns.</summary>
-    /// <param name="path">The file.</param>
-    /// <param name="skip">The partitions and local stores to leave out.</param>
-    /// <param name="progress">Called with the number of stores that are done, and their total.</param>
-    /// <param name="cancellation">Cancels the export.</param>
-    /// <exception cref="TransferException">A store cannot be read, or <paramref name="skip"/> names an unknown one.</exception>
-    public async Task<FleetBackup> RunAsync(string path, IReadOnlyCollection<string> skip, Action<long, long> progress, CancellationToken cancellation)
-    {
-        _view = await fleet.DataAsync(cancellation);
-
-        // In the file, a database is a fleet store with one partition.
-        string[] names = [.. _view.Stores.Select(store => store == _view.Database ? FleetPartitions.NameOf(0) : store.Name)];
-        if (skip.Except(names).FirstOrDefault() is { } unknown)
-            throw new TransferException($"--skip {unknown}: the fleet has no such partition or local store. See 'clusteractors backup status'.");
-
-        var (header, isOld) = (new FleetFileHeader(names.Length - _view.LocalStores.Count, names.Length, Time.GetUtcNow()), fleet.IsOld);
-        var stores = new List<FileTransfer>();
-        await using var file = EntryFileWriter.Create(path);
-        await file.BeginAsync(header, cancellation);
-        foreach (var (index, name) in names.Index())
-        {
-            if (skip.Contains(name))
-                await file.BeginAsync(new SkippedHeader(name), cancellation);
-            else
-                stores.Add(await ExportAsync(path, file, name, cancellation));
-            progress(index + 1, names.Length);
-        }
-
-        await file.CompleteAsync(cancellation);
-        return new FleetBackup(path, header, Time.GetUtcNow(), stores, [.. names.Where(skip.Contains)], isOld);
-    }
-
     /// <summary>Appends a snapshot to the file, without its checksum. Calls <paramref name="progress"/> after each page.</summary>
     public static async Task<EntryFileHeader> CopyAsync(
-        OriginReader reader, EntryFileWriter file, string name, TimeProvider time, Action progress, CancellationToken cancellation)
+        OriginReader reader, EntryFileWriter file, string name, DateTimeOffset date, Action progress, CancellationToken cancellation)
     {
         var page = await reader.ReadAsync(default, cancellation);
-        var header = new EntryFileHeader(name, page.Point, time.GetUtcNow());
+        var header = new EntryFileHeader(name, page.Point, date);
         await file.BeginAsync(header, cancellation);
         for (; !page.Records.IsEmpty; page = await reader.ReadAsync(file.LastKey, cancellation))
         {
@@ -65,63 +49,168 @@ internal sealed class FleetExport(TransferFleet fleet)
         return header;
     }
 
-    private async Task<FileTransfer> ExportAsync(string path, EntryFileWriter file, string name, CancellationToken cancellation)
+    /// <summary>Writes the file, which exists only if this method returns.</summary>
+    /// <exception cref="TransferException">A store cannot be read, or an unknown one is to be skipped.</exception>
+    public async Task<FleetBackup> RunAsync(CancellationToken cancellation)
     {
-        var (since, restarts) = (Time.GetTimestamp(), 0);
-        for (var isFirst = true; ; isFirst = false)
+        _view = await fleet.DataAsync(cancellation);
+        _isFromOldManager = fleet.IsOld;
+
+        // In the file, a database is a fleet store with one partition.
+        _names = [.. _view.Stores.Select(store => store == _view.Database ? FleetPartitions.NameOf(0) : store.Name)];
+        if (skip.Except(_names).FirstOrDefault() is { } unknown)
+            throw new TransferException($"--skip {unknown}: the fleet has no such partition or local store. See 'clusteractors backup status'.");
+        _header = new FleetFileHeader(_names.Length - _view.LocalStores.Count, _names.Length, Time.GetUtcNow()) { IsOneMoment = true };
+        string[] partitions = [.. _names.Take(_header.Partitions).Except(skip)];
+        if (partitions.Length > 1)
+            return await WriteOneMomentAsync(partitions, cancellation);
+        await using var file = EntryFileWriter.Create(path);
+        return await WriteAsync(file, moment: null, cancellation);
+    }
+
+    /// <summary>Returns the primary of a store.</summary>
+    /// <exception cref="StoreReadException">No worker is sure to have the data.</exception>
+    private static (string Node, ServerAddress Address) PrimaryOf(DataView view, string name)
+    {
+        // Any worker can read the database, and the leader has just done so.
+        var workers = view.Workers.Where(worker => worker.IsLive).OrderBy(worker => worker.Node != view.Leader);
+        var database = view.Database is { } known ? known with { Primary = workers.FirstOrDefault()?.Node } : null;
+        if ((database ?? view.Stores.FirstOrDefault(store => store.Name == name)) is not { } store)
+            throw new StoreReadException(name, $"{view.Leader} no longer lists it");
+        if ((store.IsServed || store.IsInCustody)
+            && view.Workers.FirstOrDefault(worker => worker.Node == store.Primary) is { IsLive: true, Address: { } text } primary
+            && ServerAddress.TryParse(text, out var address, out _))
+            return (primary.Node, address);
+        throw new StoreReadException(name, string.Join(". ", new[] { store.Problem ?? "it has no reachable primary", store.Action }.OfType<string>()));
+    }
+
+    private async Task<FleetBackup> WriteOneMomentAsync(string[] partitions, CancellationToken cancellation)
+    {
+        var hasPaused = false;
+        var pauses = 0;
+        try
         {
-            var hasRead = false;
-            string? problem;
-            try
+            return await RetryAsync(partitions[0], AttemptAsync, cancellation);
+        }
+        catch (TransferException failure) when (hasPaused && failure.InnerException is StoreReadException last && partitions.Contains(last.Store))
+        {
+            return await WriteApartAsync($"{last.Store} failed in the last attempt: {last.Message}. Export again, or pass a longer --wait.", cancellation);
+        }
+
+        async Task<FleetBackup> AttemptAsync()
+        {
+            if (hasPaused)
+                await Task.Delay(Backoff.WithJitter(FirstRest, LongestRest, pauses++, Random.Shared.NextDouble()), Time, cancellation);
+            hasPaused = false;
+            var view = _view;
+            string? old;
+
+            // The file comes first, so that a wrong path pauses nothing.
+            await using (var file = EntryFileWriter.Create(path))
+            await using (var snapshots = new PartitionSnapshots())
             {
-                if (!isFirst)
-                    _view = await fleet.DataAsync(cancellation);
-                (var primary, var address, problem) = PrimaryOf(name);
-                if (address is not null)
+                await snapshots.ConnectAsync(partitions, OpenAsync, cancellation);
+                if ((old = snapshots.CannotPause) is null)
                 {
-                    EntryFileHeader header;
-                    await using (var reader = await OriginReader.OpenAsync(address.Value, name, fleet.Console.By, fleet.Settings, Time, cancellation))
-                        header = await CopyAsync(reader, file, name, Time, () => hasRead = true, cancellation);
-
-                    // A former primary also answers reads, but may lack acknowledged writes.
-                    _view = await fleet.DataAsync(cancellation);
-                    if (_view.Schema is not null || PrimaryOf(name).Node == primary)
-                    {
-                        await file.EndStoreAsync(cancellation);
-                        return new FileTransfer(path, name, primary!, file.Count) { Point = header.Point };
-                    }
-
-                    problem = $"{primary} stopped serving it during the export";
+                    hasPaused = true;
+                    await snapshots.TakeAsync(cancellation);
+                    return await WriteAsync(file, new Moment(snapshots, view, Time.GetUtcNow()), cancellation);
                 }
             }
-            catch (FleetException failure) when (TransferFleet.IsTransient(failure))
-            {
-                problem = failure.Message;
-            }
 
-            if (hasRead && ++restarts <= MaxRestarts)
-                since = Time.GetTimestamp();
-            if (!await fleet.PauseAsync(since, cancellation))
-            {
-                throw new TransferException(
-                    $"Cannot read {name}: {problem!.TrimEnd('.')}. No file was written. Fix the problem, or use --skip {name} for a backup without it.");
-            }
+            var backup = await WriteApartAsync($"{PrimaryOf(view, old).Node} runs version 0.10 or older. Export again after the upgrade.", cancellation);
+            return backup with { HasOldWorker = true };
         }
     }
 
-    /// <summary>Returns the primary of a store if it is sure to have the data, otherwise the problem.</summary>
-    private (string? Node, ServerAddress? Address, string? Problem) PrimaryOf(string name)
+    private async Task<FleetBackup> WriteApartAsync(string reason, CancellationToken cancellation)
     {
-        // Any worker can read the database, and the leader has just done so.
-        var workers = _view.Workers.Where(worker => worker.IsLive).OrderBy(worker => worker.Node != _view.Leader);
-        var database = _view.Database is { } known ? known with { Primary = workers.FirstOrDefault()?.Node } : null;
-        if ((database ?? _view.Stores.FirstOrDefault(store => store.Name == name)) is not { } store)
-            return (null, null, $"{_view.Leader} no longer lists it");
-        if ((store.IsServed || store.IsInCustody)
-            && _view.Workers.FirstOrDefault(worker => worker.Node == store.Primary) is { IsLive: true, Address: { } text }
-            && ServerAddress.TryParse(text, out var address, out _))
-            return (store.Primary, address, null);
-        return (null, null, string.Join(". ", new[] { store.Problem ?? "it has no reachable primary", store.Action }.OfType<string>()));
+        _header = _header with { IsOneMoment = false };
+        await using var file = EntryFileWriter.Create(path);
+        return await WriteAsync(file, moment: null, cancellation) with { WhyNotOneMoment = reason };
+    }
+
+    /// <exception cref="StoreReadException">A snapshot of <paramref name="moment"/> is lost.</exception>
+    private async Task<FleetBackup> WriteAsync(EntryFileWriter file, Moment? moment, CancellationToken cancellation)
+    {
+        var stores = new List<FileTransfer>();
+        await file.BeginAsync(_header, cancellation);
+        foreach (var (index, name) in _names.Index())
+        {
+            if (skip.Contains(name))
+            {
+                await file.BeginAsync(new SkippedHeader(name), cancellation);
+            }
+            else if (moment is var (readers, view, date) && index < _header.Partitions)
+            {
+                stores.Add(await StoreReadException.WrapAsync(name, AppendAsync(file, name, readers[name], PrimaryOf(view, name).Node, date, cancellation)));
+                await readers.CloseAsync(name);
+            }
+            else
+            {
+                stores.Add(await RetryAsync(name, () => StoreReadException.WrapAsync(name, AppendAsync(file, name, cancellation)), cancellation));
+            }
+
+            progress(index + 1, _names.Length);
+        }
+
+        await file.CompleteAsync(cancellation);
+        return new FleetBackup(path, _header, Time.GetUtcNow(), stores, [.. _names.Where(skip.Contains)], _isFromOldManager);
+    }
+
+    /// <summary>Appends a store as it is now.</summary>
+    private async Task<FileTransfer> AppendAsync(EntryFileWriter file, string name, CancellationToken cancellation)
+    {
+        await using var reader = await OpenAsync(name, cancellation);
+        return await AppendAsync(file, name, reader, PrimaryOf(_view, name).Node, Time.GetUtcNow(), cancellation);
+    }
+
+    private async Task<FileTransfer> AppendAsync(
+        EntryFileWriter file, string name, OriginReader reader, string primary, DateTimeOffset date, CancellationToken cancellation)
+    {
+        var header = await CopyAsync(reader, file, name, date, () => _pagesRead++, cancellation);
+
+        // A former primary also answers reads, but may lack acknowledged writes.
+        _view = await fleet.DataAsync(cancellation);
+        if (_view.Schema is null && PrimaryOf(_view, name).Node != primary)
+            throw new StoreReadException(name, $"{primary} stopped serving it during the export");
+        await file.EndStoreAsync(cancellation);
+        return new FileTransfer(path, name, primary, file.Count) { Point = header.Point };
+    }
+
+    private Task<OriginReader> OpenAsync(string name, CancellationToken cancellation) =>
+        OriginReader.OpenAsync(PrimaryOf(_view, name).Address, name, fleet.Console.By, fleet.Settings, Time, cancellation);
+
+    /// <summary>Repeats an attempt with the leader's newest view, until the wait is over.</summary>
+    /// <param name="name">The store that an error names if the leader cannot be reached.</param>
+    /// <param name="attempt">Throws <see cref="StoreReadException"/> to be repeated.</param>
+    /// <param name="cancellation">Cancels the export.</param>
+    private async Task<T> RetryAsync<T>(string name, Func<Task<T>> attempt, CancellationToken cancellation)
+    {
+        var since = Time.GetTimestamp();
+        var restarts = 0;
+        for (var isFirst = true; ; isFirst = false)
+        {
+            var pagesBefore = _pagesRead;
+            try
+            {
+                if (!isFirst)
+                    _view = await StoreReadException.WrapAsync(name, fleet.DataAsync(cancellation));
+                return await attempt();
+            }
+            catch (StoreReadException failure)
+            {
+                if (_pagesRead > pagesBefore && ++restarts <= MaxRestarts)
+                    since = Time.GetTimestamp();
+                if (!await fleet.PauseAsync(since, cancellation))
+                {
+                    throw new TransferException(
+                        $"Cannot read {failure.Store}: {failure.Message}. No file was written. "
+                            + $"Fix the problem, or use --skip {failure.Store} for a backup without it.",
+                        failure);
+                }
+            }
+        }
     }
 }
 
@@ -136,4 +225,10 @@ internal sealed record FleetBackup(
     string File, FleetFileHeader Header, DateTimeOffset Ended, IReadOnlyList<FileTransfer> Stores, IReadOnlyList<string> Skipped, bool IsFromOldManager)
 {
     public long Count => Stores.Sum(store => store.Count);
+
+    /// <summary>Why the partitions show different moments, and what to do; null if they show the same.</summary>
+    public string? WhyNotOneMoment { get; init; }
+
+    /// <summary>Whether a worker is too old to pause, so that no better backup is possible.</summary>
+    public bool HasOldWorker { get; init; }
 }

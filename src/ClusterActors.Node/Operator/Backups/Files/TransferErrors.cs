@@ -25,7 +25,7 @@ internal sealed record FileTransfer(string File, string Origin, string Node, lon
 }
 
 /// <summary>An export or import cannot continue. The message says why, and what to do.</summary>
-internal sealed class TransferException(string message) : Exception(message);
+internal sealed class TransferException(string message, Exception? cause = null) : Exception(message, cause);
 
 /// <summary>The fleet that an export reads or an import writes.</summary>
 /// <param name="Managers">Its managers.</param>
