@@ -316,6 +316,12 @@ public sealed class ManagerClient : IAsyncDisposable
     internal Task<Protocol.Activity.ActivityView> ActivityAsync(Protocol.Activity.ActivityRequest request, CancellationToken cancellation) =>
         AskAsync(new ManagerCall(request, _settings.CommandTimeout), Replies.ReadActivity, cancellation);
 
+    /// <summary>Makes the first server in the list read again what it holds in memory of the fleet store.</summary>
+    internal Task RefreshAsync(Protocol.Partitions.RefreshRequest request, CancellationToken cancellation) => AskAsync(
+        new ManagerCall(request, Protocol.Partitions.RefreshRequest.Timeout) { IsFirstManagerOnly = true },
+        answer => answer.Reply.IsDone ? answer.Reply : throw Replies.Refusal(answer),
+        cancellation);
+
     /// <summary>Makes the first server in the list read its configuration again.</summary>
     internal Task<Protocol.Reloading.ReloadResult> ReloadAsync(Protocol.Reloading.ReloadRequest request, CancellationToken cancellation) => AskAsync(
         new ManagerCall(request, _settings.CommandTimeout) { IsFirstManagerOnly = true },

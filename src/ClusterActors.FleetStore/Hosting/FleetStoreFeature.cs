@@ -72,6 +72,9 @@ internal sealed class FleetStoreFeature : INodeFeature
         var router = node.Get<StoreRouter>();
         RegisterInstruments(node.Metrics.Meter, router);
         node.Get<WorkerAdditions>().Outputs.Add(("calls to the fleet store", router.FlushAsync));
+        var refresher = node.System.ActorOf(RefreshActor.Props(), "store-refresh");
+        node.Get<RequestRoutes>()
+            .Add<RefreshRequest>((request, _) => new Route(refresher, request) { Service = "the fleet store", Timeout = RefreshRequest.Timeout });
         if (!router.HasDatabase)
         {
             StartPartitions(node);

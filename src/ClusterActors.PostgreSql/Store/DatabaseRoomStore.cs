@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Partitions;
@@ -27,7 +28,7 @@ internal sealed class DatabaseRoomStore(FleetDatabase database, StorePoller poll
     /// <returns>Null for any other request.</returns>
     public Task<StoreResponse>? ImportAsync(StoreRequest request)
     {
-        if (request is not { Operation: StoreOperation.Get or StoreOperation.Put, Condition.Version: null })
+        if (request.Operation is not (StoreOperation.Get or StoreOperation.Put))
             return null;
         var key = Encoding.UTF8.GetString(request.Key.Span);
         return FleetRoomStore.RoomOf(key) is { } room ? ImportAsync(request, room)
@@ -44,19 +45,23 @@ internal sealed class DatabaseRoomStore(FleetDatabase database, StorePoller poll
 
     private static IOException Unavailable(string problem) => new($"PostgreSQL is unavailable: {problem}");
 
-    // An import does not use the versions.
-    private static StoreResponse Done(ReadOnlyMemory<byte> value = default) => new(0, StoreStatus.Done) { Value = value, Version = default(EntryVersion) };
+    private static StoreResponse Done(ReadOnlyMemory<byte> value = default, EntryVersion version = default) =>
+        new(0, StoreStatus.Done) { Value = value, Version = version };
+
+    private static EntryVersion VersionOf(StoredRoom room) => new(1, 0, long.Parse(room.Version, CultureInfo.InvariantCulture));
 
     private async Task<StoreResponse> ImportAsync(StoreRequest request, RoomKey room)
     {
         var stored = request.Condition.IsAbsent ? null : await ReadAsync(room, CancellationToken.None).ConfigureAwait(false);
         if (request.Operation == StoreOperation.Get)
-            return stored is null ? new StoreResponse(0, StoreStatus.NotFound) : Done(stored.Json);
+            return stored is null ? new StoreResponse(0, StoreStatus.NotFound) : Done(stored.Json, VersionOf(stored));
+        if (!request.Condition.Holds(stored is null ? null : VersionOf(stored)))
+            return new StoreResponse(0, StoreStatus.Conflict);
         try
         {
             var lifetime = request.LifetimeMs == 0 ? (TimeSpan?)null : TimeSpan.FromMilliseconds(request.LifetimeMs);
             return await TryWriteAsync(room, request.Value, stored?.Version, lifetime, CancellationToken.None).ConfigureAwait(false) is not null ? Done()
-                : request.Condition.IsAbsent ? new StoreResponse(0, StoreStatus.Conflict)
+                : !request.Condition.IsAny ? new StoreResponse(0, StoreStatus.Conflict)
                 : StoreResponse.Failed(0, StoreStatus.Retry, $"the room {room} keeps saving its state");
         }
         catch (PostgresException failure) when (failure.SqlState is PostgresErrorCodes.InvalidTextRepresentation or PostgresErrorCodes.CharacterNotInRepertoire)

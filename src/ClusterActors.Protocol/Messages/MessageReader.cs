@@ -109,6 +109,7 @@ public static class MessageReader
             AuthenticateRequest.Action => AuthenticateRequest.Read(ref given),
             BackupStreamRequest.Action => BackupStreamRequest.Read(ref given),
             Partitions.PlacementRequest.Action => Partitions.PlacementRequest.Read(ref given),
+            Partitions.RefreshRequest.Action => new Partitions.RefreshRequest(given.Name("by")),
             Reloading.ReloadRequest.Action => new Reloading.ReloadRequest { IsDryRun = given.Flag("dryRun") ?? false, By = given.Name("by") },
             Rooms.RoomsRequest.Action => Rooms.RoomsRequest.Read(ref given),
             Rooms.JobsRequest.Action => Rooms.JobsRequest.Read(ref given),

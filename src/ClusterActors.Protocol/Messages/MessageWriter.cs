@@ -62,6 +62,9 @@ public static class MessageWriter
             case AuthenticateRequest authenticate:
                 authenticate.Write(Begin(writer, AuthenticateRequest.Action, authenticate.Seq));
                 break;
+            case Partitions.RefreshRequest refresh:
+                Begin(writer, Partitions.RefreshRequest.Action, refresh.Seq).AddIfAny("by"u8, refresh.By);
+                break;
             case Reloading.ReloadRequest reload:
                 reload.Write(Begin(writer, Reloading.ReloadRequest.Action, reload.Seq));
                 break;

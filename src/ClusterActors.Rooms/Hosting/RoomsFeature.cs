@@ -135,7 +135,10 @@ internal sealed class RoomsFeature : INodeFeature
     private static void WatchStore(NodeContext node, RoomRuntime runtime, bool isAlone)
     {
         if (runtime.Node.Store is IBuiltInRoomStore)
+        {
             runtime.Hosting.Change(state => state.Reached(StoreProbeActor.FleetStore, isAlone));
+            StoreCaches.Of(node.System).Add("the records of its rooms", cancellation => ImportedRooms.StopAsync(runtime, cancellation));
+        }
 
         // That store is then a part of this very node.
         if (runtime.Node.Store is FleetRoomStore && isAlone)

@@ -93,6 +93,9 @@ internal sealed class RoomActor : UntypedActor, IDisposable
             case StopIfIdle when IsIdle:
                 _mailbox.Close(RoomStatus.Retry, "The room is stopping because it was idle.");
                 break;
+            case ImportedRooms.Recheck when _room is null:
+                _mailbox.Close(RoomStatus.Retry, ImportedRooms.Problem);
+                break;
             case StopRoom when !IsStopping:
                 BeginStop();
                 break;
@@ -170,7 +173,8 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         if (load.Room is { } room)
         {
             _loadedAt = RoomRuntime.RealNow;
-            _room = new RoomDispatcher(_runtime, new RoomInstance(_runtime, _type!, new RoomKey(_type!.Name, _id), room), _live!, _mailbox, _parent);
+            _live!.Storage = room.Storage;
+            _room = new RoomDispatcher(_runtime, new RoomInstance(_runtime, _type!, new RoomKey(_type!.Name, _id), room), _live, _mailbox, _parent);
             return;
         }
 

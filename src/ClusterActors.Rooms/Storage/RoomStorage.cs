@@ -48,6 +48,9 @@ internal sealed class RoomStorage
 
     public RoomKey Key { get; }
 
+    /// <summary>The version of the record that this instance has written last. Any thread may read it.</summary>
+    public string Version => _written.Version;
+
     /// <summary>Reads a record and writes it back unchanged. A save that an earlier instance still has in flight then fails.</summary>
     public static async Task<LoadedRoom> LoadAsync(
         IRoomStore store, RoomKey room, StateFormat? format, RequestKind first, Func<bool> mayAct, CancellationToken cancellation)

@@ -108,6 +108,9 @@ internal sealed class RoomDispatcher : IDisposable
             case RoomBatch batch when batch == Outbox.Writing:
                 EndWrite();
                 break;
+            case ImportedRooms.Recheck check when _mailbox.Closed is null:
+                Recheck(check);
+                break;
             case WorkGate.Opened:
                 Instance.Release();
                 WatchNextDue(force: true);
@@ -301,6 +304,16 @@ internal sealed class RoomDispatcher : IDisposable
                 Outbox.RequestWrite();
             WatchNextDue(force: true);
         }
+    }
+
+    /// <summary>Closes if another writer has replaced the record. If the room has written too, only its next write can tell.</summary>
+    private void Recheck(ImportedRooms.Recheck check)
+    {
+        if (Outbox.Writing is null && _live.Storage!.Version == check.Version)
+            Discard(ImportedRooms.Problem);
+        else
+            Outbox.RequestWrite();
+        check.Begun.SetResult(Outbox.Durable);
     }
 
     private void ServeChores()

@@ -6,6 +6,7 @@ using ClusterActors.Actors.Rooms;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Watching;
 
@@ -29,6 +30,9 @@ internal sealed class LiveRoom(IActorRef actor)
     private RecentRate _calls;
 
     public IActorRef Actor => actor;
+
+    /// <summary>Its right to write its record; <see langword="null"/> until it is loaded.</summary>
+    public RoomStorage? Storage { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>The time since the last call or alarm.</summary>
     public TimeSpan IdleFor => TimeSpan.FromMilliseconds(Environment.TickCount64 - Volatile.Read(ref _lastUsed));

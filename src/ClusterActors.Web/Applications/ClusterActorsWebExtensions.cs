@@ -59,6 +59,7 @@ public static class ClusterActorsWebExtensions
         AddStore(builder.Services).AddOptions<KeyManagementOptions>()
             .Configure<IFleetStore, ILogger<FleetKeyRepository>>((options, store, log) =>
                 options.XmlRepository = new FleetKeyRepository(FleetStoreService.FailingFast(store), log));
+        KeyRingRefresher.AddTo(builder.Services);
 
         // Data Protection preloads its keys, which would log an error in every build that generates an OpenAPI document.
         builder.Services.AddOptions<LoggerFilterOptions>().Configure<EntryProgram>((filters, program) =>

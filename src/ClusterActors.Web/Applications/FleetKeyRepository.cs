@@ -10,13 +10,24 @@ namespace ClusterActors.Web.Applications;
 /// <remarks>An unavailable store throws. It must never look empty, or this instance would create a key that the others do not know.</remarks>
 internal sealed class FleetKeyRepository(IFleetStore store, ILogger<FleetKeyRepository> log) : IXmlRepository
 {
-    private const string Key = "$aspnet/data-protection";
+    /// <summary>The key of the entry.</summary>
+    public const string Key = "$aspnet/data-protection";
 
     // The clock skew that Data Protection allows between servers.
     private static readonly TimeSpan SameTime = TimeSpan.FromMinutes(5);
 
     // The number of elements at this instance's last read or write.
     private volatile int _known = int.MaxValue;
+
+    /// <summary>Returns a stored ring with the keys and revocations of another one; null if it has them all.</summary>
+    /// <exception cref="System.Xml.XmlException">A value is not a ring.</exception>
+    public static byte[]? Merge(ReadOnlyMemory<byte> stored, ReadOnlyMemory<byte> other)
+    {
+        var ring = Parse(stored);
+        XElement[] added = [.. Parse(other).Elements().Where(element => !ring.Elements().Any(known => XNode.DeepEquals(known, element)))];
+        ring.Add(added.AsEnumerable());
+        return added.Length == 0 ? null : BytesOf(ring);
+    }
 
     public IReadOnlyCollection<XElement> GetAllElements()
     {
@@ -46,8 +57,7 @@ internal sealed class FleetKeyRepository(IFleetStore store, ILogger<FleetKeyRepo
             }
 
             ring.Add(new XElement(element));
-            if (Blocking.Wait(
-                store.TryPutAsync(Key, Encoding.UTF8.GetBytes(ring.ToString(SaveOptions.DisableFormatting)), entry?.Version, lifetime: null)) is not null)
+            if (Blocking.Wait(store.TryPutAsync(Key, BytesOf(ring), entry?.Version, lifetime: null)) is not null)
             {
                 _known = ring.Elements().Count();
                 return;
@@ -55,7 +65,11 @@ internal sealed class FleetKeyRepository(IFleetStore store, ILogger<FleetKeyRepo
         }
     }
 
-    private static XElement RingOf(DataEntry? entry) => entry is null ? new XElement("ring") : XElement.Parse(Encoding.UTF8.GetString(entry.Value.Span));
+    private static XElement RingOf(DataEntry? entry) => entry is null ? new XElement("ring") : Parse(entry.Value);
+
+    private static XElement Parse(ReadOnlyMemory<byte> ring) => XElement.Parse(Encoding.UTF8.GetString(ring.Span));
+
+    private static byte[] BytesOf(XElement ring) => Encoding.UTF8.GetBytes(ring.ToString(SaveOptions.DisableFormatting));
 
     /// <summary>Returns null for a revocation.</summary>
     private static DateTimeOffset? ActivationOf(XElement element) => (DateTimeOffset?)element.Element("activationDate");

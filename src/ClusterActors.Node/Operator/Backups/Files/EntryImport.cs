@@ -18,15 +18,15 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
     /// <summary>The counts of the current or last pass.</summary>
     public ImportCounts Counts { get; private set; } = new();
 
-    /// <summary>Whether <see cref="WriteAsync"/> has come across the record of a room.</summary>
+    /// <summary>Whether a pass has come across the record of a room.</summary>
     public bool HasRooms { get; private set; }
 
-    /// <summary>Finds the collisions, and counts what <see cref="WriteAsync"/> would do. Writes nothing.</summary>
+    /// <summary>Finds the collisions, and counts what an import would do. Writes nothing.</summary>
     public async Task CheckAsync(IImportTarget target, Action<Collision> collided, Action progress, CancellationToken cancellation)
     {
         await foreach (var batch in BatchesAsync(ReadAllAsync(cancellation), collided, cancellation))
         {
-            foreach (var (item, presence) in batch.Zip(await target.CompareAsync([.. batch.Select(item => item.Entry)], cancellation)))
+            foreach (var (item, (presence, _)) in batch.Zip(await target.CompareAsync([.. batch.Select(item => item.Entry)], cancellation)))
             {
                 Count(presence);
                 if (presence == Presence.Different)
@@ -46,27 +46,36 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
     {
         await foreach (var batch in BatchesAsync(ReadInStagesAsync(cancellation), _ => { }, cancellation))
         {
-            HasRooms |= batch.Exists(item => RoomEntries.IsRecord(item.Entry.Utf8Key.Span));
-
-            // An entry that blocks a put can be gone again when it is compared. That put is repeated.
-            for (FileEntry[] entries = [.. batch.Select(item => item.Entry)]; entries.Length > 0;)
-            {
-                var written = await target.PutAsync(entries, overwrite == true ? EntryCondition.Any : EntryCondition.Absent, cancellation);
-                FileEntry[] blocked = [.. entries.Where((_, index) => !written[index])];
-                Counts.New += entries.Length - blocked.Length;
-                var found = await target.CompareAsync(blocked, cancellation);
-                if (overwrite is null)
-                    await target.PutAsync([.. blocked.Where((_, index) => found[index] == Presence.Placeholder)], EntryCondition.Any, cancellation);
-                foreach (var presence in found.Where(presence => presence != Presence.Absent))
-                    Count(presence == Presence.Placeholder && overwrite is not null ? Presence.Different : presence);
-                entries = [.. blocked.Where((_, index) => found[index] == Presence.Absent)];
-            }
-
+            await WriteBatchAsync(target, [.. batch.Select(item => item.Entry)], overwrite, cancellation);
             progress();
         }
     }
 
-    private static ImportStage StageOf(FileEntry entry) => RoomEntries.StageOf(entry.Utf8Key.Span);
+    private static ImportStage StageOf(FileEntry entry) => ReservedEntries.StageOf(entry.Utf8Key.Span);
+
+    /// <summary>Writes a batch. An entry that blocks a put is compared, and the put is repeated if that entry gives way or has gone.</summary>
+    private async Task WriteBatchAsync(IImportTarget target, FileEntry[] entries, bool? overwrite, CancellationToken cancellation)
+    {
+        List<(FileEntry Entry, ImportWrite Write)> pending =
+        [
+            .. entries.Select(entry =>
+                (entry, new ImportWrite(entry, overwrite == true && !ReservedEntries.IsMerged(entry) ? EntryCondition.Any : EntryCondition.Absent))),
+        ];
+        while (pending.Count > 0)
+        {
+            var written = await target.PutAsync([.. pending.Select(item => item.Write)], cancellation);
+            FileEntry[] blocked = [.. pending.Where((_, index) => !written[index]).Select(item => item.Entry)];
+            Counts.New += pending.Count - blocked.Length;
+            pending.Clear();
+            foreach (var (entry, (presence, write)) in blocked.Zip(await target.CompareAsync(blocked, cancellation)))
+            {
+                if ((presence, overwrite) is (Presence.Absent, _) or (Presence.Placeholder, null) or (Presence.Different, true))
+                    pending.Add((entry, write));
+                else
+                    Count(presence == Presence.Placeholder ? Presence.Different : presence);
+            }
+        }
+    }
 
     private void Count(Presence presence) => _ = presence switch
     {
@@ -86,6 +95,8 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
 
         await foreach (var (entry, store) in entries.WithCancellation(cancellation))
         {
+            HasRooms |= ReservedEntries.IsRecord(entry.Utf8Key.Span);
+
             // The requests of a batch run concurrently, so each stage has batches of its own.
             if (batch is [.., var previous] && StageOf(previous.Entry) != StageOf(entry))
             {

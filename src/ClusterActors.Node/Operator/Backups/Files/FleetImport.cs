@@ -24,6 +24,9 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
             import.CheckAsync(target, collision => _output.Collided(step, collision), progress, cancellation), cancellation) is { } problem)
             throw new TransferException($"{problem} Nothing was written.");
 
+        var hasRooms = _imports.Any(import => import.HasRooms);
+        if (hasRooms && file.Fleet is { Partitions: > 1, IsOneMoment: false })
+            console.WriteError("The partitions in this file show different moments. Rooms that changed during its export may disagree with each other.");
         var collisions = _imports.Sum(import => import.Counts.Collisions);
         _output.Collisions(collisions);
         var isRefused = collisions > 0 && overwrite is null;
@@ -42,7 +45,8 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
             throw new TransferException($"{failure} The import is incomplete. You can safely run it again.");
         foreach (var (step, import) in plan.Steps.Zip(_imports))
             _output.Written(step, import.Counts);
-        if (_imports.Any(import => import.HasRooms))
+        var stale = plan.Steps.Any(step => step.Target is null) ? await RefreshWorkersAsync(cancellation) : null;
+        if (hasRooms)
             await RebuildProjectionsAsync(cancellation);
         if (overwrite is null && _imports.Sum(import => import.Counts.Collisions) is > 0 and var late)
         {
@@ -51,7 +55,25 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
                     + "Run the import again to list them.");
         }
 
-        return ExitCodes.Success;
+        return stale is null
+            ? ExitCodes.Success
+            : throw new TransferException(
+                $"The data is written, but some workers may still serve what they had before. {stale} "
+                    + "Restart those workers, or run the import again with --missing-only.");
+    }
+
+    /// <summary>Returns why some workers have not confirmed that they serve the imported data, or null.</summary>
+    private async Task<string?> RefreshWorkersAsync(CancellationToken cancellation)
+    {
+        var refresh = new WorkerRefresh(fleet);
+        var problem = await refresh.RunAsync(cancellation);
+        if (refresh.OldWorkers is [_, ..] old)
+        {
+            fleet.Console.WriteError(
+                $"Restart {string.Join(", ", old)}. Version 0.10 and older keep the running rooms and the Data Protection keys from before the import.");
+        }
+
+        return problem;
     }
 
     /// <summary>Has the imported rooms delivered to the fleet's projections, because no save has done that.</summary>

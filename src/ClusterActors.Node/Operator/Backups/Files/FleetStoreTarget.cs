@@ -16,26 +16,21 @@ internal sealed class FleetStoreTarget(TransferFleet fleet) : IImportTarget
     private TimeProvider Time => fleet.Console.Time;
 
     /// <inheritdoc/>
-    public Task<Presence[]> CompareAsync(IReadOnlyList<FileEntry> entries, CancellationToken cancellation) => RunAsync<Presence>(
+    public Task<Comparison[]> CompareAsync(IReadOnlyList<FileEntry> entries, CancellationToken cancellation) => RunAsync<Comparison>(
         entries,
-        entry => new StoreRequest(0, StoreOperation.Get, StoreRequest.AnyPartition, entry.Utf8Key),
+        index => new StoreRequest(0, StoreOperation.Get, StoreRequest.AnyPartition, entries[index].Utf8Key),
         (entry, response) => response.Status switch
         {
-            StoreStatus.NotFound => Presence.Absent,
-            StoreStatus.Done => RoomEntries.Compare(entry, response.Value),
+            StoreStatus.NotFound => Comparison.Absent(entry),
+            StoreStatus.Done => ReservedEntries.Compare(entry, response.Value, ConditionOf(response)),
             _ => null,
         },
         cancellation);
 
     /// <inheritdoc/>
-    public Task<bool[]> PutAsync(IReadOnlyList<FileEntry> entries, EntryCondition condition, CancellationToken cancellation) => RunAsync<bool>(
-        entries,
-        entry => new StoreRequest(0, StoreOperation.Put, StoreRequest.AnyPartition, entry.Utf8Key)
-        {
-            Value = entry.Value,
-            Condition = condition,
-            LifetimeMs = entry.RemainingMs(Time) is { } left ? Math.Clamp(left, MinLifetimeMs, MaxLifetimeMs) : 0,
-        },
+    public Task<bool[]> PutAsync(IReadOnlyList<ImportWrite> writes, CancellationToken cancellation) => RunAsync<bool>(
+        [.. writes.Select(write => write.Entry)],
+        index => RequestOf(writes[index]),
         (_, response) => response.Status switch { StoreStatus.Done => true, StoreStatus.Conflict => false, _ => null },
         cancellation);
 
@@ -47,9 +42,20 @@ internal sealed class FleetStoreTarget(TransferFleet fleet) : IImportTarget
         _link = null;
     }
 
+    // On PostgreSQL, version 0.10 has no versions for the records of rooms.
+    private static EntryCondition ConditionOf(StoreResponse found) =>
+        found.Version is { } version && version != default ? EntryCondition.Of(version) : EntryCondition.Any;
+
+    private StoreRequest RequestOf(ImportWrite write) => new(0, StoreOperation.Put, StoreRequest.AnyPartition, write.Entry.Utf8Key)
+    {
+        Value = write.Entry.Value,
+        Condition = write.Condition,
+        LifetimeMs = write.Entry.RemainingMs(Time) is { } left ? Math.Clamp(left, MinLifetimeMs, MaxLifetimeMs) : 0,
+    };
+
     /// <summary>Sends a request for each entry, and repeats it until <paramref name="read"/> returns a result.</summary>
     private async Task<T[]> RunAsync<T>(
-        IReadOnlyList<FileEntry> entries, Func<FileEntry, StoreRequest> request, Func<FileEntry, StoreResponse, T?> read, CancellationToken cancellation)
+        IReadOnlyList<FileEntry> entries, Func<int, StoreRequest> request, Func<FileEntry, StoreResponse, T?> read, CancellationToken cancellation)
         where T : struct
     {
         var results = new T?[entries.Count];
@@ -59,7 +65,7 @@ internal sealed class FleetStoreTarget(TransferFleet fleet) : IImportTarget
             try
             {
                 _link ??= await ConnectAsync(cancellation);
-                await _link.SendAsync([.. pending.Select(index => request(entries[index]))], (sent, response) =>
+                await _link.SendAsync([.. pending.Select(request)], (sent, response) =>
                 {
                     var entry = entries[pending[sent]];
                     if ((results[pending[sent]] = read(entry, response)) is not null)

@@ -8,16 +8,27 @@ namespace ClusterActors.Node.Operator.Backups.Files;
 internal interface IImportTarget : IAsyncDisposable
 {
     /// <summary>Compares the entries with the values that the store has for their keys.</summary>
-    Task<Presence[]> CompareAsync(IReadOnlyList<FileEntry> entries, CancellationToken cancellation);
+    Task<Comparison[]> CompareAsync(IReadOnlyList<FileEntry> entries, CancellationToken cancellation);
 
     /// <summary>Writes the entries, each with its remaining lifetime. Returns false for those whose condition did not hold.</summary>
-    Task<bool[]> PutAsync(IReadOnlyList<FileEntry> entries, EntryCondition condition, CancellationToken cancellation);
+    Task<bool[]> PutAsync(IReadOnlyList<ImportWrite> writes, CancellationToken cancellation);
+}
+
+/// <summary>An entry to write, and the condition for that.</summary>
+internal readonly record struct ImportWrite(FileEntry Entry, EntryCondition Condition);
+
+/// <summary>What a store has for the key of an entry, and the write that brings the entry in unless that has changed meanwhile.</summary>
+internal readonly record struct Comparison(Presence Presence, ImportWrite Write)
+{
+    public static Comparison Absent(FileEntry entry) => new(Presence.Absent, new ImportWrite(entry, EntryCondition.Absent));
 }
 
 /// <summary>What a store has for the key of an entry.</summary>
 internal enum Presence
 {
+    /// <summary>No value, or one of which the write loses nothing.</summary>
     Absent,
+
     Identical,
     Different,
 
@@ -43,21 +54,22 @@ internal sealed class LocalStoreTarget : IImportTarget
         new(await new FleetClient(fleet.Managers, fleet.Settings, fleet.Console.Time).ConnectAsync(origin: name, cancellation: cancellation), name, fleet);
 
     /// <inheritdoc/>
-    public Task<Presence[]> CompareAsync(IReadOnlyList<FileEntry> entries, CancellationToken cancellation) => RunAsync(
+    public Task<Comparison[]> CompareAsync(IReadOnlyList<FileEntry> entries, CancellationToken cancellation) => RunAsync(
         entries,
-        async entry => await _data.GetAsync(entry.Key, cancellation) is not { } stored ? Presence.Absent
-            : stored.Value.Span.SequenceEqual(entry.Value.Span) ? Presence.Identical
-            : Presence.Different,
+        async entry => await _data.GetAsync(entry.Key, cancellation) is not { } stored
+            ? Comparison.Absent(entry)
+            : new Comparison(
+                stored.Value.Span.SequenceEqual(entry.Value.Span) ? Presence.Identical : Presence.Different, new ImportWrite(entry, EntryCondition.Any)),
         cancellation);
 
     /// <inheritdoc/>
-    public Task<bool[]> PutAsync(IReadOnlyList<FileEntry> entries, EntryCondition condition, CancellationToken cancellation) => RunAsync(
-        entries,
-        async entry =>
+    public Task<bool[]> PutAsync(IReadOnlyList<ImportWrite> writes, CancellationToken cancellation) => RunAsync(
+        writes,
+        async write =>
         {
             try
             {
-                _ = await _data.PutAsync(entry.Key, entry.Value, condition, LifetimeOf(entry), cancellation);
+                _ = await _data.PutAsync(write.Entry.Key, write.Entry.Value, write.Condition, LifetimeOf(write.Entry), cancellation);
                 return true;
             }
             catch (DataRefusedException refusal) when (refusal.Code == DataCode.Conflict)
@@ -75,13 +87,13 @@ internal sealed class LocalStoreTarget : IImportTarget
         ? TimeSpan.FromSeconds(Math.Clamp(((left - 1) / 1000) + 1, 1, DataLimits.MaxExpirySeconds))
         : null;
 
-    private async Task<T[]> RunAsync<T>(IReadOnlyList<FileEntry> entries, Func<FileEntry, Task<T>> ask, CancellationToken cancellation)
+    private async Task<T[]> RunAsync<TItem, T>(IReadOnlyList<TItem> items, Func<TItem, Task<T>> ask, CancellationToken cancellation)
     {
         var hint = _hasReplied ? "" : " An import into a local store needs a worker with worker.handler = data.";
         var timeout = _fleet.Wait + _fleet.Settings.CommandTimeout;
         try
         {
-            var results = await Task.WhenAll(entries.Select(ask)).WaitAsync(timeout, _fleet.Console.Time, cancellation);
+            var results = await Task.WhenAll(items.Select(ask)).WaitAsync(timeout, _fleet.Console.Time, cancellation);
             _hasReplied = true;
             return results;
         }

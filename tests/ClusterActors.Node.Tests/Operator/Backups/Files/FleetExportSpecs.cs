@@ -1,6 +1,9 @@
+using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
+using ClusterActors.Node.Operator.Backups.Files;
 using ClusterActors.Node.Tests.Processes;
+using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Node.Tests.Operator.Backups.Files.ExportFiles;
@@ -37,16 +40,83 @@ public sealed class FleetExportSpecs : IAsyncLifetime, IDisposable
         Assert.Equal((0, ""), (code, errors));
         Assert.Contains(
             $"fleet store: 4 entries in 2 partitions\nlocal store a: 2 entries\nlocal store gone: 2 entries\nexport of the fleet: done, 8 entries in {FilePath}\n"
-            + "Each partition and local store is a snapshot of its own, taken between ", output, StringComparison.Ordinal);
+            + "The fleet store is a snapshot of one moment, ", output, StringComparison.Ordinal);
+        Assert.Contains("\nEach local store is a snapshot of its own, taken between ", output, StringComparison.Ordinal);
         Assert.Equal([.. From("fleet/0", "a"), .. From("fleet/1", "b"), .. From("a", "a"), .. From("gone", "b")], await EntriesOfAsync(FilePath));
         Assert.Equal(["alice@ops-1"], _fleet.Recorded);
+    }
+
+    [Fact]
+    public async Task All_partitions_pause_before_any_resumes_and_again_if_one_pause_has_ended_early()
+    {
+        var steps = new ConcurrentQueue<string>();
+        _fleet.Pausing = (origin, step) =>
+        {
+            steps.Enqueue(step.GetType().Name);
+            return step is BackupMessage.Resume && origin == "fleet/1" && steps.Count <= 4 ? "too late" : null;
+        };
+
+        var (code, _, errors) = await _fleet.RunAsync("backup", "export", FilePath);
+
+        Assert.Equal((0, "", "Pause Pause Resume Resume Pause Pause Resume Resume"), (code, errors, string.Join(' ', steps)));
+        Assert.True((await ExportFile.VerifyAsync(FilePath, default)).Fleet!.IsOneMoment);
+    }
+
+    [Theory]
+    [InlineData(true, "b runs version 0.10 or older. Export again after the upgrade.\n")]
+    [InlineData(false, "fleet/1 failed in the last attempt: too late. Export again, or pass a longer --wait.\nThe file does not count as the fleet's last backup.\n")]
+    public async Task A_backup_that_cannot_be_one_moment_says_so(bool isOld, string reason)
+    {
+        _fleet.Pausing = (origin, _) => origin == "fleet/1" ? "too late" : null;
+        _fleet.OldWorkers.UnionWith(isOld ? ["b"] : []);
+
+        var (code, output, errors) = await _fleet.RunAsync("backup", "export", FilePath, "--wait", "0", "--json");
+
+        Assert.Equal((0, $"The partitions in the file show different moments, so rooms may disagree with each other after a restore. {reason}"), (code, errors));
+        Assert.Equal((false, isOld), (JsonElement.Parse(output).GetProperty("oneMoment").GetBoolean(), !_fleet.Recorded.IsEmpty));
+        Assert.False((await ExportFile.VerifyAsync(FilePath, default)).Fleet!.IsOneMoment);
+        Assert.Equal([.. From("fleet/0", "a"), .. From("fleet/1", "b")], await EntriesOfAsync(FilePath));
+    }
+
+    [Fact]
+    public async Task The_link_of_a_partition_that_waits_for_its_turn_answers_pings()
+    {
+        _fleet.PingedPartition = "fleet/1";
+
+        var (code, _, errors) = await _fleet.RunAsync("backup", "export", FilePath, "--wait", "0");
+
+        Assert.Equal((0, ""), (code, errors));
+    }
+
+    [Fact]
+    public async Task A_partition_without_a_primary_fails_the_backup_and_pauses_no_other()
+    {
+        _fleet.Partitions = [Served("fleet/0", "a"), new("fleet/1", OriginState.Waiting)];
+        var hasPaused = false;
+        _fleet.Pausing = (_, _) =>
+        {
+            hasPaused = true;
+            return null;
+        };
+
+        var (code, _, errors) = await _fleet.RunAsync("backup", "export", FilePath, "--wait", "0");
+
+        Assert.Equal((1, false), (code, hasPaused));
+        Assert.StartsWith("Cannot read fleet/1: it has no reachable primary. No file was written.", errors, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_partition_that_moves_is_read_again_from_its_new_primary(bool isLinkLost)
+    public async Task All_partitions_are_read_again_if_one_moves(bool isLinkLost)
     {
+        var pauses = 0;
+        _fleet.Pausing = (origin, step) =>
+        {
+            if (origin == "fleet/0" && step is BackupMessage.Pause)
+                pauses++;
+            return null;
+        };
         _fleet.Page = (node, origin, after) =>
         {
             if ((node, origin, after) != ("b", "fleet/1", "k1"))
@@ -58,6 +128,7 @@ public sealed class FleetExportSpecs : IAsyncLifetime, IDisposable
         Assert.Equal(0, (await _fleet.RunAsync("backup", "export", FilePath)).Code);
 
         Assert.Equal([.. From("fleet/0", "a"), .. From("fleet/1", "a")], await EntriesOfAsync(FilePath));
+        Assert.Equal(2, pauses);
     }
 
     [Fact]

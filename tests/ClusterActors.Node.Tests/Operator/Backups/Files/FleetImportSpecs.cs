@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using ClusterActors.Node.Operator.Backups.Files;
 using ClusterActors.Node.Tests.Processes;
@@ -9,6 +10,9 @@ namespace ClusterActors.Node.Tests.Operator.Backups.Files;
 
 public sealed class FleetImportSpecs : IAsyncLifetime, IDisposable
 {
+    private const string Saved = """{"format":1,"state":7}""";
+    private const string Visited = """{"format":1}""";
+
     private readonly ScratchFolder _folder = new();
     private readonly MockFleet _fleet = new();
 
@@ -95,6 +99,75 @@ public sealed class FleetImportSpecs : IAsyncLifetime, IDisposable
         var (code, _, _) = await ImportAsync(choice is null ? [] : [choice]);
 
         Assert.Equal((0, isReplaced ? InFile : inFleet), (code, _fleet.Entries[Key].Value));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("--missing-only")]
+    [InlineData("--overwrite")]
+    public async Task The_key_rings_are_merged_also_with_a_key_that_is_created_meanwhile(string choice)
+    {
+        const string Key = "$aspnet/data-protection";
+        const string Merged = """<ring><key id="both" /><key id="new" /><key id="late" /><key id="old" /><revocation /></ring>""";
+        await WriteFleetAsync(FilePath, ("fleet/0", [(Key, """<ring><key id="old" /><key id="both" /><revocation /></ring>""", 0)]));
+        _fleet.Entries[Key] = ("""<ring><key id="both" /><key id="new" /></ring>""", 0);
+        _fleet.Intercept = (_, request, execute) =>
+        {
+            if (request.Condition.Version is not null)
+                _fleet.Entries[Key] = ("""<ring><key id="both" /><key id="new" /><key id="late" /></ring>""", 0);
+            return execute();
+        };
+        var options = choice.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+
+        Assert.Equal((0, Merged), ((await ImportAsync(options)).Code, _fleet.Entries[Key].Value));
+
+        Assert.EndsWith("no entry written, 1 already present\n", (await ImportAsync(options)).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(Saved, Visited, 0, Saved)]
+    [InlineData(Visited, Saved, 0, Saved)]
+    [InlineData(Saved, """{"format":1,"alarms":{"a":[1,0]}}""", 1, null)]
+    [InlineData(Saved, """{"format":99}""", 1, null)]
+    public async Task A_room_that_was_only_read_is_no_collision(string inFile, string inFleet, int exitCode, string? expected)
+    {
+        const string Key = "$rooms/state/chat/lobby";
+        await WriteFleetAsync(FilePath, ("fleet/0", [(Key, inFile, 0)]));
+        _fleet.Entries[Key] = (inFleet, 0);
+
+        Assert.Equal((exitCode, expected ?? inFleet), ((await ImportAsync()).Code, _fleet.Entries[Key].Value));
+    }
+
+    [Fact]
+    public async Task An_import_succeeds_only_when_each_worker_has_confirmed_that_it_serves_the_data()
+    {
+        await WriteFleetAsync(FilePath, ("fleet/0", [("a", "1", 0)]));
+        var asked = new ConcurrentQueue<string>();
+        _fleet.Refresh = node =>
+        {
+            asked.Enqueue($"{node} {Stored}");
+            return node == "y" && asked.Count(line => line[0] == 'y') <= 2 ? Reply.Failed(FailureCode.Internal, "its store is away") : Reply.Done();
+        };
+
+        var (code, _, errors) = await ImportAsync("--wait", "0");
+        Assert.Equal(1, code);
+        Assert.Matches("^The data is written, but some workers may still serve what they had before. y: .*its store is away", errors);
+
+        Assert.Equal(0, (await ImportAsync("--missing-only")).Code);
+        Assert.Equal(["x a=1", "x a=1", "y a=1", "y a=1", "y a=1"], asked.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task An_old_worker_and_a_file_of_several_moments_are_reported()
+    {
+        await WriteFleetAsync(FilePath, ("fleet/0", [("$rooms/state/chat/a", Saved, 0)]), ("fleet/1", []));
+        _fleet.OldWorkers.Add("y");
+
+        var (code, _, errors) = await ImportAsync();
+
+        Assert.Equal(0, code);
+        Assert.StartsWith("The partitions in this file show different moments.", errors, StringComparison.Ordinal);
+        Assert.Contains("\nRestart y. Version 0.10 and older keep", errors, StringComparison.Ordinal);
     }
 
     [Fact]

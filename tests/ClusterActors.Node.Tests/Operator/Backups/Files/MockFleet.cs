@@ -21,6 +21,7 @@ internal sealed class MockFleet : IAsyncDisposable
     private const int MaxUnconfirmedBytes = 8 * 1024 * 1024;
 
     private readonly CancellationTokenSource _end = new();
+    private readonly TaskCompletionSource _pong = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentBag<Task> _running = [];
     private readonly ConcurrentQueue<(string Node, ServerAddress Address)> _workers = new();
 
@@ -46,6 +47,18 @@ internal sealed class MockFleet : IAsyncDisposable
 
     /// <summary>Returns the page of a worker's store after a key. It throws <see cref="IOException"/> to drop the link.</summary>
     public Func<string, string, string, ReadOnlyMemory<byte>> Page { get; set; } = (_, _, _) => default;
+
+    /// <summary>The workers that behave like version 0.10.</summary>
+    public HashSet<string> OldWorkers { get; } = [];
+
+    /// <summary>Returns why a partition refuses a pause or its end, or null.</summary>
+    public Func<string, BackupMessage, string?> Pausing { get; set; } = (_, _) => null;
+
+    /// <summary>A partition whose worker pings the link after the pause. No other partition sends entries until it has the pong.</summary>
+    public string? PingedPartition { get; set; }
+
+    /// <summary>Returns a worker's reply at the end of an import.</summary>
+    public Func<string, Reply> Refresh { get; set; } = _ => Reply.Done();
 
     /// <summary>The fleet store.</summary>
     public ConcurrentDictionary<string, (string Value, long LifetimeMs)> Entries { get; } = new();
@@ -117,14 +130,14 @@ internal sealed class MockFleet : IAsyncDisposable
         {
             Assert.True(MessageReader.TryRead(await ReceiveAsync(connection), out var request, out _));
             var reply = new ArrayBufferWriter<byte>();
-            MessageWriter.Write(reply, Answer(request!) with { Seq = request!.Seq });
+            MessageWriter.Write(reply, Answer(node, request!) with { Seq = request!.Seq });
             await connection.SendAsync(ScriptedConnection.Frame(0x81, reply.WrittenSpan));
             if (request is BackupStreamRequest stream)
                 await StreamAsync(node, stream.Origin, connection);
         }
     }
 
-    private Reply Answer(Message request)
+    private Reply Answer(string node, Message request)
     {
         if (request is InventoryRequest.RecordBackup backup)
             Recorded.Enqueue(backup.By);
@@ -133,6 +146,8 @@ internal sealed class MockFleet : IAsyncDisposable
             InventoryRequest when IsOld => Reply.Failed(FailureCode.UnknownAction, "unknown action"),
             Protocol.Activity.ActivityRequest => Reply.Failed(FailureCode.UnknownAction, "unknown action"),
             BackupStreamRequest when NeedsSecret => Reply.Failed(FailureCode.NotAuthorized, "use --secret-file"),
+            BackupStreamRequest when !OldWorkers.Contains(node) => Reply.Done(new Parameter("pause", "1")),
+            RefreshRequest => OldWorkers.Contains(node) ? Reply.Failed(FailureCode.UnknownAction, "unknown action") : Refresh(node),
             InventoryRequest.View => new DataView("manager")
             {
                 IsSettled = true,
@@ -160,8 +175,24 @@ internal sealed class MockFleet : IAsyncDisposable
             Assert.Equal(ReadStatus.Done, new BackupMessageReader().Read(await ReceiveAsync(connection), out var message, out _));
             if (message is BackupMessage.FetchEntries fetch)
             {
+                if (PingedPartition is not null)
+                    await _pong.Task.WaitAsync(_end.Token);
                 var page = Page(node, origin, Encoding.UTF8.GetString(fetch.After.Span));
                 await SendAsync(new BackupMessage.Fetched(FetchKind.Entries, new EntryVersion(1, 1, 1), !page.IsEmpty, page));
+                continue;
+            }
+
+            if (message is BackupMessage.Pause or BackupMessage.Resume)
+            {
+                Assert.DoesNotContain(node, OldWorkers);
+                await SendAsync(new BackupMessage.Paused(Pausing(origin, message)));
+                if (message is BackupMessage.Resume && origin == PingedPartition)
+                {
+                    await connection.SendAsync(ScriptedConnection.Frame(0x89, "ping"u8));
+                    Assert.Equal("ping"u8.ToArray(), await ReceiveAsync(connection));
+                    _pong.SetResult();
+                }
+
                 continue;
             }
 
@@ -192,9 +223,10 @@ internal sealed class MockFleet : IAsyncDisposable
     {
         var key = Encoding.UTF8.GetString(request.Key.Span);
         var exists = Entries.TryGetValue(key, out var entry);
+        EntryVersion? version = exists ? new(1, 1, (uint)entry.Value.GetHashCode(StringComparison.Ordinal)) : null;
         if (request.Operation == StoreOperation.Get)
-            return exists ? new(request.Id, StoreStatus.Done) { Value = Encoding.UTF8.GetBytes(entry.Value) } : new(request.Id, StoreStatus.NotFound);
-        if (exists && request.Condition.IsAbsent)
+            return exists ? new(request.Id, StoreStatus.Done) { Value = Encoding.UTF8.GetBytes(entry.Value), Version = version } : new(request.Id, StoreStatus.NotFound);
+        if (!request.Condition.Holds(version))
             return new(request.Id, StoreStatus.Conflict);
         Entries[key] = (Encoding.UTF8.GetString(request.Value.Span), request.LifetimeMs);
         return new(request.Id, StoreStatus.Done);
