@@ -11,6 +11,8 @@ builder.Services.AddValidation().AddAuthorization().AddAuthentication().AddCooki
 builder.Services.AddDataProtection().SetApplicationName("Bank").PersistKeysToClusterActors();
 builder.Services.AddSignalR().AddClusterActors().WithoutStickySessions();
 builder.Services.AddRoom<AccountRoom>().AddRoomProjection<AccountRoom, AccountRows>();
+if (builder.Configuration.GetConnectionString("Fleet") is { } fleet)
+    builder.Services.AddClusterActorsPostgreSql(fleet);
 builder.Services.AddDbContext<BankDb>(database =>
 {
     if (builder.Configuration.GetConnectionString("PostgreSql") is { } server)

@@ -44,10 +44,8 @@ public sealed class BankSampleSpecs
 
     private static async Task<NodeProcess> StartAsync(int port, string data)
     {
-        var folder = Path.Combine(NodeProcess.Root, "samples/Bank");
-        var program = Path.Combine(folder, "bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name, "net10.0/Bank.dll");
         var bank = NodeProcess.StartTool(
-            "dotnet", folder, program, $"--Urls=http://127.0.0.1:{port}", $"--ConnectionStrings:Sqlite=Data Source={data}/bank.db",
+            "dotnet", SampleBank.Folder, SampleBank.Program, $"--Urls=http://127.0.0.1:{port}", $"--ConnectionStrings:Sqlite=Data Source={data}/bank.db",
             NodeProcess.OfHost($"dataDirectory={data}"));
         try
         {
