@@ -1,6 +1,8 @@
 using System.Text.Json;
 using System.Xml;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Rooms;
+using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Web.Applications;
 
@@ -37,7 +39,7 @@ internal static class ReservedEntries
     public static bool IsMerged(FileEntry entry) => entry.Key == FleetKeyRepository.Key;
 
     /// <summary>Compares an entry of the file with the value that the fleet store has for its key.</summary>
-    /// <remarks>What a fleet writes by itself never collides. A rebuild follows the import, so the progress of a projection does not matter.</remarks>
+    /// <remarks>What a fleet writes by itself never collides.</remarks>
     /// <param name="entry">The entry.</param>
     /// <param name="stored">The stored value.</param>
     /// <param name="isUnchanged">The condition that the store still has that value.</param>
@@ -53,7 +55,8 @@ internal static class ReservedEntries
                     : new(Presence.Identical, new ImportWrite(entry, isUnchanged));
             }
 
-            var presence = stored.Span.SequenceEqual(entry.Value.Span) || key.StartsWith("$rooms/state/~projection/"u8) ? Presence.Identical
+            var presence = stored.Span.SequenceEqual(entry.Value.Span) ? Presence.Identical
+                : key.StartsWith("$rooms/state/~projection/"u8) ? CompareProjections(entry, stored)
                 : StageOf(key) == ImportStage.Schedules ? CompareSchedules(entry.Value, stored)
                 : IsRecord(key) && !key.StartsWith("$rooms/state/~"u8) ? CompareRooms(entry.Value, stored)
                 : Presence.Different;
@@ -63,6 +66,14 @@ internal static class ReservedEntries
         {
             return new(Presence.Different, new ImportWrite(entry, isUnchanged));
         }
+    }
+
+    /// <summary>A rebuild follows the import, so a projection's progress does not matter. Its <see cref="HighestVersion"/> must not fall.</summary>
+    private static Presence CompareProjections(FileEntry entry, ReadOnlyMemory<byte> inFleet)
+    {
+        return entry.Utf8Key.Span.EndsWith("/highest"u8) && VersionOf(entry.Value) > VersionOf(inFleet) ? Presence.Absent : Presence.Identical;
+
+        static long VersionOf(ReadOnlyMemory<byte> record) => ProjectionPass.Parse<HighestVersion>(new StoredRoom(record, ""))?.Version ?? 0;
     }
 
     /// <summary>A room that is only read, or was deleted, has a record for a while. That counts as none, on either side.</summary>

@@ -138,6 +138,19 @@ public sealed class FleetImportSpecs : IAsyncLifetime, IDisposable
         Assert.Equal((exitCode, expected ?? inFleet), ((await ImportAsync()).Code, _fleet.Entries[Key].Value));
     }
 
+    [Theory]
+    [InlineData("stock/Rows", 1, 1)]
+    [InlineData("stock/Rows/highest", 1, 5)]
+    [InlineData("stock/Rows/highest", 9, 9)]
+    public async Task A_projection_keeps_its_progress_and_the_higher_of_the_two_highest_versions(string id, int inFleet, int expected)
+    {
+        var key = $"$rooms/state/~projection/{id}";
+        await WriteFleetAsync(FilePath, ("fleet/0", [(key, """{"version":5}""", 0)]));
+        _fleet.Entries[key] = ($$"""{"version":{{inFleet}}}""", 0);
+
+        Assert.Equal((0, $$"""{"version":{{expected}}}"""), ((await ImportAsync()).Code, _fleet.Entries[key].Value));
+    }
+
     [Fact]
     public async Task An_import_succeeds_only_when_each_worker_has_confirmed_that_it_serves_the_data()
     {
