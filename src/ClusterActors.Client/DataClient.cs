@@ -27,6 +27,7 @@ public sealed class DataClient : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(connection);
         _worker = connection.Allocation.Worker;
         _origin = connection.Allocation.Origin;
+        Pushes = new LosslessReader<DataPush>(_pushes.Reader);
         _pipeline = new DataPipeline(connection, Queue, lost => _pushes.Writer.TryComplete(lost));
     }
 
@@ -34,7 +35,7 @@ public sealed class DataClient : IAsyncDisposable
     /// The changes of watched keys, in version order. Keep reading while you watch a key. The channel completes with a
     /// <see cref="ConnectionLostException"/>.
     /// </summary>
-    public ChannelReader<DataPush> Pushes => _pushes.Reader;
+    public ChannelReader<DataPush> Pushes { get; }
 
     /// <summary>Creates or replaces an entry.</summary>
     /// <param name="key">1-1,024 bytes of UTF-8.</param>

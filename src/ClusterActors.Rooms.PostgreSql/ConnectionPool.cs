@@ -1,6 +1,5 @@
 using System.Data;
 using System.Diagnostics;
-using System.Threading.Channels;
 using Npgsql;
 
 namespace ClusterActors.Rooms.PostgreSql;
@@ -23,10 +22,12 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
     private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan DiskFullFor = TimeSpan.FromSeconds(10);
 
-    private readonly Channel<Session> _idle = Channel.CreateBounded<Session>(size);
-
     // Guards the fields below.
     private readonly Lock _lock = new();
+    private readonly Queue<Session> _idle = new(size);
+
+    // The callers that wait, the oldest first. Only the code that removes one may complete it, so no connection is passed to a caller that has left.
+    private readonly LinkedList<TaskCompletionSource<Session>> _waiting = [];
     private bool _isDisposed;
     private int _open;
     private int _opening;
@@ -141,9 +142,12 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
     {
         lock (_lock)
         {
-            var isSpare = _idle.Reader.Count > 0 && !IsRecent(_exhaustedAt, hosts.SpareLifetime);
-            if (!isSpare && session.Connection.State == ConnectionState.Open && _idle.Writer.TryWrite(session))
+            var isSpare = _idle.Count > 0 && !IsRecent(_exhaustedAt, hosts.SpareLifetime);
+            if (!isSpare && !_isDisposed && session.Connection.State == ConnectionState.Open)
+            {
+                Offer(session);
                 return;
+            }
         }
 
         Discard(session, Task.CompletedTask);
@@ -159,10 +163,15 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
 
     public void Dispose()
     {
+        Session[] idle;
         lock (_lock)
+        {
             _isDisposed = true;
-        _idle.Writer.TryComplete();
-        while (_idle.Reader.TryRead(out var session))
+            idle = [.. _idle];
+            _idle.Clear();
+        }
+
+        foreach (var session in idle)
             Discard(session, Task.CompletedTask);
     }
 
@@ -173,10 +182,24 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
-            _idle.Reader.TryRead(out var session);
-            if (_idle.Reader.Count == 0)
+            _idle.TryDequeue(out var session);
+            if (_idle.Count == 0)
                 _exhaustedAt = Stopwatch.GetTimestamp();
             return session;
+        }
+    }
+
+    /// <summary>Passes a connection to the caller that has waited longest, or keeps it. Call it under the lock.</summary>
+    private void Offer(Session session)
+    {
+        if (_waiting.First is { } first)
+        {
+            _waiting.Remove(first);
+            first.Value.SetResult(session);
+        }
+        else
+        {
+            _idle.Enqueue(session);
         }
     }
 
@@ -233,11 +256,26 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
     /// <summary>Waits in line for a connection. Returns null after a moment, or when the caller's own attempt has ended.</summary>
     private async Task<Session?> WaitAsync(Task? opening)
     {
-        using var stop = new CancellationTokenSource(LookAgainAfter);
-        var next = _idle.Reader.ReadAsync(stop.Token).AsTask();
-        await Task.WhenAny(next, opening is { IsCompleted: false } ? opening : next).ConfigureAwait(false);
-        await stop.CancelAsync().ConfigureAwait(false);
-        await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return next.IsCompletedSuccessfully ? await next.ConfigureAwait(false) : null;
+        LinkedListNode<TaskCompletionSource<Session>> place;
+        lock (_lock)
+        {
+            if (_idle.TryDequeue(out var returned))
+                return returned;
+            place = _waiting.AddLast(new TaskCompletionSource<Session>(TaskCreationOptions.RunContinuationsAsynchronously));
+        }
+
+        var next = place.Value.Task;
+        Task ended = Task.WhenAny(next, opening is { IsCompleted: false } ? opening : next);
+        await ended.WaitAsync(LookAgainAfter).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_lock)
+        {
+            if (!next.IsCompleted)
+            {
+                _waiting.Remove(place);
+                return null;
+            }
+        }
+
+        return await next.ConfigureAwait(false);
     }
 }

@@ -51,16 +51,15 @@ public sealed class TestClient : IAsyncDisposable
         using var over = new CancellationTokenSource(limit);
         try
         {
-            return await _received.Reader.ReadAsync(over.Token).ConfigureAwait(false);
+            await foreach (var message in _received.Reader.ReadAllAsync(over.Token).ConfigureAwait(false))
+                return message;
         }
         catch (OperationCanceledException)
         {
             throw new TimeoutException(FormattableString.Invariant($"The client received no message within {limit.TotalSeconds:0.###} s."));
         }
-        catch (ChannelClosedException)
-        {
-            throw await WhyClosedAsync().ConfigureAwait(false);
-        }
+
+        throw await WhyClosedAsync().ConfigureAwait(false);
     }
 
     /// <summary>Sends a text message and waits for the next message, as text.</summary>

@@ -36,8 +36,9 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
     {
         while (!stop.IsCancellationRequested)
         {
-            Task added = _listenerAdded.Reader.ReadAsync(stop).AsTask();
+            Task added = _listenerAdded.Reader.WaitToReadAsync(stop).AsTask();
             await added.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _listenerAdded.Reader.TryRead(out _);
             while (!_listeners.IsEmpty && !stop.IsCancellationRequested)
             {
                 var started = time.GetTimestamp();

@@ -36,6 +36,9 @@ internal static class BannedCallRule
         "System.Threading.Tasks.Task`1::get_Result",
         "System.Threading.Tasks.ValueTask`1::get_Result",
 
+        // When it is cancelled, a bounded channel of .NET 10 can lose an item.
+        "System.Threading.Channels.ChannelReader`1::ReadAsync",
+
         // Text of peers goes to a terminal by one way, which cleans it.
         "Spectre.Console.Text::.ctor",
         "Spectre.Console.Markup::.ctor",
