@@ -1,4 +1,5 @@
 using System.Text;
+using ClusterActors.PostgreSql.Store;
 using ClusterActors.TestSupport;
 using Npgsql;
 using static ClusterActors.Rooms.Tests.PostgreSqlServer;
@@ -54,6 +55,24 @@ public sealed class VanishedWriterSpecs(IncidentDatabase database) : IClassFixtu
 
         await HoldsAsync(_schema, "watched_until > now() FROM clusteractors_store_clock");
         await AssertHealedAsync(node, linesOfStart);
+    }
+
+    [Fact]
+    public async Task Reads_go_on_with_the_fewest_connections_while_a_write_and_background_statements_wait_for_the_lock()
+    {
+        await using var node = await DatabaseNode.StartAsync($"{_schema};{Patient}", "postgreSql.maxConnections=4");
+        await node.Store.PutAsync("a", "1");
+        var statements = node.Context.Get<DatabaseStore>().Poller.Lock;
+        await using var holder = await OpenTransaction.BeginAsync(_schema, "SELECT FROM clusteractors_store_clock FOR UPDATE");
+
+        // These statements have no lock timeout, so they keep their connections for as long as the lock is held.
+        var waiting = Task.WhenAll(Enumerable.Range(0, 3).Select(_ => statements.ExecuteAsync(statements.KeepLogging)));
+        var write = node.Store.PutAsync("b", "1");
+        await HoldsAsync(_schema, "count(*) >= 2 FROM pg_locks WHERE NOT granted");
+
+        Assert.Equal("1", await node.Store.GetTextAsync("a"));
+        await holder.CommitAsync();
+        await Task.WhenAll(waiting, write);
     }
 
     private static async Task AssertHealedAsync(DatabaseNode node, int linesOfStart)

@@ -31,8 +31,8 @@ internal sealed class DatabaseStore : IDatabaseStore
     public DatabaseStore(FleetDatabase database, IActorRef router, ILoggingAdapter log, ILogger roomLog)
     {
         _router = router;
-        _lock = new StoreLock(database, log);
         Poller = new StorePoller(database, Respond, log);
+        _lock = Poller.Lock;
         Rooms = new DatabaseRoomStore(database, Poller, roomLog);
         _reads = new StatementQueue(database.Data, connections: 2, writes: false);
         _writer = new StoreWriter(database, _lock, Respond, isCommitted =>

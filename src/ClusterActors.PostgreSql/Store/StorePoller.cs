@@ -64,7 +64,6 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
 
     private readonly Channel<bool> _wakeUps = Channel.CreateBounded<bool>(1);
     private readonly WatchedNames<byte[]> _watched = new();
-    private readonly StoreLock _lock = new(database, log);
     private readonly VersionsAhead _ahead = new(database, TimeProvider.System, log);
     private readonly UpkeepTask _sweep = new("remove expired entries", log);
     private readonly UpkeepTask _renewal = new("keep the log of changes for watches", log);
@@ -106,6 +105,9 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     private TimeSpan _idlePause = MaxPause;
     private long _garbageFrom;
     private long _searchedAllAt;
+
+    /// <summary>The statements that lock the store. An instance has one such object, so that they take turns (P8).</summary>
+    public StoreLock Lock { get; } = new(database, log);
 
     /// <summary>Why the database cannot be used; null if it has answered the last poll.</summary>
     public string? Problem => _problem;
@@ -252,7 +254,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
             return false;
 
         // If a write gets in before the renewal takes effect, the next poll finds a gap. The first watch waits, so that it is not reset for that.
-        var renewal = polled.IsLogged ? null : _renewal.StartAsync(() => _lock.ExecuteAsync(_lock.KeepLogging));
+        var renewal = polled.IsLogged ? null : _renewal.StartAsync(() => Lock.ExecuteAsync(Lock.KeepLogging));
         if (_position is null && renewal is not null)
         {
             await renewal.WaitAsync(StoreLock.Timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -276,7 +278,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     // The next poll reports the entries that have expired, and finds what the sweep has left.
     private void Sweep(long from) => _ = _sweep.StartAsync(async () =>
     {
-        await _lock.ExecuteAsync(_lock.Write, StoreWriter.SweepFrom(from)).ConfigureAwait(false);
+        await Lock.ExecuteAsync(Lock.Write, StoreWriter.SweepFrom(from)).ConfigureAwait(false);
         WakeUp();
     });
 
