@@ -223,6 +223,20 @@ tests:
           - { labels: 'ALERTS{alertname="ClusterActorsRoomCallsFail", alertstate="firing", job="f", clusteractors_room_type="cart", severity="page"}', value: 1 }
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 20m, exp_samples: [] }
 
+  - name: Store calls that keep failing page, and conflicts or a short failover do not
+    interval: 1m
+    input_series:
+      - { series: 'clusteractors_store_calls_total{job="f", instance="a", clusteractors_result="done"}', values: '0+100x30' }
+      - { series: 'clusteractors_store_calls_total{job="f", instance="a", clusteractors_result="conflict"}', values: '0+100x30' }
+      - { series: 'clusteractors_store_calls_total{job="f", instance="a", clusteractors_result="unknown"}', values: '0 0 200x28' }
+      - { series: 'clusteractors_store_calls_total{job="f", instance="a", clusteractors_result="unavailable"}', values: '0x10 0+50x20' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 7m, exp_samples: [] }
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 20m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsStoreCallsFail", alertstate="firing", job="f", severity="page"}', value: 1 }
+
   - name: Lasting failures, slow calls and queued jobs raise tickets, and a single failed save does not
     interval: 1m
     input_series:

@@ -149,6 +149,18 @@ groups:
           summary: "{{ $labels.service_instance_id }} cannot use the fleet's PostgreSQL database"
           description: "Its calls to rooms and the fleet store fail. The node's log has the reason."
 
+      # A conflict, a missing key and an invalid call are replies of a working store. One failover ends before the alert fires.
+      - alert: ClusterActorsStoreCallsFail
+        expr: |
+          sum by (job) (increase(clusteractors_store_calls_total{clusteractors_result=~"unavailable|unknown"}[5m])) >= 5
+          > 0.05 * sum by (job) (increase(clusteractors_store_calls_total[5m]))
+          unless on (job) clusteractors_database_reachable == 0
+        for: 6m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $value | humanize }} calls to the fleet store of {{ $labels.job }} have failed in 5 minutes"
+          description: "More than 5 % of the calls are refused or time out. The log and the callers' exceptions have the cause."
+
       # An unreachable database and a stalled disk have alerts of their own.
       - alert: ClusterActorsImpaired
         expr: |

@@ -171,7 +171,7 @@ internal sealed class FleetStoreFeature : INodeFeature
     {
         meter.CreateObservableCounter<long>(
             "clusteractors.store.calls",
-            () => router.Partitions.Table.Store is null && !router.Partitions.IsUsed
+            () => router.Partitions.Table.Store is null && !router.Partitions.IsUsed && !router.HasDatabase
                 ? []
                 : Results.Select(result =>
                     new Measurement<long>(router.CountOf(result.Status), KeyValuePair.Create<string, object?>("clusteractors.result", result.Name))),
