@@ -1,5 +1,6 @@
 using ClusterActors.Actors;
 using ClusterActors.Core.Configuration;
+using ClusterActors.PostgreSql.Admission;
 using ClusterActors.Rooms.PostgreSql;
 using Npgsql;
 
@@ -41,6 +42,9 @@ internal sealed class FleetDatabase : IDisposable
     /// <summary>One connection for the lease and the heartbeats, so that no load can delay them.</summary>
     public ConnectionPool Control { get; }
 
+    /// <summary>Keeps this node out of another application's schema; null on a standalone node, which lists itself nowhere.</summary>
+    public FleetAdmission? Admission { get; init; }
+
     /// <summary>Whether the last poll has found that transactions are <c>read committed</c> by default.</summary>
     public bool IsReadCommitted { get; set; }
 
@@ -52,7 +56,8 @@ internal sealed class FleetDatabase : IDisposable
 
     /// <summary>Waits until the schema and its tables exist, and creates or migrates them. After a failure, the next call tries again.</summary>
     /// <exception cref="NpgsqlException">The database cannot be reached.</exception>
-    /// <exception cref="InvalidOperationException">The role may not create what is missing.</exception>
+    /// <exception cref="InvalidOperationException">The role lacks a grant, or may not create what is missing.</exception>
+    /// <exception cref="StartupException">Another application is running on the schema.</exception>
     public Task OpenAsync(CancellationToken cancellation)
     {
         if (Volatile.Read(ref _opened) is var last && last?.Value is null or { IsCompleted: true, IsCompletedSuccessfully: false })
@@ -69,9 +74,15 @@ internal sealed class FleetDatabase : IDisposable
 
     private async Task CreateAsync()
     {
-        await StoreFunction.BindAsync(Data, _name).ConfigureAwait(false);
         Data.Hosts.LeaveTraces();
-        await using var connection = await Data.OpenConnectionAsync().ConfigureAwait(false);
-        Revision = await FleetSchema.MigrateAsync(connection, Schema).ConfigureAwait(false);
+        await using (var connection = await Data.OpenConnectionAsync().ConfigureAwait(false))
+        {
+            await FleetSchema.Grants.CheckAsync(connection, Schema).ConfigureAwait(false);
+            await StoreFunction.BindAsync(Data, _name).ConfigureAwait(false);
+            Revision = await FleetSchema.MigrateAsync(connection, Schema).ConfigureAwait(false);
+        }
+
+        if (Admission is not null)
+            await Admission.EnterAsync(this, CancellationToken.None).ConfigureAwait(false);
     }
 }

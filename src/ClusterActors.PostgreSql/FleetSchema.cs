@@ -5,7 +5,7 @@ using Npgsql;
 
 namespace ClusterActors.PostgreSql;
 
-/// <summary>Creates and migrates the schema of a fleet. M1 to M4 are the rules in <c>docs/contribute/postgresql-rules.md</c>.</summary>
+/// <summary>Creates and migrates the schema of a fleet. M1 to M5 are the rules in <c>docs/contribute/postgresql-rules.md</c>.</summary>
 internal static partial class FleetSchema
 {
     // M1. Version 0.8 recorded no revision.
@@ -18,6 +18,17 @@ internal static partial class FleetSchema
 
     /// <summary>The script with all migrations, and with the tables of the rooms.</summary>
     public static SchemaScript Script { get; } = new(typeof(FleetSchema).Assembly);
+
+    /// <summary>The privileges that a node checks at its start (M5).</summary>
+    public static RequiredGrants Grants { get; } = RequiredGrants.OfRooms.And(new()
+    {
+        ["clusteractors_nodes"] = "SELECT, INSERT, UPDATE, DELETE",
+        ["clusteractors_lease"] = "SELECT, INSERT, UPDATE",
+        ["clusteractors_store"] = "SELECT, INSERT, UPDATE, DELETE",
+        ["clusteractors_store_clock"] = "SELECT, UPDATE",
+        ["clusteractors_store_changes"] = "SELECT, INSERT, DELETE",
+        ["clusteractors_store_write"] = "EXECUTE",
+    });
 
     /// <summary>The number of the last migration in <see cref="Script"/>.</summary>
     public static int LatestRevision { get; } =

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using ClusterActors.Manager.Leadership.Database;
 using ClusterActors.Manager.Leadership.Rules;
 using Npgsql;
@@ -12,9 +11,6 @@ namespace ClusterActors.PostgreSql;
 /// <param name="storeProblem">Returns why this node's store cannot use the database.</param>
 internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database, string schema, Func<string?> storeProblem) : ILeaseDatabase
 {
-    // It follows the node's id, which version 0.8 does not evaluate. A column would need a migration that the role may not be allowed to run.
-    private const string SideMark = ", cut off from the leader on a side of ";
-
     // A server that restarts after the crash of one of its processes keeps its start time, and loses its asynchronous commits (D4).
     private const string CommitLeaseToDisk =
         "CASE WHEN $10 IS NOT NULL AND current_setting('synchronous_commit') = 'off' THEN set_config('synchronous_commit', 'local', true) END";
@@ -56,6 +52,10 @@ internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database, string sch
     {
         await database.OpenAsync(cancellation).ConfigureAwait(false);
 
+        // Two applications that start together both find the schema free, so a node checks until its own fleet has the lease (D12).
+        if (database.Admission is { } admission && !request.IsLeaving)
+            await admission.EnterAsync(database, cancellation).ConfigureAwait(false);
+
         // A name that leads to the live database again has no effect on an open connection.
         if (request.Objection is not null)
             database.Control.Clear();
@@ -79,7 +79,7 @@ internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database, string sch
         var addresses = Column<string>(12);
         var nodes = Column<string>(13);
         var managers = Column<bool>(14);
-        var others = addresses.Select((address, index) => Listed(new ManagerRun(address, runs[index]), nodes[index], managers[index]));
+        var others = addresses.Select((address, index) => Listed(new ManagerRun(address, runs[index]), NodeLabel.Parse(nodes[index]), managers[index]));
         var view = new DatabaseView(row.GetString(0), ReadLease(row), row.GetInt64(1), [.. others])
         {
             Identity = row.GetString(9),
@@ -99,7 +99,7 @@ internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database, string sch
         var self = request.Self;
         var change = request.Change;
         var next = change?.Next;
-        var node = self.Side == 0 ? self.Node : string.Create(CultureInfo.InvariantCulture, $"{self.Node}{SideMark}{self.Side}");
+        var node = new NodeLabel(self.Node, database.Admission?.Marks ?? [], self.Side).ToString();
         return
         [
             Value(self.Run.Node), Value(self.Run.Run), Value(node), Value(self.IsManager), Value(request.Epoch), Value(request.Lifetime),
@@ -110,10 +110,7 @@ internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database, string sch
         ];
     }
 
-    private static ListedNode Listed(ManagerRun run, string node, bool isManager) =>
-        node.Split(SideMark) is [var id, var count] && int.TryParse(count, CultureInfo.InvariantCulture, out var side)
-            ? new ListedNode(run, id, isManager) { Side = side }
-            : new ListedNode(run, node, isManager);
+    private static ListedNode Listed(ManagerRun run, NodeLabel label, bool isManager) => new(run, label.Node, isManager) { Side = label.Side };
 
     private static NpgsqlParameter<T> Value<T>(T value) => new() { TypedValue = value };
 

@@ -74,7 +74,7 @@ internal sealed class RoomTables(string schema)
     /// <param name="source">The database.</param>
     /// <param name="named">The schema; <see langword="null"/> for the first of the search path.</param>
     /// <param name="log">Receives a warning if a later schema of the search path has tables.</param>
-    /// <exception cref="InvalidOperationException">The schema does not exist, or the role may not create the tables.</exception>
+    /// <exception cref="InvalidOperationException">The schema does not exist, or the role lacks a grant or may not create the tables.</exception>
     public static async Task<RoomTables> OpenAsync(ConnectionPool source, string? named, ILogger log)
     {
         source.Hosts.LeaveTraces();
@@ -98,6 +98,7 @@ internal sealed class RoomTables(string schema)
             first = chosen;
         }
 
+        await RequiredGrants.OfRooms.CheckAsync(connection, first.Name).ConfigureAwait(false);
         if (!first.HasTables)
             await Script.CreateMissingAsync(connection, first.Name, _ => ExplainDenial(first)).ConfigureAwait(false);
         return new RoomTables(first.Name);

@@ -40,7 +40,7 @@ public sealed class FleetDatabaseSpecs(PostgreSqlServer server) : IClassFixture<
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => database.OpenAsync(default));
         Assert.Contains("Run schema.sql", failure.Message, StringComparison.Ordinal);
 
-        await PostgreSqlServer.ExecuteAsync(connection, PostgreSqlServices.SchemaSql);
+        await PostgreSqlServer.ExecuteAsync(connection, $"{PostgreSqlServices.SchemaSql}; GRANT ALL ON ALL TABLES IN SCHEMA {name} TO {name}");
 
         await database.OpenAsync(default);
     }

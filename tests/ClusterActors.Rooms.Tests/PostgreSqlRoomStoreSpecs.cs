@@ -32,7 +32,11 @@ public sealed class PostgreSqlRoomStoreSpecs(PostgreSqlServer server) : RoomStor
         Assert.Contains($"the role {name} may not create them. Run schema.sql", failure.Message, StringComparison.Ordinal);
 
         await PostgreSqlServer.ExecuteAsync(schema, PostgreSqlRoomServices.SchemaSql);
-        await PostgreSqlServer.ExecuteAsync(schema, $"GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {name} TO {name}");
+        await PostgreSqlServer.ExecuteAsync(schema, $"GRANT SELECT, INSERT, UPDATE, DELETE ON clusteractors_rooms TO {name}");
+        failure = await Assert.ThrowsAsync<InvalidOperationException>(() => WriteAsync(store, "a", "{}"u8.ToArray()));
+        var grant = $"GRANT DELETE, INSERT, SELECT ON {name}.clusteractors_room_alarms TO {name};";
+        Assert.EndsWith($": {grant}", failure.Message, StringComparison.Ordinal);
+        await PostgreSqlServer.ExecuteAsync(schema, grant);
 
         Assert.NotNull(await WriteAsync(store, "a", "{}"u8.ToArray()));
     }

@@ -27,7 +27,8 @@ public sealed class RenamedSchemaSpecs(PostgreSqlServer server) : IClassFixture<
     {
         var connection = await server.CreateSchemaAsync();
         await PostgreSqlServer.ExecuteAsync(connection, $"CREATE SCHEMA first; SET search_path = first, public; {PostgreSqlServices.SchemaSql}");
-        await PostgreSqlServer.ExecuteAsync(connection, "CREATE ROLE limited LOGIN; GRANT USAGE ON SCHEMA first TO limited");
+        await PostgreSqlServer.ExecuteAsync(
+            connection, "CREATE ROLE limited LOGIN; GRANT USAGE ON SCHEMA first TO limited; GRANT ALL ON ALL TABLES IN SCHEMA first TO limited");
         await OpenAsync($"{connection};Username=limited", "first");
         await PostgreSqlServer.ExecuteAsync(connection, "ALTER SCHEMA first RENAME TO second");
 

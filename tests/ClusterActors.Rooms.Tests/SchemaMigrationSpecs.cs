@@ -123,12 +123,30 @@ public sealed class SchemaMigrationSpecs(IncidentDatabase database) : IClassFixt
     }
 
     [Fact]
+    public async Task An_instance_without_grants_is_not_ready_and_names_statements_that_suffice()
+    {
+        await ExecuteAsync(_schema, $"{PostgreSqlServices.SchemaSql}; REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA {Name} FROM PUBLIC; CREATE ROLE {Name} LOGIN");
+        await using var node = await DatabaseNode.StartAsync($"{_schema};Username={Name}");
+
+        await Eventually.HoldsAsync(() => node.NotReadyReason?.Contains("lacks privileges", StringComparison.Ordinal) == true, "it names the cause");
+
+        var reason = node.NotReadyReason!;
+        Assert.Contains($"GRANT EXECUTE ON FUNCTION {Name}.clusteractors_store_write TO {Name};", reason, StringComparison.Ordinal);
+        await ExecuteAsync(_schema, reason[reason.IndexOf("GRANT", StringComparison.Ordinal)..]);
+        await Eventually.HoldsAsync(() => node.NotReadyReason is null, "it is ready");
+        await node.Store.PutAsync("a", "1");
+        await node.Store.RemoveAsync("a");
+        await node.Rooms.Get<ClubRoom>("a").AsServer().CallAsync(new ClubRoom.Add("ann"));
+    }
+
+    [Fact]
     public async Task A_write_without_a_grant_fails_with_the_remedy_and_works_after_the_grant()
     {
         await ExecuteAsync(_schema, PostgreSqlServices.SchemaSql);
         var restricted = await GrantAsync();
-        await ExecuteAsync(_schema, $"REVOKE EXECUTE ON FUNCTION clusteractors_store_write FROM PUBLIC, {Name}");
         await using var node = await DatabaseNode.StartAsync(restricted);
+        await node.Store.PutAsync("a", "0");
+        await ExecuteAsync(_schema, $"REVOKE EXECUTE ON FUNCTION clusteractors_store_write FROM PUBLIC, {Name}");
 
         var failure = await Assert.ThrowsAsync<FleetStoreException>(async () => await node.Store.PutAsync("a", "1"));
 

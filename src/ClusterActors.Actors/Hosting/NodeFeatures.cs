@@ -54,6 +54,7 @@ internal static class NodeFeatures
                 node.Add(await handler.CreateAsync(node.System).ConfigureAwait(false));
             node.Run(StartStage.Prepare);
             node.Run(StartStage.Files);
+            await node.CheckDatabaseAsync().ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is StartupException or EntriesLibraryException)
         {

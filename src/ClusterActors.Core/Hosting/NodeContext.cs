@@ -20,8 +20,13 @@ internal interface INodeFeature
     void Start(StartStage stage, NodeContext node);
 }
 
-/// <summary>Marks the feature that a node needs if <c>postgreSql.connectionString</c> is set.</summary>
-internal interface IDatabaseFeature : INodeFeature;
+/// <summary>The feature that a node needs if <c>postgreSql.connectionString</c> is set.</summary>
+internal interface IDatabaseFeature : INodeFeature
+{
+    /// <summary>Checks the database after <see cref="StartStage.Files"/>, before the node opens a port.</summary>
+    /// <exception cref="StartupException">The node must not use the database.</exception>
+    Task CheckAsync(NodeContext node) => Task.CompletedTask;
+}
 
 /// <summary>Describes the node of an actor system. It is available as soon as the system exists.</summary>
 internal sealed class NodeSetup : Setup
@@ -118,6 +123,9 @@ internal sealed class NodeContext
         foreach (var feature in _features)
             feature.Start(stage, this);
     }
+
+    /// <inheritdoc cref="IDatabaseFeature.CheckAsync"/>
+    public Task CheckDatabaseAsync() => Task.WhenAll(_features.OfType<IDatabaseFeature>().Select(feature => feature.CheckAsync(this)));
 
     public T Add<T>(T part)
         where T : class => NodeParts.Add(System, part);
