@@ -1,4 +1,6 @@
 using ClusterActors.Actors;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.PostgreSql.Admission;
 using ClusterActors.TestSupport;
 using static ClusterActors.Rooms.Tests.PostgreSqlServer;
 
@@ -42,13 +44,25 @@ public sealed class SecondApplicationSpecs(PostgreSqlServer server) : IClassFixt
         await using var second = await StartAsync("shop-2", $"security.secretFile=\"{next}\"");
     }
 
-    [SkippableFact]
-    public async Task An_instance_that_adds_a_secret_joins_those_that_have_none()
+    [Fact]
+    public void An_instance_that_is_adding_a_secret_is_recognized_with_the_secret_and_without_one()
     {
-        _schema = await server.CreateSchemaAsync();
-        await using var first = await StartAsync("shop-1");
+        var adding = MarksOf($"security.secretFile={Secret("new")}", "security.insecure=on");
+        var secured = MarksOf($"security.secretFile={Secret("new")}");
 
-        await using var second = await StartAsync("shop-2", $"security.secretFile={Secret("new")}", "security.insecure=on");
+        Assert.Contains(adding.Own, secured.Accepts);
+        Assert.Contains(adding.Own, MarksOf().Accepts);
+        Assert.DoesNotContain(secured.Own, MarksOf().Accepts);
+
+        // Each has a salt of its own.
+        Assert.Empty(adding.Own.Intersect(secured.Own));
+
+        static SecretMarks MarksOf(params string[] settings)
+        {
+            var marks = new SecretMarks(() => ConfigurationLoader.Load(null, settings).Settings.Security);
+            marks.Refresh();
+            return marks;
+        }
     }
 
     private async Task AssertRefusedAsync(params string[] settings)

@@ -24,6 +24,9 @@ internal sealed class MemberLease(TimeProvider clock) : Setup
     /// <summary>Whether this member is in the leader's cluster and has not been downed.</summary>
     public bool IsHeld => Now.Ticks < Volatile.Read(ref _until);
 
+    /// <summary>How much longer that is certain; zero if the lease is not held.</summary>
+    public TimeSpan Remaining => Now.Ticks is var now && Volatile.Read(ref _until) is var until && now < until ? new TimeSpan(until - now) : TimeSpan.Zero;
+
     /// <summary>Whether the leader itself has confirmed that.</summary>
     public bool IsGranted => Now.Ticks < Volatile.Read(ref _grantedUntil);
 

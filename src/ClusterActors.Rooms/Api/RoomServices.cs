@@ -10,7 +10,7 @@ namespace ClusterActors.Rooms;
 /// <summary>Registers rooms, their jobs and schedules with a container.</summary>
 public static class RoomServices
 {
-    /// <summary>Registers a room type, and <see cref="IRooms"/>. Register the same types on every worker of the fleet.</summary>
+    /// <summary>Registers a room type, and <see cref="IRooms"/>. Its rooms run only on the workers that have registered it.</summary>
     /// <typeparam name="TRoom">The room's class. Each object gets a scope of its own for its constructor's services.</typeparam>
     /// <param name="services">The services of the host, or those passed to the <c>ConfigureServices</c> of a loaded assembly.</param>
     /// <exception cref="ArgumentException">The class is not a valid room, or another class has the same name.</exception>
@@ -37,7 +37,7 @@ public static class RoomServices
             : services.AddRoom<ScheduleRoom>();
     }
 
-    /// <summary>Registers a job that rooms can start. Register the same jobs on every worker of the fleet.</summary>
+    /// <summary>Registers a job that rooms can start. Register it on every worker that has those rooms.</summary>
     /// <typeparam name="TJob">A class that implements <see cref="IRoomJob{TInput}"/>. Its constructor can take any service.</typeparam>
     /// <param name="services">The services to which you add the rooms.</param>
     /// <exception cref="ArgumentException">The class is not a valid job, or another job takes an input of the same name.</exception>
@@ -58,7 +58,7 @@ public static class RoomServices
         return services;
     }
 
-    /// <summary>Registers a job that rooms can start, with its own policy. Register the same jobs on every worker of the fleet.</summary>
+    /// <summary>Registers a job that rooms can start, with its own policy. Register it on every worker that has those rooms.</summary>
     /// <typeparam name="TJob">A class that implements <see cref="IRoomJob{TInput}"/>. Its constructor can take any service.</typeparam>
     /// <param name="services">The services to which you add the rooms.</param>
     /// <param name="configure">Sets the retries, the timeout and the concurrency. It is called immediately.</param>

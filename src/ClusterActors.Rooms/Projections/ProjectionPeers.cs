@@ -1,11 +1,12 @@
 using System.Globalization;
 using Akka.Cluster;
+using ClusterActors.Rooms.Sharding;
 
 namespace ClusterActors.Rooms.Projections;
 
 /// <summary>The workers that have rooms, as they matter to one projection.</summary>
 /// <param name="IsLeading">Whether this one is the oldest of those with the projection. It sweeps the markers and runs the passes.</param>
-/// <param name="HasOutsiders">Whether one lacks the projection, as in a rollout. It saves rooms without a version or a marker.</param>
+/// <param name="HasOutsiders">Whether one has the room type without the projection, as in a rollout. It saves rooms without a version or a marker.</param>
 /// <param name="Workers">All of them.</param>
 internal sealed record ProjectionPeers(bool IsLeading, bool HasOutsiders, IReadOnlyList<UniqueAddress> Workers)
 {
@@ -21,6 +22,7 @@ internal sealed record ProjectionPeers(bool IsLeading, bool HasOutsiders, IReadO
     {
         var role = RoleOf(projection);
         var oldest = workers.Where(worker => worker.Status == MemberStatus.Up && worker.HasRole(role)).Min(Member.AgeOrdering);
-        return new(self.Equals(oldest?.UniqueAddress), workers.Any(worker => !worker.HasRole(role)), [.. workers.Select(worker => worker.UniqueAddress)]);
+        var hasOutsiders = workers.Any(worker => !worker.HasRole(role) && !RoomTypeRoles.Lacks(worker, projection.RoomType));
+        return new(self.Equals(oldest?.UniqueAddress), hasOutsiders, [.. workers.Select(worker => worker.UniqueAddress)]);
     }
 }

@@ -249,15 +249,18 @@ internal sealed class RoomSerializer(ExtendedActorSystem system) : SerializerWit
 {
     private const string Batch = "b";
     private const string Single = "s";
+    private const string Guest = "g";
 
     public override int Identifier => 9392;
 
-    public override string Manifest(object o) => o is LinkBatch ? Batch : Single;
+    public override string Manifest(object o) => o switch { LinkBatch => Batch, GuestEnvelope => Guest, _ => Single };
 
     public override byte[] ToBinary(object obj)
     {
         if (obj is LinkBatch batch)
             return batch.Bytes;
+        if (obj is GuestEnvelope envelope)
+            return envelope.ToBytes();
         var (request, origin) = (RoutedRequest)obj;
         var output = new ArrayBufferWriter<byte>();
         RoomCodec.Write(output, request, origin is not null, origin?.ToString());
@@ -267,6 +270,7 @@ internal sealed class RoomSerializer(ExtendedActorSystem system) : SerializerWit
     public override object FromBinary(byte[] bytes, string manifest) => manifest switch
     {
         Batch => new LinkBatch(bytes),
+        Guest => GuestEnvelope.Read(bytes),
         Single when RoomCodec.Read(bytes, sender: null) is [RoutedRequest routed] => routed,
         _ => throw new SerializationException($"The room message '{manifest}' of {bytes.Length} bytes is unknown or malformed."),
     };

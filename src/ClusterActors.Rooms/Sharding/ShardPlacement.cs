@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Actor;
+using Akka.Cluster;
 using Akka.Cluster.Sharding;
 using Regions = System.Collections.Immutable.IImmutableDictionary<Akka.Actor.IActorRef, System.Collections.Immutable.IImmutableList<string>>;
 
@@ -108,6 +109,10 @@ internal sealed record RoomHosts(Address Self, ImmutableHashSet<Address> Staying
 
     /// <summary>Whether this worker has the lowest address of those that stay. While that one may be lost, it is every worker's turn.</summary>
     public bool KeepsScanners => !AreReachable || Staying.IsEmpty || Staying.Min(Address.Comparer)!.Equals(Self);
+
+    /// <summary>Whether this worker is stopping, and one that stays can take its guests of a type.</summary>
+    public bool MustMove(string type, ClusterEvent.CurrentClusterState cluster) =>
+        Stopping.Contains(Self) && AreReachable && RoomTypeRoles.WorkersWith(type, cluster).Exists(worker => Staying.Contains(worker.Address));
 
     public Address AddressOf(IActorRef region) => region.Path.Address.HasLocalScope ? Self : region.Path.Address;
 }

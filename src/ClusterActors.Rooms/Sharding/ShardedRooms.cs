@@ -2,11 +2,13 @@ using Akka;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
+using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Membership;
 using ClusterActors.Membership.Leases;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Requests;
@@ -55,7 +57,10 @@ internal sealed class ShardedRooms(RoomRuntime runtime) : IRoomRouter
     private Running? _running;
 
     /// <summary>What to run in each membership system.</summary>
-    public MemberWorkload Workload => new([Role, StoreAgreementActor.Role, JobsSurvey.Role, .. runtime.Projections.Roles], Serializers(), StartAsync);
+    public MemberWorkload Workload => new(
+        [Role, StoreAgreementActor.Role, JobsSurvey.Role, .. runtime.Projections.Roles, .. runtime.Types.Select(type => RoomTypeRoles.Of(type.Name))],
+        Serializers(),
+        StartAsync);
 
     /// <inheritdoc/>
     public bool KeepsScanners => Volatile.Read(ref _running)?.Hosts().KeepsScanners == true;
@@ -110,6 +115,16 @@ internal sealed class ShardedRooms(RoomRuntime runtime) : IRoomRouter
             room.Actor.Tell(new SubscriberCheck.Requested(), ActorRefs.NoSender);
     }
 
+    /// <summary>Returns the props for each entity id, <c>type/id</c>. A room whose type only other workers have gets a stand-in.</summary>
+    private Func<string, Props> EntityProps(Parent parent, IActorRef delegation, Akka.Cluster.Cluster cluster)
+    {
+        var own = runtime.EntityProps(parent);
+        var standIn = StandInActor.Props(delegation);
+        return entity => entity.Split('/', 2)[0] is var type && runtime.FindType(type) is null && RoomTypeRoles.WorkersWith(type, cluster.State).Count > 0
+            ? standIn
+            : own(entity);
+    }
+
     private async Task StartAsync(ActorSystem system)
     {
         var lease = MemberLease.Of(system);
@@ -122,19 +137,32 @@ internal sealed class ShardedRooms(RoomRuntime runtime) : IRoomRouter
         var busy = new BusyShards();
         system.ActorOf(BusyShardsActor.Props(runtime, busy), BusyShardsActor.Name);
         var placement = new ShardPlacement(ShardAllocationStrategy.LeastShardAllocationStrategy(ShardPlacement.MaxMoves, relativeLimit: 1), hosts, busy);
+        var parent = new Parent(lease, runtime.Hosting);
+        var delegation = system.ActorOf(RoomDelegationActor.Props(() => lease.Remaining, hosts), RoomDelegationActor.Name);
+        var host = new GuestRoomsActor.Worker(
+            BootClock.Instance, parent, sublease => RoomActor.Props(runtime, sublease), link, type => hosts().MustMove(type, cluster.State));
+        var guests = system.ActorOf(GuestRoomsActor.Props(host), GuestRoomsActor.Name);
         var sharding = ClusterSharding.Get(system);
         var own = ConfigurationFactory.ParseString(Region);
         var all = system.Settings.Config;
         var settings = ClusterShardingSettings.Create(
             own.WithFallback(all.GetConfig("akka.cluster.sharding")), own.WithFallback(all.GetConfig("akka.cluster.singleton")));
         var region = await sharding
-            .StartAsync(TypeName, runtime.EntityProps(new Parent(lease, runtime.Hosting)), settings, new RoomShards(link), placement, StopRoom.Instance)
+            .StartAsync(TypeName, EntityProps(parent, delegation, cluster), settings, new RoomShards(link), placement, StopRoom.Instance)
             .ConfigureAwait(false);
         link.Tell(new RoomLinkActor.UseRegion(region));
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "bypass-the-room-region", () =>
         {
             link.Tell(new RoomLinkActor.Leaving());
+            delegation.Tell(new RoomDelegationActor.Leaving());
             return Task.FromResult(Done.Instance);
+        });
+        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterShardingShutdownRegion, "stop-guest-rooms", async () =>
+        {
+            var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            guests.Tell(new GuestRoomsActor.StopAll(stopped));
+            await stopped.Task.ConfigureAwait(false);
+            return Done.Instance;
         });
         Volatile.Write(ref _running, new Running(link, lease, region, departure, hosts, cluster));
     }
