@@ -30,8 +30,6 @@ public sealed class EntriesView : IDisposable
         }
     }
 
-    private static ReadOnlySpan<byte> EntriesOnly => "e"u8;
-
     /// <summary>The last record that the snapshot includes.</summary>
     public LogPoint Applied { get; }
 
@@ -45,8 +43,8 @@ public sealed class EntriesView : IDisposable
         var records = new ArrayBufferWriter<byte>();
         byte[] last = [];
         var count = 0;
-        using var cursor = new EntryCursor(_keys, _options);
-        for (var found = EntryListing.SeekAfter(cursor, default, after); found; found = cursor.Next(EntriesOnly))
+        using var cursor = new EntryCursor(_keys, EntryListing.EndOf([]), _snapshot);
+        for (var found = EntryListing.SeekAfter(cursor, default, after); found; found = cursor.Next())
         {
             var stored = cursor.Value;
             var record = new LogRecord
@@ -96,12 +94,10 @@ public sealed class EntriesView : IDisposable
         var count = 0L;
         byte[] last = [];
         Span<byte> lengths = stackalloc byte[2 * sizeof(int)];
-        using var cursor = new EntryCursor(_keys, _options);
-        for (var found = EntryListing.SeekAfter(cursor, default, after); found; found = cursor.Next(EntriesOnly))
+        using var cursor = new EntryCursor(_keys, through is { } end ? EntryListing.After(end.Span) : EntryListing.EndOf([]), _snapshot);
+        for (var found = EntryListing.SeekAfter(cursor, default, after); found; found = cursor.Next())
         {
             var key = cursor.Key[1..];
-            if (through is { } end && key.SequenceCompareTo(end.Span) > 0)
-                break;
             if (count == maxEntries)
                 return new RangeHash(last, count, hash.GetCurrentHashAsUInt128());
             BinaryPrimitives.WriteInt32LittleEndian(lengths, key.Length);

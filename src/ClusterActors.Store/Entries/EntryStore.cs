@@ -185,8 +185,7 @@ public sealed class EntryStore : IDisposable
     public EntryPage List(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, int maxBytes, Func<LogPoint, long, bool> isOver)
     {
         ArgumentNullException.ThrowIfNull(isOver);
-        using var cursor = new EntryCursor(Keys);
-        return EntryListing.List(cursor, prefix, after, limit, maxBytes, isOver);
+        return EntryListing.List(Keys, prefix, after, limit, maxBytes, isOver);
     }
 
     /// <summary>Lists expired entries, oldest expiry first. They stay until records remove them.</summary>
@@ -194,19 +193,11 @@ public sealed class EntryStore : IDisposable
     /// <param name="limit">Maximum number of entries.</param>
     /// <param name="after">The entry to start after, or one without a key to start at its expiry; null for all.</param>
     /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
-    public IReadOnlyList<EntryName> Expired(long until, int limit, EntryName? after = null)
-    {
-        using var cursor = new EntryCursor(Keys);
-        return EntryListing.Expired(cursor, Keys, until, limit, after);
-    }
+    public IReadOnlyList<EntryName> Expired(long until, int limit, EntryName? after = null) => EntryListing.Expired(Keys, until, limit, after);
 
     /// <summary>Returns the earliest expiry in Unix milliseconds; <see langword="null"/> if no entry expires.</summary>
     /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
-    public long? NextExpiry()
-    {
-        using var cursor = new EntryCursor(Keys);
-        return EntryListing.NextExpiry(cursor);
-    }
+    public long? NextExpiry() => EntryListing.NextExpiry(Keys);
 
     /// <summary>
     /// Opens a snapshot at a batch boundary. Dispose of it promptly, because it keeps overwritten entries on disk.

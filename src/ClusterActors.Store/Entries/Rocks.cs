@@ -15,6 +15,9 @@ internal sealed partial class Rocks
     private const int BufferParts = 8;
     private const int BlockCacheTier = 1;
 
+    // rocksdb_internal_delete_skipped_count
+    private const int SkippedTombstonesCounter = 11;
+
     // The default of max_compaction_bytes, in multiples of target_file_size_base.
     private const int UsualCompactionFiles = 25;
     private const int SmallCompactionFiles = 4;
@@ -32,12 +35,13 @@ internal sealed partial class Rocks
     private int _users = 1;
     private long _removals;
 
-    private Rocks(string directory, nint database, nint options, long fileBytes)
+    private Rocks(string directory, nint database, nint options, EntriesOptions settings)
     {
         _directory = directory;
         _database = database;
         _options = options;
-        _fileBytes = fileBytes;
+        _fileBytes = settings.WriteBufferBytes;
+        Sweeper = settings.IsReadOnly ? null : new TombstoneSweeper(database, directory, () => CompactionBytes);
         RocksApi.DisableLog(_write, 1);
         RocksApi.SetReadTier(_readCached, BlockCacheTier);
         RocksApi.SetWait(_flush, 1);
@@ -46,6 +50,21 @@ internal sealed partial class Rocks
         RocksApi.SetAllowWriteStall(_flush, 1);
     }
 
+    /// <summary>How many tombstones the iterators of this thread have stepped over.</summary>
+    public static long SkippedTombstones
+    {
+        get
+        {
+            var counters = RocksApi.CreateCounters();
+            var skipped = RocksApi.ReadCounter(counters, SkippedTombstonesCounter);
+            RocksApi.DestroyCounters(counters);
+            return (long)skipped;
+        }
+    }
+
+    /// <summary>Null if the database is read-only.</summary>
+    public TombstoneSweeper? Sweeper { get; }
+
     /// <summary>The number of removals since the database was opened.</summary>
     public long Removals => Interlocked.Read(ref _removals);
 
@@ -53,7 +72,10 @@ internal sealed partial class Rocks
     public Action<string>? Damaged { get; set; }
 
     /// <summary>How many flushes and compactions have failed since the database was opened.</summary>
-    private ulong BackgroundFailures => RocksApi.GetProperty(_database, "rocksdb.background-errors", out var count) == 0 ? count : 0;
+    private ulong BackgroundFailures => Property("rocksdb.background-errors");
+
+    /// <summary>Twice the disk space that a flush and one step of a compaction can need.</summary>
+    private long CompactionBytes => 2 * (_fileBytes + Math.Min((long)Property("rocksdb.live-sst-files-size"), _fileBytes * UsualCompactionFiles));
 
     /// <summary>Opens or creates the database in a directory.</summary>
     /// <exception cref="EntriesLibraryException">This system cannot load RocksDB.</exception>
@@ -69,7 +91,7 @@ internal sealed partial class Rocks
             Check("open", directory, error);
             var database = options.IsReadOnly ? RocksApi.OpenReadOnly(chosen, directory, 0, ref error) : RocksApi.Open(chosen, directory, ref error);
             Check("open", directory, error);
-            return new Rocks(directory, database, chosen, options.WriteBufferBytes);
+            return new Rocks(directory, database, chosen, options);
         }
         catch
         {
@@ -80,6 +102,17 @@ internal sealed partial class Rocks
         {
             RocksApi.DestroyOptions(defaults);
         }
+    }
+
+    /// <summary>Creates read options, which the caller destroys. A snapshot of 0 reads the current data.</summary>
+    public static nint CreateReadOptions(nint snapshot)
+    {
+        var options = RocksApi.CreateReadOptions();
+        if (snapshot == 0)
+            return options;
+        RocksApi.SetSnapshot(options, snapshot);
+        RocksApi.SetFillCache(options, 0);
+        return options;
     }
 
     /// <summary>Keeps the database open until <see cref="Leave"/>.</summary>
@@ -99,6 +132,7 @@ internal sealed partial class Rocks
     public void Close()
     {
         Interlocked.Or(ref _users, Closed);
+        Sweeper?.Stop();
         Leave();
     }
 
@@ -240,10 +274,7 @@ internal sealed partial class Rocks
     public (nint Snapshot, nint ReadOptions) CreateSnapshot()
     {
         var snapshot = RocksApi.CreateSnapshot(_database);
-        var options = RocksApi.CreateReadOptions();
-        RocksApi.SetSnapshot(options, snapshot);
-        RocksApi.SetFillCache(options, 0);
-        return (snapshot, options);
+        return (snapshot, CreateReadOptions(snapshot));
     }
 
     public void Release(nint snapshot, nint readOptions)
@@ -252,8 +283,8 @@ internal sealed partial class Rocks
         RocksApi.DestroyReadOptions(readOptions);
     }
 
-    /// <summary>Creates an iterator, which the caller destroys. Read options of 0 read the current data.</summary>
-    public nint Iterate(nint readOptions) => RocksApi.CreateIterator(_database, readOptions == 0 ? _read : readOptions);
+    /// <summary>Creates an iterator, which the caller destroys.</summary>
+    public nint Iterate(nint readOptions) => RocksApi.CreateIterator(_database, readOptions);
 
     /// <summary>Whether an iterator is at an entry. Throws on corruption, which would otherwise look like the end.</summary>
     public bool IsValid(nint iterator)
@@ -295,6 +326,8 @@ internal sealed partial class Rocks
         if (BackgroundFailures > earlierFailures)
             throw new EntriesFailedException("compact", _directory, new IOException("RocksDB has abandoned the compaction. Its file LOG has the reason"));
     }
+
+    private ulong Property(string name) => RocksApi.GetProperty(_database, name, out var value) == 0 ? value : 0;
 
     private void LimitCompactions(int files)
     {

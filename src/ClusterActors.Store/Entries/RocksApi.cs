@@ -43,6 +43,28 @@ internal static partial class RocksApi
     [LibraryImport(Library, EntryPoint = "rocksdb_compact_range")]
     public static partial void CompactRange(nint database, nint firstKey, nint firstLength, nint lastKey, nint lastLength);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_compact_range_opt")]
+    public static partial void CompactRange(
+        nint database, nint compactOptions, ReadOnlySpan<byte> firstKey, nint firstLength, ReadOnlySpan<byte> lastKey, nint lastLength);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_compactoptions_create")]
+    public static partial nint CreateCompactOptions();
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_compactoptions_set_bottommost_level_compaction")]
+    public static partial void SetLastLevelCompaction(nint compactOptions, byte mode);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_compactoptions_destroy")]
+    public static partial void DestroyCompactOptions(nint compactOptions);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_perfcontext_create")]
+    public static partial nint CreateCounters();
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_perfcontext_metric")]
+    public static partial ulong ReadCounter(nint counters, int counter);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_perfcontext_destroy")]
+    public static partial void DestroyCounters(nint counters);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_suggest_compact_range")]
     public static partial void SuggestCompactRange(
         nint database, ReadOnlySpan<byte> firstKey, nint firstLength, ReadOnlySpan<byte> lastKey, nint lastLength, ref nint error);
@@ -142,6 +164,9 @@ internal static partial class RocksApi
 
     [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_snapshot")]
     public static partial void SetSnapshot(nint readOptions, nint snapshot);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_iterate_upper_bound")]
+    public static partial void SetUpperBound(nint readOptions, nint key, nint length);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_fill_cache")]
     public static partial void SetFillCache(nint readOptions, byte value);

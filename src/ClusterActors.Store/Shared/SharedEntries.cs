@@ -10,6 +10,9 @@ namespace ClusterActors.Store.Shared;
 /// <param name="database">The database, which this instance disposes of. It has no entries of its own.</param>
 internal sealed class SharedEntries(EntryStore database) : IDisposable
 {
+    // In the order of the keys, because all its bytes are 0xFF.
+    private const long LastGeneration = -1;
+
     /// <summary>The database as a whole, to flush and compact it.</summary>
     public EntryStore Database => database;
 
@@ -31,8 +34,8 @@ internal sealed class SharedEntries(EntryStore database) : IDisposable
     public List<long> Generations()
     {
         var generations = new List<long>();
-        using var cursor = new EntryCursor(database.Keys);
-        for (var found = cursor.Seek([], []); found; found = cursor.Seek(EndOf(generations[^1]), []))
+        using var cursor = new EntryCursor(database.Keys, EndOf(LastGeneration));
+        for (var found = cursor.Seek([]); found; found = cursor.Seek(EndOf(generations[^1])))
             generations.Add(BinaryPrimitives.ReadInt64BigEndian(cursor.Key));
         return generations;
     }
