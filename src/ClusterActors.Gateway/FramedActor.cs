@@ -66,6 +66,9 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     /// <summary>Whether the peer closed with code 1001, "going away" (RFC 6455 section 7.4.1).</summary>
     protected bool HasPeerLeft { get; private set; }
 
+    /// <summary>Whether the connection ends only because this node is shutting down.</summary>
+    protected bool IsClosedByShutdown { get; private set; }
+
     /// <summary>Whether a message is being processed elsewhere, so that a close must wait for its reply.</summary>
     protected virtual bool IsBusy => false;
 
@@ -409,6 +412,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
 
     private void Leave(CloseRequest closeRequest)
     {
+        IsClosedByShutdown |= EndReason is null && closeRequest.Code == CloseCode.GoingAway;
         _closeRequest ??= closeRequest;
         EndReason ??= closeRequest.Reason;
         if (closeRequest.GracePeriod is { } limit)

@@ -165,13 +165,13 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
                 HangUp(released.Name, released);
                 break;
             case PeerLinkCommands.Dial dial when _open is null:
-                Sender.Tell(new PeerLinkEvents.Failed(dial.Address, "this server has no open cluster port yet"));
+                Sender.Tell(new PeerLinkEvents.Failed(dial.Address, "this node has no open cluster port yet"));
                 break;
             case PeerLinkCommands.Dial dial:
                 _peers.Forward(dial);
                 break;
             case ExchangeLinkCommands.Dial dial when _open is null:
-                Sender.Tell(new ExchangeLinkEvents.Failed(dial.To, "this server has no open cluster port"));
+                Sender.Tell(new ExchangeLinkEvents.Failed(dial.To, "this node has no open cluster port"));
                 break;
             case ExchangeLinkCommands.Dial dial:
                 _exchanges.Forward(dial);

@@ -200,7 +200,7 @@ internal sealed class MembershipActor : PartActor
                 _cluster.JoinSeedNodes(join.Through);
                 break;
             case MembershipEffect.Form:
-                Log.Info("no reachable server knows a running Akka.Cluster: forming one as {Remote}", _cluster.SelfAddress);
+                Log.Info("no reachable node knows a running Akka.Cluster: forming one as {Remote}", _cluster.SelfAddress);
                 _cluster.Join(_cluster.SelfAddress);
                 break;
             case MembershipEffect.GiveUp when _state.HasHosts:
@@ -252,6 +252,8 @@ internal sealed class MembershipActor : PartActor
             Log.Warning("member {Node} at {Remote} cannot be reached (was {From})", node, member.Address, was);
         else if (now == MemberState.None)
             Log.Info("member {Node} at {Remote} is gone from the Akka.Cluster (was {From})", node, member.Address, was);
+        else if (was == MemberState.None)
+            Log.Info("member {Node} at {Remote} is {State} in the Akka.Cluster", node, member.Address, now);
         else
             Log.Info("member {Node} at {Remote} is {State} (was {From})", node, member.Address, now, was);
     }

@@ -171,19 +171,18 @@ internal sealed class LogRelayActor : UntypedActor
             case LogEvent line when _remoting.IsDebugEnabled:
                 _node.EventStream.Publish(line);
                 break;
-            case LogEvent line when line.LogSource.Contains(Endpoints, StringComparison.Ordinal):
+            case LogEvent line when line.LogSource.Contains(Endpoints, StringComparison.Ordinal) || AkkaWording.IsRedundant(line):
                 break;
             case Warning line when IsAboutDeparture(line) && CoordinatedShutdown.Get(_node).ShutdownReason is not null:
-                _membership.Info("{Text}", line.Message.ToString());
+                _membership.Info("{Text}", AkkaWording.OfRemoting(line.Message.ToString()!));
                 break;
             case LogEvent line and (Warning or Error { Cause: null })
                 when line.Message?.ToString() is { } warning && PassingWarnings.KindOf(warning) is { } kind:
                 _passing = _passing.With(kind, Context.System.Scheduler.MonotonicClock);
-                var level = _passing.Lasts(kind) ? LogLevel.WarningLevel : LogLevel.InfoLevel;
-                LogThrottle.Of(_node).Log(_membership, level, $"{level} {kind}", "{Text}", warning);
+                LogPassing(kind, warning);
                 break;
             case Warning line when line.LogSource.StartsWith(Remoting, StringComparison.Ordinal):
-                var text = line.Message.ToString()!;
+                var text = AkkaWording.OfRemoting(line.Message.ToString()!);
                 LogThrottle.Of(_node).Log(_remoting, LogLevel.WarningLevel, text, "{Text}", text);
                 break;
             case Info line when IsShardingEvent(line):
@@ -196,6 +195,19 @@ internal sealed class LogRelayActor : UntypedActor
                 _node.EventStream.Publish(message);
                 break;
         }
+    }
+
+    private void LogPassing(string kind, string warning)
+    {
+        if (_passing.Lasts(kind))
+        {
+            LogThrottle.Of(_node).Log(_membership, LogLevel.WarningLevel, kind, "{Text}", warning);
+            return;
+        }
+
+        // Several kinds share one wording, and so one line a minute.
+        var text = AkkaWording.OfPassing(warning);
+        LogThrottle.Of(_node).Log(_membership, LogLevel.InfoLevel, text == warning ? $"passing {kind}" : text, "{Text}", text);
     }
 
     // When a whole fleet stops, the other members may be gone before they have confirmed that this one leaves.

@@ -46,7 +46,6 @@ public sealed class LogRelayActorSpecs : IDisposable
 
     [Theory]
     [InlineData("heartbeat interval is growing too large for address a: 1360 millis", LogLevel.InfoLevel)]
-    [InlineData("rooms: Dropping [1] buffered messages to shard [46] during hand off to avoid re-ordering", LogLevel.InfoLevel)]
     [InlineData("ClusterSingletonProxy failed to find an associated singleton named [board] after 30 seconds.", LogLevel.InfoLevel)]
     [InlineData("Marking node as UNREACHABLE", LogLevel.WarningLevel)]
     public async Task Warnings_that_Akka_logs_in_a_healthy_fleet_are_relayed_as_information(string text, LogLevel level)
@@ -58,6 +57,31 @@ public sealed class LogRelayActorSpecs : IDisposable
         node.Sys.ActorOf(LogRelayActor.Props(node.Sys)).Tell(new Warning("cluster", typeof(string), text));
 
         Assert.Equal(level, (await node.FishForMessageAsync<LogEvent>(line => line.Message.ToString() == text, Eventually.Limit)).LogLevel());
+    }
+
+    [Fact]
+    public async Task What_Akka_logs_about_a_stop_or_a_crash_is_reworded_or_left_out()
+    {
+        const string Remoting = "remoting (akka://cluster-actors)";
+
+        var heard = await HearsAsync(
+            "INFO",
+            new Info(Remoting, typeof(string), "Shutting down remote daemon."),
+            new Info("resolver", typeof(Akka.Cluster.SBR.SplitBrainResolverProvider), "This node is now the leader"),
+            new Warning("cluster", typeof(string), "Cluster Node [a] - Marking node(s) as UNREACHABLE [b]"),
+            new Warning(Remoting, typeof(string), "Tried to associate with unreachable remote address [b]. Gated. Reason: [b cannot be connected to: refused]"),
+            new Warning(Remoting, typeof(string), "Association to [b] having UID [7] is irrecoverably failed."),
+            new Warning("region", typeof(string), "rooms: Requested shard homes [1] from coordinator"),
+            new Warning("region", typeof(string), "rooms: Dropping [1] buffered messages to shard [46] during hand off to avoid re-ordering"));
+
+        Assert.Equal(
+            [
+                "Cannot connect to the member at b: refused",
+                "Messages from the member at b are no longer accepted. It can join again as a new member",
+                "Some calls to rooms are waiting, because their shards are being placed or moved",
+                "the end",
+            ],
+            heard);
     }
 
     [Fact]

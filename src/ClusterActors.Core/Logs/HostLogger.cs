@@ -15,8 +15,10 @@ namespace ClusterActors.Actors.Logs;
 internal sealed class HostLogger : UntypedActor, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
 {
     private const string Format = "{OriginalFormat}"; // The key of the message template.
+    private const string Unfiltered = "Unfiltered"; // A category for which users have no filter.
 
     private readonly Dictionary<Type, ILogger> _loggers = [];
+    private readonly Dictionary<string, ILogger> _named = [];
     private readonly ILoggerFactory _factory;
 
     public HostLogger() => _factory = Context.System.Settings.Setup.Get<LoggerFactorySetup>().Value.LoggerFactory;
@@ -45,11 +47,23 @@ internal sealed class HostLogger : UntypedActor, IRequiresMessageQueue<ILoggerMe
 
     private ILogger CreateLogger(Type type) => LogCategories.Of(type) is { } category ? _factory.CreateLogger(category) : _factory.CreateLogger(type);
 
+    private ILogger Named(string category) => _named.TryGetValue(category, out var logger) ? logger : _named[category] = _factory.CreateLogger(category);
+
+    /// <summary>A line without a type was released under a category of Akka. It stays there if a filter for that category applies to it.</summary>
+    private ILogger LoggerOf(LogEvent entry, Microsoft.Extensions.Logging.LogLevel level)
+    {
+        if (!_loggers.TryGetValue(entry.LogClass, out var released))
+            _loggers.Add(entry.LogClass, released = CreateLogger(entry.LogClass));
+        return LogCategories.OfUntyped(entry.LogClass, entry.LogSource) is { } category && released.IsEnabled(level) == Named(Unfiltered).IsEnabled(level)
+            ? Named(category)
+            : released;
+    }
+
     private void Log(LogEvent entry)
     {
-        if (!_loggers.TryGetValue(entry.LogClass, out var logger))
-            _loggers.Add(entry.LogClass, logger = CreateLogger(entry.LogClass));
-        var level = LevelOf(entry.LogLevel());
+        // The host reports its own shutdown. Akka's line speaks of an exit code that it does not set.
+        var level = LevelOf(entry is Info && entry.LogClass == typeof(CoordinatedShutdown) ? AkkaLevel.DebugLevel : entry.LogLevel());
+        var logger = LoggerOf(entry, level);
         if (!logger.IsEnabled(level))
             return;
         var text = entry.Message?.ToString() ?? "";

@@ -1,4 +1,6 @@
 using System.Collections.Frozen;
+using Akka.Actor;
+using Akka.Event;
 
 namespace ClusterActors.Core.Logs;
 
@@ -56,4 +58,22 @@ internal static class LogCategories
     public static string? Of(Type type) => (Released.GetValueOrDefault(type.FullName ?? "") ?? Released.GetValueOrDefault(type.Namespace ?? "")) is { } released
         ? $"{released}.{type.Name.Split('`')[0]}"
         : null;
+
+    /// <summary>Returns the category of a line that has no type of its own, and so has one of Akka's internals. Otherwise it returns null.</summary>
+    /// <param name="type">The type that Akka gives the line.</param>
+    /// <param name="source">Its source, such as <c>remoting (akka://cluster-actors)</c>.</param>
+    public static string? OfUntyped(Type type, string source)
+    {
+        if (type.IsAssignableTo(typeof(ActorSystem)))
+            return "ClusterActors.Actors.Node";
+        return type != typeof(DummyClassForStringSources) ? null : source.Split(' ', '(')[0] switch
+        {
+            "remoting" => "ClusterActors.Actors.Membership.Remote",
+            "membership" => "ClusterActors.Actors.Membership",
+            "sharding" => "ClusterActors.Actors.Rooms.Sharding",
+            "http" => "ClusterActors.Actors.Http",
+            "worker" => "ClusterActors.Actors.Worker",
+            _ => "ClusterActors.Actors.Akka",
+        };
+    }
 }

@@ -270,7 +270,7 @@ internal sealed class PartitionsActor : PartActor
         _reports = _reports.Sent(isHandingOver);
         if (_options.Address() is not { } address)
         {
-            HandleAnswer(Reply.Failed(FailureCode.Unreachable, "this server has no open cluster port yet"));
+            HandleAnswer(Reply.Failed(FailureCode.Unreachable, "this node has no open cluster port yet"));
             return;
         }
 

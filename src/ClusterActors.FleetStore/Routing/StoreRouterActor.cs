@@ -30,7 +30,7 @@ internal sealed class StoreRouterActor : PartActor
 
     private sealed record Redial : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private const string Stopping = "this server is stopping";
+    private const string Stopping = "this node is stopping";
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan RedialAfter = TimeSpan.FromMilliseconds(200);

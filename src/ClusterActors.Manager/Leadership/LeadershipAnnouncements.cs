@@ -108,7 +108,7 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
     {
         var isSelf = leader.Node == State.Self.Node;
         log.Info("Management authority: {Holder} ({Address}) is the leader at epoch {Epoch}{Self}",
-            Newest.NodeOf(leader.Node), leader.Node, leader.Epoch, isSelf ? ", which is this server" : "");
+            Newest.NodeOf(leader.Node), leader.Node, leader.Epoch, isSelf ? ", which is this node" : "");
         Gateway.Tell(new GatewayCommands.FollowLeader());
         if (options.Manager.Current is not { } manager)
             return;

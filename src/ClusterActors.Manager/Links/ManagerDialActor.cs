@@ -220,7 +220,7 @@ internal sealed class ManagerDialActor : PartActor
         if (!_isRepeating)
         {
             var level = _hasLeft ? LogLevel.InfoLevel : LogLevel.WarningLevel;
-            Log.Log(level, null, "Lost the manager at {Manager}: {Reason}; dialing again until it answers", [_address, reason]);
+            Log.Log(level, null, "Lost the manager at {Manager}: {Reason}. Reconnecting", [_address, ended.IsAway ? "it is shutting down" : reason]);
             (_lossLogged, _lossLoggedAt) = (reason, _options.Time.GetTimestamp());
         }
 
@@ -239,7 +239,7 @@ internal sealed class ManagerDialActor : PartActor
         if (reason == _lastFailure)
             Log.Debug("The manager at {Manager} still cannot be reached: {Reason}", _address, reason);
         else
-            Log.Log(level, null, "Cannot reach the manager at {Manager}: {Reason}; dialing again until it answers", [_address, reason]);
+            Log.Log(level, null, "Cannot reach the manager at {Manager}: {Reason}. Retrying until it responds", [_address, reason]);
         _lastFailure = reason;
 
         (var pause, _backoff) = _backoff.Fail(_options.Random.NextDouble());

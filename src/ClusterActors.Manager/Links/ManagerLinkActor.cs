@@ -340,7 +340,7 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
         _closeNotified = true;
         ManagerAfterReports.Tell(new ManagerEvents.LinkClosed(_server!.Link, HasPeerLeft, EndReason ?? "connection lost")
         {
-            IsReleased = HasPeerLeft && EndReason == Wording.Quote(ManagerDialActor.ReleaseReason, Wording.SentenceCharacters),
+            IsReleased = IsClosedByShutdown || (HasPeerLeft && EndReason == Wording.Quote(ManagerDialActor.ReleaseReason, Wording.SentenceCharacters)),
         });
     }
 

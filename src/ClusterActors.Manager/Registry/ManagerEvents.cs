@@ -40,7 +40,7 @@ public static class ManagerEvents
     /// <param name="Reason">A human-readable reason, for the log and for explanations.</param>
     public sealed record LinkClosed(LinkId Link, bool Left, string Reason) : IManagerEvent
     {
-        /// <summary>Whether the server only needs this link no longer, and stays in the fleet (D11).</summary>
+        /// <summary>Whether the server stays in the fleet: it needs this link no longer (D11), or this manager is shutting down.</summary>
         internal bool IsReleased { get; init; }
     }
 

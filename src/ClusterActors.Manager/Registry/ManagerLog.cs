@@ -16,16 +16,13 @@ internal static class ManagerLog
         switch (notice)
         {
             case ManagerNotice.StateChanged { From: null } added:
-                log.Info("server {Node} is new on link {Link}: {State}, {Reason}",
-                    added.Node, added.Link, added.After.ToName(), added.Reason);
+                log.Info("Node {Node} reports to this manager, and is {State}: {Reason}", added.Node, added.After.ToName(), added.Reason);
                 break;
             case ManagerNotice.StateChanged changed:
-                log.Info("server {Node} on link {Link} is {State} (was {From}): {Reason}",
-                    changed.Node, changed.Link, changed.After.ToName(), changed.Before?.ToName(), changed.Reason);
+                log.Info("Node {Node} is {State} (was {From}): {Reason}", changed.Node, changed.After.ToName(), changed.Before?.ToName(), ReasonOf(changed));
                 break;
             case ManagerNotice.TakenOver taken:
-                log.Info("server {Node} reports on link {Link} now, while link {Other} is still open",
-                    taken.Node, taken.Link, taken.Before);
+                log.Info("Node {Node} reports on link {Link} now, while link {Other} is still open", taken.Node, taken.Link, taken.Before);
                 break;
             case ManagerNotice.Contested contested:
                 log.Warning(
@@ -49,13 +46,13 @@ internal static class ManagerLog
                     two.Node, DuplicateServers.AddressOf(two.First), DuplicateServers.AddressOf(two.Second));
                 break;
             case ManagerNotice.Dropped dropped:
-                log.Info("server {Node}, last on link {Link}, is gone and no longer listed", dropped.Node, dropped.Link);
+                log.Info("Node {Node} is gone and no longer listed", dropped.Node);
                 break;
             case ManagerNotice.InstanceLost lost:
-                log.Info("server {Node} on link {Link} is gone without a shutdown, and no longer listed: {Reason}", lost.Node, lost.Link, lost.Cause);
+                log.Info("Node {Node} is gone without a shutdown, and no longer listed: {Reason}", lost.Node, lost.Cause);
                 break;
             case ManagerNotice.RegistryFull full:
-                log.Warning("server {Node} on link {Link} is refused: the registry is full", full.Node, full.Link);
+                log.Warning("Node {Node} on link {Link} is refused: the registry is full", full.Node, full.Link);
                 break;
             case ManagerNotice.CommandSent sent:
                 CommandLog.Write(log, sent);
@@ -98,6 +95,13 @@ internal static class ManagerLog
                 break;
         }
     }
+
+    private static string ReasonOf(ManagerNotice.StateChanged changed) => changed switch
+    {
+        { HasLeft: true } => "it has left the fleet",
+        { After: Eligibility.Unreachable or Eligibility.Gone } => changed.Cause,
+        _ => changed.Reason,
+    };
 }
 
 /// <summary>An occurrence during a decision, to be logged or listed as a fleet event.</summary>
@@ -118,6 +122,9 @@ internal abstract record ManagerNotice
 
         /// <summary>Why the server is unreachable, without the duration.</summary>
         public string Cause { get; init; } = "";
+
+        /// <summary>Whether the server has announced its departure.</summary>
+        public bool HasLeft { get; init; }
     }
 
     /// <summary>A fleet event that the manager does not log, because another component does.</summary>

@@ -76,7 +76,7 @@ internal sealed record ManagerState
             ? next
             : next.Note(new ManagerNotice.StateChanged(
                 judged.Node, judged.Server.Link, before, standing, EligibilityReason.Of(judged, Settings, now))
-            { Cause = EligibilityReason.OfAbsence(judged) });
+            { Cause = EligibilityReason.OfAbsence(judged), HasLeft = judged.Presence == Presence.Left });
     }
 
     /// <summary>Updates an entry if elapsed time has changed its standing.</summary>

@@ -40,7 +40,7 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
         var (gateway, manager, gate) = (node.GetActor<GatewayActor>(), node.Get<ManagerOnDemand>(), node.Get<LeadershipGate>());
         if (_workload is not null)
         {
-            Readiness.Of(node.System).MemberProblem = "this server is waiting to join the leader's Akka.Cluster, in which its rooms and actors run";
+            Readiness.Of(node.System).MemberProblem = "this node is waiting to join the leader's Akka.Cluster, in which its rooms and actors run";
             _workload = _workload with { Defaults = _workload.Defaults.WithFallback(VersionOfLoadedHandler()) };
         }
 

@@ -146,7 +146,7 @@ internal abstract class StoreDisk(StorePlace place, StoreMetadata file, IStoreLo
         {
             var aside = Log.CutAfter(applied, $"{Place.Directory}~{last.Term}.unacknowledged");
             logger.Warning(
-                "Deleting the data of {Origin} on this server. Its last records, {First} to {Last}, may include unacknowledged writes and are saved in {File}",
+                "Deleting the data of {Origin} on this node. Its last records, {First} to {Last}, may include unacknowledged writes and are saved in {File}",
                 origin, applied + 1, last.Sequence, aside);
         }
 

@@ -227,6 +227,7 @@ internal sealed class JobRunner
         var room = new RoomRef(_runtime, execution.Type, execution.Room.Id) { Attempt = new JobAttempt(job.Run, execution.Number) };
         var context = new RoomJobContext(room, execution.Name, execution.Number);
         using var asServer = JobScope.Enter();
+        using var logScope = JobLogScope.Begin(_runtime, execution.Room, execution.Name);
         using var activity = RoomTraces.StartJob(execution.Room, execution.Name, execution.Number, job.Trace);
         try
         {

@@ -74,7 +74,9 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
         // The code may block before its first await.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         using var asServer = JobScope.Enter();
-        using var activity = RoomTraces.StartJob(new RoomKey(ScheduleRoom.TypeName, schedule.Name), ScheduleRoom.RunName, attempt: null, origin: null);
+        var room = new RoomKey(ScheduleRoom.TypeName, schedule.Name);
+        using var logScope = JobLogScope.Begin(runtime, room, ScheduleRoom.RunName);
+        using var activity = RoomTraces.StartJob(room, ScheduleRoom.RunName, attempt: null, origin: null);
         try
         {
             cancel.ThrowIfCancellationRequested();

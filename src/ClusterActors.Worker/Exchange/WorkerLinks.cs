@@ -348,7 +348,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
     }
 
     private void Trim(WorkerLink link, TimeSpan now) => roster.ReportDropped(
-        link, link.Queue.Trim(now), "it does not answer, and worker.groups.resendTimeout or resendMemory is exceeded");
+        link, link.Queue.Trim(now), "it does not respond, and worker.groups.resendTimeout or resendMemory is exceeded");
 
     private void CloseIdle(WorkerLink link)
     {

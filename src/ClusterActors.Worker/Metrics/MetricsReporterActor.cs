@@ -70,7 +70,7 @@ internal sealed class MetricsReporterActor : PartActor
 
     protected override void PreStart()
     {
-        Log.Info("How the machine is measured: {Limits}", _sampler.Limits);
+        Log.Info("In the figures of this node, {Limits}", _sampler.Limits);
         if (_sampler.Missing is { } missing)
             Log.Warning("Some figures cannot be measured here: {Missing}", missing);
         _gateway.Tell(GatewayCommands.Subscribe.Instance);

@@ -48,7 +48,7 @@ public class ManagerActorSpecs
         [Fact]
         public async Task A_new_server_is_logged_with_its_node_and_link_and_state()
         {
-            await EventFilter.Info(message: "server a is new on link 5: Up, reports on time and has room")
+            await EventFilter.Info(message: "Node a reports to this manager, and is Up: reports on time and has room")
                 .ExpectOneAsync(() => Report(5, AWorker("a")));
         }
 
@@ -120,7 +120,7 @@ public class ManagerActorSpecs
         {
             await Report(1, AWorker("a"));
 
-            await EventFilter.Info(message: "server a on link 1 is Late (was Up): late: last report 4.0 s ago")
+            await EventFilter.Info(message: "Node a is Late (was Up): late: last report 4.0 s ago")
                 .ExpectOneAsync(() =>
                 {
                     Advance(TimeSpan.FromSeconds(4));
@@ -135,7 +135,7 @@ public class ManagerActorSpecs
             Manager.Tell(new LinkClosed(new LinkId(1), Left: true, "goodbye"));
             Assert.Equal(ServerState.Gone, Assert.Single((await View()).Servers).State);
 
-            await EventFilter.Info(contains: "server a, last on link 1, is gone").ExpectOneAsync(() =>
+            await EventFilter.Info(contains: "Node a is gone and no longer listed").ExpectOneAsync(() =>
             {
                 Advance(TimeSpan.FromSeconds(301));
                 return Task.CompletedTask;
