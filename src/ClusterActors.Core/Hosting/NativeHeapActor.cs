@@ -31,9 +31,16 @@ internal sealed partial class NativeHeapActor(Func<long> compiledMethods, Action
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props() => Props(static () => JitInfo.GetCompiledMethodCount(), static () => _ = Trim(keep: 0));
+    public static Props Props() => Props(static () => JitInfo.GetCompiledMethodCount(), ReturnFreeMemory);
 
     public static Props Props(Func<long> compiledMethods, Action trim) => Akka.Actor.Props.Create(() => new NativeHeapActor(compiledMethods, trim));
+
+    /// <summary>Returns what native code has freed to the operating system, if that is supported.</summary>
+    public static void ReturnFreeMemory()
+    {
+        if (IsSupported)
+            _ = Trim(keep: 0);
+    }
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Sample), new Sample(), SampleInterval);
 

@@ -54,7 +54,7 @@ public enum RoomError
     /// <summary>No reply arrived in time.</summary>
     Timeout,
 
-    /// <summary>The room's mailbox is full, or this worker has too many calls in flight.</summary>
+    /// <summary>The room's mailbox is full, its worker is short of memory, or this worker has too many calls in flight.</summary>
     Overloaded,
 
     /// <summary>The call, its reply or the state is over its size limit.</summary>

@@ -15,6 +15,10 @@ public sealed class RoomOptions
     /// <summary>How long a room without subscribers stays in memory after its last call or alarm; 100 ms to 30 days. The default is 2 minutes.</summary>
     public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromMinutes(2);
 
+    /// <summary>Whether a worker that nears its memory limit stops idle rooms early, and then refuses rooms. The default is true.</summary>
+    /// <remarks>Turn it off only if your application deliberately keeps more than five sixths of its container or heap in use.</remarks>
+    public bool ProtectMemory { get; set; } = true;
+
     /// <summary>How long a room remembers a key of <c>CallOnceAsync</c> after its call; 1 second to 1 day. The default is 10 minutes.</summary>
     /// <remarks>A client must stop repeating a call well before that. <c>command</c> and <c>CommandAsync</c> stop after 2 minutes by default.</remarks>
     public TimeSpan KeyLifetime { get; set; } = TimeSpan.FromMinutes(10);

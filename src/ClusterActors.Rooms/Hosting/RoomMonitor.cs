@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Akka.Event;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
@@ -28,6 +29,7 @@ internal sealed class RoomMonitor : IDisposable
     private readonly Counter<long> _failures;
     private readonly Counter<long> _callErrors;
     private readonly Counter<long> _appended;
+    private readonly Counter<long> _evictions;
     private readonly Histogram<double> _duration;
 
     public RoomMonitor(RoomRuntime runtime, Meter meter, ILoggingAdapter log, LogThrottle throttle)
@@ -50,6 +52,12 @@ internal sealed class RoomMonitor : IDisposable
         meter.CreateObservableUpDownCounter("clusteractors.rooms.jobs.running", () => runtime.Jobs.Running, "{job}", "Jobs that are running on this worker.");
         meter.CreateObservableUpDownCounter("clusteractors.rooms.jobs.waiting", () => runtime.Jobs.Waiting, "{job}", "Jobs that wait for others to end.");
         _appended = meter.CreateCounter<long>("clusteractors.rooms.history.entries", "{entry}", "Entries that rooms on this worker have appended.");
+        _evictions = meter.CreateCounter<long>("clusteractors.rooms.evictions", "{room}", "Idle rooms that were stopped early because memory was short.");
+        meter.CreateObservableGauge(
+            "clusteractors.rooms.memory.exhausted",
+            () => runtime.Memory.IsExhausted ? 1 : 0,
+            unit: null,
+            "1 while this worker refuses to start rooms because it has no memory for them.");
         JobInstruments.AddTo(meter, runtime);
         runtime.Hosting.Changed += LogHosting;
         _failures = meter.CreateCounter<long>("clusteractors.rooms.failures", "{failure}", "Failures in the rooms on this worker, by what failed.");
@@ -84,6 +92,19 @@ internal sealed class RoomMonitor : IDisposable
     }
 
     public void Appended(RoomType type, int entries) => _appended.Add(entries, Tag(TypeTag, type.Name));
+
+    public void Evicted(RoomType type) => _evictions.Add(1, Tag(TypeTag, type.Name));
+
+    public void StopsIdleRooms(MemoryUse use) => _throttle.Log(
+        _log, LogLevel.WarningLevel, "rooms evicted", "Memory is short, so idle rooms stop before their IdleTimeout: {Use}", use.ToString());
+
+    public void MemoryChanged(bool isExhausted, MemoryUse use)
+    {
+        if (isExhausted)
+            _log.Error("Memory is exhausted, so rooms are refused with Overloaded: {Use}. Add memory or instances", use.ToString());
+        else
+            _log.Info("Memory is available, and rooms start again: {Use}", use.ToString());
+    }
 
     /// <summary>Counts an exception that a caller gets.</summary>
     /// <param name="type">The room type.</param>

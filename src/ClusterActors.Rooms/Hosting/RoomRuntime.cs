@@ -83,6 +83,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         _byName = classes.ToFrozenDictionary(room => room.Name, room => new RoomType(room, Json), StringComparer.Ordinal);
         _byClass = _byName.Values.ToFrozenDictionary(type => type.Class);
         Caller = new RoomCaller(this);
+        Memory = new MemoryGuard(this);
         Subscriptions = new LocalSubscriptions(this);
         Feeds = new RoomFeeds(this);
         SetAside = new SetAsideCensus(this);
@@ -113,6 +114,8 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public PublishedJson Published { get; private set; }
 
     public RoomCaller Caller { get; }
+
+    public MemoryGuard Memory { get; }
 
     public LocalSubscriptions Subscriptions { get; }
 
@@ -307,6 +310,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     {
         _isStopped = true;
         Caller.Dispose();
+        Memory.Dispose();
         Feeds.Dispose();
         Projections.Dispose();
         _ = Schedules.StopAsync();

@@ -101,6 +101,8 @@ internal sealed class RoomsFeature : INodeFeature
         }
 
         runtime.Node.Gate.Report(Logging.GetLogger(node.System, typeof(Room)), node.Metrics.Meter, TimeProvider.System, host.Stopping);
+        if (runtime.Options.ProtectMemory)
+            runtime.Memory.Start(node.Get<IProcessMemory>());
         runtime.Jobs.StopTimeout = node.Settings.FleetStore.HandOverTimeout;
         node.System.OnStop(StopStage.HandOver, "stop-jobs", runtime.Jobs.StopAsync);
         runtime.Start(membership is null ? StartLocalParent(node.System, runtime) : StartShards(node, runtime, membership));

@@ -22,10 +22,14 @@ namespace ClusterActors.Rooms.Lifecycle;
 /// </remarks>
 internal sealed class RoomActor : UntypedActor, IDisposable
 {
-    /// <summary>Asks the room to stop if it has been idle for <see cref="RoomOptions.IdleTimeout"/>.</summary>
-    public sealed record StopIfIdle : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    /// <summary>Asks the room to stop if it has been idle for some time.</summary>
+    /// <param name="Time">The time.</param>
+    /// <param name="IsEviction">Whether memory is short. Otherwise the time is <see cref="RoomOptions.IdleTimeout"/>.</param>
+    public sealed record StopIfIdle(TimeSpan Time, bool IsEviction) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record LoadEnded(RoomActor Owner, LoadedRoom? Room, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    /// <summary>It has no admission if the <see cref="MemoryGuard"/> has refused the load.</summary>
+    private sealed record LoadEnded(RoomActor Owner, MemoryGuard.Admission? Admission, LoadedRoom? Room, Exception? Failure)
+        : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record CheckDue : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -34,6 +38,9 @@ internal sealed class RoomActor : UntypedActor, IDisposable
 
     /// <summary>In milliseconds: how long a stopping room waits for its turn and its writes, and how long a cancelled turn may take to end.</summary>
     public const long GracePeriod = 5000;
+
+    // How many milliseconds memory stays set aside for a first call. That call may itself wait for rooms that need the memory to start.
+    private const long FirstCallTime = 1000;
 
     private static readonly CheckDue Check = new();
 
@@ -45,6 +52,8 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     private string _id = "";
     private LiveRoom? _live;
     private RoomDispatcher? _room;
+    private Task<LoadEnded>? _load;
+    private MemoryGuard.Admission? _admission;
     private long _stopAt = CheckTimer.Never;
     private long _loadedAt;
 
@@ -57,7 +66,9 @@ internal sealed class RoomActor : UntypedActor, IDisposable
 
     private bool IsStopping => _stopAt != CheckTimer.Never;
 
-    private bool IsIdle => _mailbox.Next is null && _live?.IdleFor >= _runtime.Options.IdleTimeout && _room?.HasWork != true;
+    private bool HasWork => _mailbox.Next is not null || _room is not { HasWork: false };
+
+    private long AdmissionEndsAt => _admission is null ? CheckTimer.Never : _loadedAt + FirstCallTime;
 
     /// <summary>When a room with access rules stops, because it has admitted no visitor and has nothing else to do.</summary>
     private long UnvisitedAt =>
@@ -73,6 +84,9 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     public void Dispose()
     {
         _checks.Dispose();
+        _admission?.Dispose();
+        if (_load is not null)
+            _ = DiscardAsync(_load);
         _room?.Dispose();
         _room = null;
     }
@@ -90,7 +104,9 @@ internal sealed class RoomActor : UntypedActor, IDisposable
             case CheckDue:
                 CheckTimes(RoomRuntime.RealNow);
                 break;
-            case StopIfIdle when IsIdle:
+            case StopIfIdle stop when !HasWork && _live!.IdleFor >= stop.Time && _mailbox.Closed is null:
+                if (stop.IsEviction)
+                    _runtime.Monitor!.Evicted(_type!);
                 _mailbox.Close(RoomStatus.Retry, "The room is stopping because it was idle.");
                 break;
             case ImportedRooms.Recheck when _room is null:
@@ -105,10 +121,17 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         }
 
         _room?.Continue();
+        _live?.HasWork = HasWork;
+        if (_admission is not null && (_room is not { IsQuiet: false } || RoomRuntime.RealNow >= AdmissionEndsAt))
+        {
+            _admission.Dispose();
+            _admission = null;
+        }
+
         if (IsStopping && _room?.IsQuiet != false && TryEndObject())
             Context.Stop(Self);
         else
-            _checks.NoLaterThan(Math.Min(Math.Min(_stopAt, UnvisitedAt), _room?.NextCheck ?? CheckTimer.Never));
+            _checks.NoLaterThan(Math.Min(Math.Min(_stopAt, UnvisitedAt), Math.Min(AdmissionEndsAt, _room?.NextCheck ?? CheckTimer.Never)));
     }
 
     protected override void PostStop()
@@ -120,15 +143,29 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         Dispose();
     }
 
+    private static async Task DiscardAsync(Task<LoadEnded> load) => (await load.ConfigureAwait(false)).Admission?.Dispose();
+
     private void Accept(RoomRequest request)
     {
         if (_type is null && _mailbox.Closed is null)
             Load(request);
         if (_type is { HasRules: false })
             _live?.NoteUse();
-        if (_mailbox.TryAdmit(request, _type, _room?.Outbox) && _room?.TryAnswerAhead(request) != true)
+        if (_mailbox.TryAdmit(request, _type, _room?.Outbox) && _room?.TryAnswerAhead(request) != true && HasMemoryFor(request))
             _mailbox.Enqueue(request, _type!);
         _room?.Note(request);
+    }
+
+    /// <summary>Turns a call away while even running rooms must not grow. Other requests pass, because they let rooms finish their work.</summary>
+    private bool HasMemoryFor(RoomRequest request)
+    {
+        if (_room is null || request.Body is not (CallRequest or OneWayRequest) || _runtime.Memory.CheckCall() is not { } status)
+            return true;
+        var problem = _runtime.Memory.Problem;
+        if (status == RoomStatus.Overloaded)
+            _runtime.Monitor!.Failed(_type!, _id, "admit", problem);
+        _mailbox.Recent.Refuse(request, status, problem);
+        return false;
     }
 
     private void Load(RoomRequest first)
@@ -142,12 +179,15 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         else if (_mailbox.MayAct())
         {
             _type.Live[_id] = _live = new LiveRoom(Self);
-            LoadAsync(_type, first.Room, first.Body.Kind).PipeTo(Self);
+            _load = LoadAsync(_type, first.Room, first.Body.Kind);
+            _load.PipeTo(Self);
         }
     }
 
     private async Task<LoadEnded> LoadAsync(RoomType type, RoomKey key, RequestKind first)
     {
+        if (await _runtime.Memory.AdmitAsync().ConfigureAwait(false) is not { } admission)
+            return new LoadEnded(this, null, null, null);
         try
         {
             using var timeout = new CancellationTokenSource(_runtime.Options.CurrentCallTimeout);
@@ -158,11 +198,11 @@ internal sealed class RoomActor : UntypedActor, IDisposable
                 await LostMessages.ReportAsync(_runtime, key, room.Record.PublishedAt).ConfigureAwait(false);
             if (room.State?.Unknown is { } member)
                 _runtime.Monitor!.KeepsUnknown(key, member);
-            return new LoadEnded(this, room, null);
+            return new LoadEnded(this, admission, room, null);
         }
         catch (Exception failure)
         {
-            return new LoadEnded(this, null, failure);
+            return new LoadEnded(this, admission, null, failure);
         }
 
         bool MayFence() => _mailbox.Closed is null && _parent.MayAct;
@@ -170,16 +210,26 @@ internal sealed class RoomActor : UntypedActor, IDisposable
 
     private void EndLoad(LoadEnded load)
     {
+        _load = null;
+        _admission = load.Admission;
+        _admission?.EndLoad();
         if (load.Room is { } room)
         {
             _loadedAt = RoomRuntime.RealNow;
             _live!.Storage = room.Storage;
             _room = new RoomDispatcher(_runtime, new RoomInstance(_runtime, _type!, new RoomKey(_type!.Name, _id), room), _live, _mailbox, _parent);
-            return;
         }
-
-        _runtime.Monitor!.Failed(_type!, _id, "load", load.Failure!.Message);
-        _mailbox.Close(RoomStatus.Retry, $"The room cannot load its state: {load.Failure.Message}");
+        else if (load.Failure is { } failure)
+        {
+            _runtime.Monitor!.Failed(_type!, _id, "load", failure.Message);
+            _mailbox.Close(RoomStatus.Retry, $"The room cannot load its state: {failure.Message}");
+        }
+        else
+        {
+            var problem = _runtime.Memory.Problem;
+            _runtime.Monitor!.Failed(_type!, _id, "admit", problem);
+            _mailbox.Close(RoomStatus.Overloaded, problem);
+        }
     }
 
     private void CheckTimes(long now)

@@ -1,8 +1,12 @@
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Subscribers;
+
+/// <summary>A live room that may be stopped.</summary>
+internal readonly record struct IdleRoom(RoomType Type, string Id, LiveRoom Live);
 
 /// <summary>Keeps rooms running while they have subscribers. No method throws.</summary>
 /// <remarks>
@@ -35,17 +39,24 @@ internal static class SubscribedRooms
     }
 
     /// <summary>Asks this worker's idle rooms to stop, except for those that have subscribers.</summary>
-    public static Task StopIdleAsync(RoomRuntime runtime) => Parallel.ForEachAsync(
-        runtime.Types
-            .SelectMany(type => type.Live, (type, room) => (Type: type, Id: room.Key, Live: room.Value))
-            .Where(room => !room.Live.HasJobs && room.Live.IdleFor >= runtime.Options.IdleTimeout),
+    public static Task StopIdleAsync(RoomRuntime runtime) =>
+        StopAsync(runtime, IdleFor(runtime, runtime.Options.IdleTimeout), new RoomActor.StopIfIdle(runtime.Options.IdleTimeout, IsEviction: false));
+
+    /// <summary>Lists the rooms that have no work, and have not been used for some time. They may have subscribers.</summary>
+    public static IEnumerable<IdleRoom> IdleFor(RoomRuntime runtime, TimeSpan time) => runtime.Types
+        .SelectMany(type => type.Live, (type, room) => new IdleRoom(type, room.Key, room.Value))
+        .Where(room => !room.Live.HasWork && room.Live.IdleFor >= time);
+
+    /// <summary>Asks rooms to stop, except for those that have subscribers.</summary>
+    public static Task StopAsync(RoomRuntime runtime, IEnumerable<IdleRoom> rooms, RoomActor.StopIfIdle request) => Parallel.ForEachAsync(
+        rooms,
         Limit,
         async (room, _) =>
         {
             if (!room.Type.KnowsSubscribers && await HasSubscribersAsync(runtime, new RoomKey(room.Type.Name, room.Id)).ConfigureAwait(false))
                 room.Live.NoteUse();
             else
-                room.Live.Actor.Tell(new RoomActor.StopIfIdle(), Akka.Actor.ActorRefs.NoSender);
+                room.Live.Actor.Tell(request, Akka.Actor.ActorRefs.NoSender);
         });
 
     private static async Task<bool> HasSubscribersAsync(RoomRuntime runtime, RoomKey room) =>

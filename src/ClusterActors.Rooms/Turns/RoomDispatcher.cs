@@ -320,7 +320,6 @@ internal sealed class RoomDispatcher : IDisposable
     {
         if ((_chores is not null || Instance.MustContinue || Instance.History.IsInUse) && _mailbox.MayAct())
             (_chores ??= new RoomChores(Runtime, Instance, _actor)).Continue();
-        _live.HasJobs = _chores is { Jobs.IsRunning: true };
     }
 
     /// <summary>Leaves the watchers and the jobs of a room that has closed to its next instance.</summary>

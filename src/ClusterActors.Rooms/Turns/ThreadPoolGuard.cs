@@ -26,11 +26,16 @@ internal sealed class ThreadPoolGuard(RoomRuntime runtime)
 
     private void Run(CancellationToken stop)
     {
+        var paused = TimeSpan.Zero;
         for (var completed = -1L; !stop.WaitHandle.WaitOne(Interval);)
         {
             if (!runtime.HoldsLease)
                 runtime.LeaseBound.Cancel();
-            var before = completed;
+
+            // No work completes during a long garbage collection either.
+            var pausedBefore = paused;
+            paused = GC.GetTotalPauseDuration();
+            var before = paused - pausedBefore < Interval / 2 ? completed : -1;
             completed = ThreadPool.PendingWorkItemCount > 0 ? ThreadPool.CompletedWorkItemCount : -1;
             if (completed >= 0 && completed == before)
                 Raise();

@@ -44,8 +44,8 @@ internal sealed class LiveRoom(IActorRef actor)
         set => Volatile.Write(ref _nextDue, value);
     }
 
-    /// <summary>Whether it has jobs that are running or queued, so that it is not idle.</summary>
-    public bool HasJobs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    /// <summary>Whether it is loading, or must stay in memory although no call arrives.</summary>
+    public bool HasWork { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = true;
 
     /// <summary>Whether it has been used since its load. Only its actor reads this.</summary>
     public bool WasUsed { get; private set; }

@@ -19,6 +19,7 @@ using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Worker.Clients;
 using ClusterActors.Worker.Commands;
+using ClusterActors.Worker.Metrics;
 
 namespace ClusterActors.Worker.Hosting;
 
@@ -40,6 +41,7 @@ internal sealed class WorkerFeature : INodeFeature
         {
             case StartStage.Create:
                 CreateHost(node);
+                node.Add<IProcessMemory>(new ProcessMemory(root: "/"));
                 break;
             case StartStage.Files:
                 ApplyKeptChanges(node);

@@ -89,8 +89,10 @@ internal sealed class CgroupV1(SystemFiles files) : ICgroup
             return null;
         }
 
-        var used = files.Number(group + "/memory.usage_in_bytes") - (files.Number(group + "/memory.stat", "total_inactive_file") ?? 0);
-        return new MemoryReading(limit, used >= 0 ? used : null);
+        var stat = files.Text(group + "/memory.stat");
+        var used = files.Number(group + "/memory.usage_in_bytes") - (SystemFiles.NumberAfter("total_inactive_file", stat) ?? 0);
+        var anonymous = SystemFiles.NumberAfter("total_rss", stat) + (SystemFiles.NumberAfter("total_shmem", stat) ?? 0);
+        return new MemoryReading(limit, used >= 0 ? used : null) { Anonymous = anonymous };
     }
 }
 
@@ -132,14 +134,19 @@ internal sealed class CgroupV2(SystemFiles files) : ICgroup
             return null;
         }
 
-        var used = files.Number(group + "/memory.current") - (files.Number(group + "/memory.stat", "inactive_file") ?? 0);
-        return new MemoryReading(limit, used >= 0 ? used : null);
+        var stat = files.Text(group + "/memory.stat");
+        var used = files.Number(group + "/memory.current") - (SystemFiles.NumberAfter("inactive_file", stat) ?? 0);
+        var anonymous = SystemFiles.NumberAfter("anon", stat) + (SystemFiles.NumberAfter("shmem", stat) ?? 0);
+        return new MemoryReading(limit, used >= 0 ? used : null) { Anonymous = anonymous };
     }
 }
 
 /// <summary>The tightest limits among this process's cgroup and its ancestors.</summary>
 internal interface ICgroup
 {
+    /// <summary>Returns the reader for the version that this machine has.</summary>
+    static ICgroup Of(SystemFiles files) => CgroupV2.IsMounted(files) ? new CgroupV2(files) : new CgroupV1(files);
+
     /// <summary>The CPU limit, <see langword="null"/> when there is none.</summary>
     CpuQuota? ReadCpuQuota();
 

@@ -20,7 +20,7 @@ internal sealed class LinuxMachineSampler : IMachineSampler
     public LinuxMachineSampler(TimeProvider time, string root, ProcessProbe process)
     {
         _files = new SystemFiles(root);
-        _cgroup = CgroupV2.IsMounted(_files) ? new CgroupV2(_files) : new CgroupV1(_files);
+        _cgroup = ICgroup.Of(_files);
         _process = process;
         _cpu = new CpuMeter(time, ReadCpu);
     }

@@ -97,7 +97,11 @@ internal sealed class PortableMachineSampler : IMachineSampler
 }
 
 /// <summary>Total and used memory in bytes; <see langword="null"/> if unavailable.</summary>
-internal readonly record struct MemoryReading(long? Total, long? Used);
+internal readonly record struct MemoryReading(long? Total, long? Used)
+{
+    /// <summary>The used bytes that are not a cache of files, so that the kernel cannot drop them. Only a cgroup reports them.</summary>
+    public long? Anonymous { get; init; }
+}
 
 /// <summary>The runtime's figures for this process.</summary>
 /// <param name="CpuTime">CPU time used since the process started, on all cores together.</param>

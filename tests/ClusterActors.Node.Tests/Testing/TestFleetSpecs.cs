@@ -96,7 +96,8 @@ public class TestFleetSpecs
 
         await added.KillAsync();
 
-        await Eventually.HoldsAsync(() => fleet.Log.Any(line => line.Contains("cannot be reached (was", StringComparison.Ordinal)), "the cluster misses the worker");
+        await Eventually.HoldsAsync(
+            () => fleet.Log.Any(line => line.Contains("cannot be reached (was", StringComparison.Ordinal)), "the cluster misses the worker");
 
         // The killed worker may still log its own leave, which reaches no other node.
         Assert.DoesNotContain(fleet.Log, line => !line.StartsWith(added.Name, StringComparison.Ordinal) && line.Contains("[Leaving]", StringComparison.Ordinal));

@@ -38,6 +38,8 @@ internal sealed class LinuxMachine : IDisposable
     public IMachineSampler Sampler() =>
         new LinuxMachineSampler(_time, _files.Root, new ProcessProbe(() => _processCpu, () => 300 * MiB, CoreCount: 4));
 
+    public ProcessMemory Memory() => new(_files.Root);
+
     public void Pass(TimeSpan time, TimeSpan processCpu = default)
     {
         _time.Advance(time);
