@@ -254,7 +254,11 @@ internal sealed class ManagerActor : PartActor
         _state = next.Notices.IsEmpty ? next : next.Remember(_time.GetUtcNow()).WithoutNotices();
         _figures.Publish(_state);
         foreach (var notice in next.Notices)
-            ManagerLog.Write(Log, notice, _throttle);
+        {
+            // Healthy nodes hang up on a manager that is shutting down, which looks like their own departure.
+            if (notice is not ManagerNotice.StateChanged { HasLeft: true } || CoordinatedShutdown.Get(Context.System).ShutdownReason is null)
+                ManagerLog.Write(Log, notice, _throttle);
+        }
     }
 }
 
