@@ -5,6 +5,7 @@ using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Rooms.Tests;
 
@@ -179,6 +180,34 @@ public class HistorySpecs
         await AppendAsync(rooms, 20);
 
         Assert.Equal(1, (await oldest).Number);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(4)]
+    public async Task A_follower_is_refused_when_a_restore_has_taken_back_its_entries(int appendedSince)
+    {
+        var clock = new FakeTimeProvider();
+        await using var rooms = new RoomHarness(clock: clock);
+        await AppendAsync(rooms, 3);
+        var backup = new MemoryRoomStore();
+        await backup.TryWriteAsync(RoomHarness.Key, (await rooms.Store.ReadAsync(RoomHarness.Key, default))!.Json, expected: null, lifetime: null, default);
+        await AppendAsync(rooms, 2);
+        await using var follower = rooms.Room.WatchHistoryAsync<long>().Read();
+        await follower.UntilAsync(entry => entry.Number == 5);
+        await rooms.StopRoomsAsync();
+        await AppendAsync(rooms, 1);
+        Assert.Equal(6, (await follower.NextAsync()).Number);
+        clock.Advance(TimeSpan.FromMinutes(1));
+        await using (var restored = new RoomHarness(backup, clock: clock))
+            await AppendAsync(restored, appendedSince);
+
+        rooms.Store.Inner = backup;
+        await rooms.StopRoomsAsync();
+
+        var refusal = await Assert.ThrowsAsync<RoomException>(follower.NextAsync);
+        Assert.Equal("trimmed", refusal.Code);
+        Assert.Contains("restored from a backup", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

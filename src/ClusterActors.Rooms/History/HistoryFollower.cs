@@ -20,6 +20,9 @@ internal sealed class HistoryFollower<T> : HistoryReader
     private long _given;
     private long _passed;
 
+    // The time of the last entry that was looked at, which tells it from another one with its number; 0 if it is not known.
+    private long _passedTime;
+
     // The edits up to this revision have been told.
     private long _revision;
 
@@ -81,9 +84,13 @@ internal sealed class HistoryFollower<T> : HistoryReader
     {
         var follower = new HistoryFollower<T>(runtime, type, room, reader);
         var right = reader is not null && AccessRules.MustCheck(type, reader.Caller) ? new ReadRight(reader.Caller.User) : null;
+        long? generation = null;
         await foreach (var version in runtime.Feeds.WatchAsync(room, Topics.History, right, cancellation).ConfigureAwait(false))
         {
             await follower.UseAsync(version.History, after, cancellation).ConfigureAwait(false);
+            if (version.Generation != (generation ?? version.Generation))
+                await follower.CheckRestoreAsync(cancellation).ConfigureAwait(false);
+            generation = version.Generation;
 
             // If the history was empty, all its entries are new ones, however many the next head has.
             after = Math.Max(after, 0);
@@ -102,6 +109,7 @@ internal sealed class HistoryFollower<T> : HistoryReader
                     break;
                 foreach (var item in await follower.ReadFromAsync(follower._passed + 1, cancellation).ConfigureAwait(false))
                 {
+                    follower._passedTime = item.Time;
                     if (follower.ChangeOf(++follower._passed, item) is { } entry)
                         yield return entry;
                 }
@@ -130,13 +138,32 @@ internal sealed class HistoryFollower<T> : HistoryReader
         _id = Log.Id;
     }
 
+    /// <summary>Throws if an import has taken back entries or edits that the reader has. An import begins a new generation of the feed.</summary>
+    private async ValueTask CheckRestoreAsync(CancellationToken cancellation)
+    {
+        // A head can lack the newest entries.
+        if (IsBehind())
+            Log = await ReadLogAsync(cancellation).ConfigureAwait(false);
+        if (_id != Log.Id)
+            return;
+        var isRestored = IsBehind() || (_passedTime != 0 && _passed >= Log.First
+            && await ReadFromAsync(_passed, cancellation).ConfigureAwait(false) is [{ Time: not 0 } last, ..] && last.Time != _passedTime);
+        if (isRestored)
+            throw Refusal($"The history of {Room} was restored from a backup after the reader has seen entry {_given}. It now begins at entry {Log.First}.");
+
+        bool IsBehind() => _id == Log.Id && (Log.Last < _passed || Log.Revision < _revision);
+    }
+
     /// <summary>Throws if the entries that the reader needs next are gone. A reader that has none yet continues with the oldest.</summary>
     private void CheckPosition()
     {
         if (_id != Log.Id)
             throw Deleted();
         if (_passed + 1 < Log.First)
+        {
             _passed = _given == 0 ? Log.First - 1 : throw Trimmed();
+            _passedTime = 0;
+        }
     }
 
     /// <summary>Reads the entries that were passed, and have been edited since.</summary>
