@@ -123,7 +123,9 @@ public sealed class SetAsideSpecs : IAsyncLifetime
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => _room.AdvanceAsync(TimeSpan.FromHours(1)));
 
-        Assert.True(Assert.Single((await CallsAsync()).SetAside).RepeatsEffects);
+        var call = Assert.Single((await CallsAsync()).SetAside);
+        Assert.True(call.RepeatsEffects);
+        Assert.Contains("other rooms may have taken effect", call.Problem, StringComparison.Ordinal);
         Assert.Equal(1, await ChargesAsync());
     }
 

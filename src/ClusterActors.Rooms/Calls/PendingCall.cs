@@ -294,7 +294,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     private void Throw(RoomError error, string problem, bool mayHaveHappened, string? exceptionType)
     {
         var outcome = mayHaveHappened ? "It may have taken effect."
-            : _mayHaveEffects ? "It has saved nothing, but an earlier run of it or one of its calls to other rooms may have taken effect."
+            : _hasNestedEffects ? "It has saved nothing, but an earlier run of it or one of its calls to other rooms may have taken effect."
             : "It has saved nothing.";
         var failure = new RoomException(error, $"The call {_body.Name} to {Room} failed. {problem}{(problem.EndsWith('.') ? "" : ".")} {outcome}")
         {
