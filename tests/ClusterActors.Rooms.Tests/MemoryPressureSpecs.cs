@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.TestSupport;
@@ -5,6 +6,7 @@ using ClusterActors.TestSupport;
 namespace ClusterActors.Rooms.Tests;
 
 /// <summary>Rooms in a simulated container of 600 MiB, of which 100 MiB are the reserve.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "xUnit disposes of it through IAsyncLifetime.")]
 public sealed class MemoryPressureSpecs : IAsyncLifetime
 {
     /// <summary>The object of each room takes 10 MiB.</summary>
