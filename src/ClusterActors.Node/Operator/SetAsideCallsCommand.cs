@@ -61,7 +61,7 @@ internal static class SetAsideCallsCommand
                 console.WriteError(resolved.Problem!);
                 var rest = await Confirmation.AskAsync(console, request.Type!, "use --yes to retry all the same", cancellation) is null
                     ? await ResolveAsync(request with { IsConfirmed = true })
-                    : new ResolvedCalls(0, $"Not confirmed. Check those rooms, and then use --yes, or 'rooms drop'. Calls that are tried again: {resolved.Count}");
+                    : new ResolvedCalls(0, $"Not confirmed. Check those rooms, and then use --yes or 'rooms drop'. Other calls retried: {resolved.Count}.");
                 resolved = rest with { Count = resolved.Count + rest.Count };
             }
 

@@ -61,7 +61,6 @@ internal static class SetAsideCalls
             .Count(call => resolution.Names(call) && NestedEffects.WouldRepeat(runtime, call)) ?? 0;
     }
 
-    private static string Unconfirmed(int count) => count == 1
-        ? $"One call was not retried. {NestedEffects.Problem}"
-        : $"{count} calls were not retried. Their calls to other rooms may have taken effect, and would do so again, because those rooms no longer remember them.";
+    private static string Unconfirmed(int count) =>
+        $"{(count == 1 ? "One call was not retried." : $"{count} calls were not retried. For each of them:")} {NestedEffects.Problem}";
 }

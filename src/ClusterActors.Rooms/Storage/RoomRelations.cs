@@ -167,7 +167,7 @@ internal sealed record RoomRelations(
 
     /// <summary>Drops calls that are set aside, or appends them to their targets' streams. They keep their failures, so they get one attempt.</summary>
     /// <param name="resolution">The operator's decision.</param>
-    /// <param name="repeatsEffects">Whether the nested calls of a call would take effect a second time. Such a call is retried only if that is confirmed.</param>
+    /// <param name="repeatsEffects">Whether the nested calls of a call would take effect a second time, which needs a confirmation.</param>
     public (RoomRelations Relations, int Count) Resolved(Resolution resolution, Func<OneWayCall, bool> repeatsEffects)
     {
         var calls = Outgoing.FindAll(call => resolution.Names(call) && (resolution.Drops || resolution.IsConfirmed || !repeatsEffects(call)));
