@@ -20,7 +20,10 @@ internal sealed class ProcessMemory : IProcessMemory
 
     public MemoryUse Read()
     {
-        var heap = new MemoryUse(GC.GetTotalMemory(forceFullCollection: false), MemoryLimit.Available, "heap");
+        // The limit applies to the committed memory, which includes the gaps between objects.
+        var collected = GC.GetGCMemoryInfo();
+        var committed = Math.Max(collected.TotalCommittedBytes, GC.GetTotalMemory(forceFullCollection: false) + collected.FragmentedBytes);
+        var heap = new MemoryUse(committed, MemoryLimit.Available, "heap");
         if (_cgroup?.ReadMemory() is not { Total: { } limit, Anonymous: { } used })
             return heap;
         var container = new MemoryUse(used, limit, "container");
