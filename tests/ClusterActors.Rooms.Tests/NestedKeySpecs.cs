@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ClusterActors.Rooms.Keys;
+using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.Time.Testing;
 
@@ -118,6 +119,31 @@ public class NestedKeySpecs
 
         await Eventually.EqualsAsync(2, () => replies.Count, "attempts");
         Assert.Equal([1, 1], replies);
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(60, true)]
+    public async Task A_one_way_call_that_an_outage_has_interrupted_is_reported_if_its_inner_calls_are_forgotten(int minutes, bool isReported)
+    {
+        var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        var store = new MemoryRoomStore();
+        var script = new Script();
+        await using (var crashing = new RoomHarness(store, clock: clock, script: script, route: router => new Relay(request =>
+        {
+            if (request.Room.Id != "b")
+                router.Send(request);
+        })))
+        {
+            await crashing.RunAsync(room => room.Send("b", script.Step(target => target.Publish("arrived"))));
+        }
+
+        clock.Advance(TimeSpan.FromMinutes(minutes));
+        await using var rooms = new RoomHarness(store, clock: clock, script: script);
+        await rooms.Runtime.WakeAsync(RoomHarness.Key, token: 0);
+
+        await Eventually.HoldsAsync(() => !rooms.Published.IsEmpty, "the call has arrived");
+        Assert.Equal(isReported, rooms.Failures.Contains("keys"));
     }
 
     [Theory]

@@ -25,6 +25,13 @@ internal static class NestedEffects
         return call.EffectsSince != 0 && runtime.Node.Now + attempt >= call.EffectsSince + lifetime;
     }
 
+    /// <summary>Returns whether those rooms have forgotten the calls of an attempt that the end of an instance may have interrupted.</summary>
+    /// <param name="runtime">The worker's rooms.</param>
+    /// <param name="call">A call that the room's previous instance may have sent.</param>
+    /// <param name="endedAt">About when that instance has ended.</param>
+    public static bool MayRepeatAfterOutage(RoomRuntime runtime, OneWayCall call, long endedAt) =>
+        call.RetryAt == 0 && CanAwait(runtime, call) && WouldRepeat(runtime, call with { EffectsSince = endedAt });
+
     private static bool CanAwait(RoomRuntime runtime, OneWayCall call) =>
         !call.IsEnd && runtime.FindType(call.Type)?.MethodsByName.GetValueOrDefault(call.Call) is not { CanAwait: false };
 }

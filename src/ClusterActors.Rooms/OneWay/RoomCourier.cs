@@ -26,6 +26,9 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
     // The calls that the room's previous instance may have sent.
     private readonly HashSet<OneWayCall> _inherited = [.. instance.Committed.Relations.Heads];
 
+    // That instance had the alarm index wake it every few seconds for those calls.
+    private readonly long _inheritedAt = instance.Committed.Indexed?.Due ?? 0;
+
     private bool MaySetAside => runtime.Options.MaxSendAttempts != int.MaxValue;
 
     /// <summary>Starts the deliveries that can start.</summary>
@@ -103,10 +106,18 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
 
     private Task<NoReply> SendAsync(OneWayCall call)
     {
+        var isInherited = _inherited.Remove(call);
+        if (isInherited && NestedEffects.MayRepeatAfterOutage(runtime, call, _inheritedAt))
+        {
+            var problem = $"The one-way call {call.Call} to {call.Target} has waited for longer than KeyLifetime, through an outage or a restore. "
+                + "If its handler had begun before that, its calls to other rooms take effect again.";
+            runtime.Monitor!.Failed(instance.Type, instance.Key.Id, "keys", problem);
+        }
+
         var now = RoomRuntime.RealNow;
         var attempt = new OutgoingCall(call.Target, RequestOf(call), now, runtime.DeadlineAfter(now))
         {
-            IsResend = _inherited.Remove(call),
+            IsResend = isInherited,
             Trace = call.Trace,
         };
         return runtime.Caller.Start<NoReply>(attempt, _stop.Token);
