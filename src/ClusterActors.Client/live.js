@@ -599,7 +599,7 @@ globalThis.ClusterActors = (() => {
   // SignalR names no cause for these two failures, unless detailed errors are on.
   function withAdvice(reason) {
     if (reason.endsWith(" due to an error on the server.")) return `${reason} Check that the hub method takes these arguments, and then a string for the key.`;
-    if (reason.endsWith("Connection closed with an error.")) return `${reason} Check that the arguments fit the hub's MaximumReceiveMessageSize.`;
+    if (reason.endsWith("Connection closed with an error.")) return `${reason} Check that the arguments fit the hub's MaximumReceiveMessageSize, and see the server's log.`;
     return reason;
   }
 

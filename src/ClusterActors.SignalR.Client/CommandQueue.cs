@@ -124,7 +124,7 @@ internal sealed class CommandQueue(HubConnection connection)
         if (reason.EndsWith(" due to an error on the server.", StringComparison.Ordinal))
             return $"{reason} Check that the hub method takes these arguments, and then a string for the key.";
         if (reason.EndsWith("Connection closed with an error.", StringComparison.Ordinal))
-            return $"{reason} Check that the arguments fit the hub's MaximumReceiveMessageSize.";
+            return $"{reason} Check that the arguments fit the hub's MaximumReceiveMessageSize, and see the server's log.";
         return reason;
     }
 

@@ -125,7 +125,7 @@ internal static class RoomsCommand
         foreach (var figures in view.SetAside ?? [])
             console.WriteLine(RoomLines.Of(figures));
         foreach (var type in view.UnregisteredTypes ?? [])
-            console.WriteLine($"Rooms of the type {type} are stored, but no worker has that type. Register it, or use 'rooms delete {type} --all'.");
+            console.WriteLine($"Rooms of the type {type} are stored, but no worker has that type. Its application may be stopped, or have renamed it.");
         if (view.Running.Count == 0)
             return ExitCodes.Success;
         console.WriteLine("");

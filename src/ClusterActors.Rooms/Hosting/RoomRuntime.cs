@@ -174,7 +174,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
 
     /// <exception cref="RoomException">The class is not registered.</exception>
     public RoomType TypeOf(Type room) => _byClass.GetValueOrDefault(room) ?? throw new RoomException(
-        RoomError.Unknown, $"The room {room.FullName} is not registered. Call services.AddRoom<{room.Name}>() on every worker.");
+        RoomError.Unknown, $"The room {room.FullName} is not registered. Call services.AddRoom<{room.Name}>() in this application.");
 
     /// <inheritdoc cref="IRoomRouter.PeersOf"/>
     public ProjectionPeers PeersOf(ProjectionClass projection) => _router?.PeersOf(projection) ?? ProjectionPeers.Unknown;

@@ -13,7 +13,7 @@ namespace ClusterActors.Rooms.Turns;
 /// <param name="onClosed">Called once, before the waiting requests are refused.</param>
 internal sealed class RoomMailbox(RoomRuntime runtime, IRoomParent parent, Action onClosed)
 {
-    public const string NotRegistered = "The room type is not registered on the room's worker. Call AddRoom for it on every worker.";
+    public const string NotRegistered = "The room type is not registered on the room's worker. Start a worker that calls AddRoom for it.";
 
     private readonly Queue<RoomRequest> _queue = new(1);
 
