@@ -20,16 +20,13 @@ internal sealed class Bidder(AuctionInstances instances, string user, int firstL
 
     public int Total => Volatile.Read(ref _total);
 
-    /// <summary>Whether the hub takes a key. That of version 0.9 recognizes a repeated bid by its amount.</summary>
-    public bool SendsKeys { get; init; }
-
     public string? LastFailure { get; private set; }
 
     public async Task BidAsync(CancellationToken stop)
     {
         for (var (lot, amount) = (firstLot, 1); !stop.IsCancellationRequested;)
         {
-            object[] arguments = SendsKeys ? [lot, amount, Guid.NewGuid().ToString()] : [lot, amount];
+            object[] arguments = [lot, amount, Guid.NewGuid().ToString()];
 
             // A lot is sold to the last bidder if the fleet takes very long to recover.
             var refusal = await CallAsync(hub => hub.InvokeCoreAsync<string?>("Bid", arguments, CancellationToken.None));

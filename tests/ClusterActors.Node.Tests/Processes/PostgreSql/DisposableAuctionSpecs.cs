@@ -20,15 +20,15 @@ public sealed class DisposableAuctionSpecs(PostgreSqlServer server, ITestOutputH
         Requires.Linux("env and signals");
         var database = await server.CreateSchemaAsync();
 
-        // Each fleet uses this schema, and the last release cannot read the rooms with keys that the other test leaves there.
+        // Each fleet uses this schema, and must not find the lots of the other test.
         await PostgreSqlServer.ExecuteAsync(database, "DROP SCHEMA IF EXISTS clusteractors CASCADE");
         await using var instances = new AuctionInstances(database, worker);
         var program = instances.Program;
         instances.Program = firstProgram ?? program;
         await instances.StartAsync(3);
         instances.Program = program;
-        await using var ann = new Bidder(instances, "Ann", firstLot: 1000) { SendsKeys = worker is null };
-        await using var bo = new Bidder(instances, "Bo", firstLot: 2001) { SendsKeys = worker is null };
+        await using var ann = new Bidder(instances, "Ann", firstLot: 1000);
+        await using var bo = new Bidder(instances, "Bo", firstLot: 2001);
         Bidder[] bidders = [ann, bo];
         using var stop = new CancellationTokenSource();
         var bidding = Task.WhenAll(bidders.Select(bidder => bidder.BidAsync(stop.Token)));
