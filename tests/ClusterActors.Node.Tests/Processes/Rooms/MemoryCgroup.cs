@@ -24,7 +24,7 @@ internal sealed class MemoryCgroup : IDisposable
         try
         {
             Directory.CreateDirectory(_path);
-            Write(_isVersion2 ? "memory.max" : "memory.limit_in_bytes", limit);
+            SetLimit(limit);
             var swap = _isVersion2 ? "memory.swap.max" : "memory.swappiness";
             if (File.Exists(Path.Combine(_path, swap)))
                 Write(swap, 0);
@@ -45,6 +45,8 @@ internal sealed class MemoryCgroup : IDisposable
         CultureInfo.InvariantCulture);
 
     /// <summary>Removes the cgroup. Its processes must have ended.</summary>
+    public void SetLimit(long limit) => Write(_isVersion2 ? "memory.max" : "memory.limit_in_bytes", limit);
+
     public void Dispose()
     {
         if (Directory.Exists(_path))

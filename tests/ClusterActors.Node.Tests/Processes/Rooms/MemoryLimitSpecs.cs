@@ -9,6 +9,7 @@ public sealed class MemoryLimitSpecs : IDisposable
 {
     private const string Application = "ClusterActors.CrowdedApp";
     private const int LimitMiB = 256;
+    private const int FilledLimitMiB = 768;
 
     // Each has 100 KB, and takes about four times as much while it runs.
     private const int Rooms = 800;
@@ -23,12 +24,14 @@ public sealed class MemoryLimitSpecs : IDisposable
         await using var app = await StartAsync(cgroup);
         await WriteAndCheckAsync(app);
 
-        // It leaves less than the reserve of a sixth, whatever the instance frees meanwhile.
+        // The ballast leaves less than the reserve of a sixth, whatever the instance frees meanwhile. The instance may then take that
+        // memory again, so this needs a larger reserve than that of the small limit.
+        cgroup.SetLimit(FilledLimitMiB << 20);
         var next = 0;
         await Fleet.HoldsAsync(
             async () =>
             {
-                if (LimitMiB - 36 - (cgroup.Used >> 20) is > 0 and var missing)
+                if (FilledLimitMiB - 110 - (cgroup.Used >> 20) is > 0 and var missing)
                     await PostAsync(app, $"fill?mebibytes={missing}");
                 return await PostAsync(app, $"check?first={next++ % Rooms}&count=1") == "1 Overloaded";
             },
