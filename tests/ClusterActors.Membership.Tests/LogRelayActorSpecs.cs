@@ -60,7 +60,7 @@ public sealed class LogRelayActorSpecs : IDisposable
     }
 
     [Fact]
-    public async Task What_Akka_logs_about_a_stop_or_a_crash_is_reworded_or_left_out()
+    public async Task Log_lines_of_Akka_about_a_stop_or_a_crash_are_reworded_or_left_out()
     {
         const string Remoting = "remoting (akka://cluster-actors)";
 

@@ -41,7 +41,7 @@ public sealed class AdmissionStateSpecs
     }
 
     [Fact]
-    public void An_admitted_node_stays_whoever_leads_later()
+    public void An_admitted_node_stays_when_the_leader_changes()
     {
         var state = Observe(AdmissionState.Initial, 0, Blog with { HasLease = true });
 
