@@ -213,10 +213,10 @@ public sealed class TestRoom : IAsyncDisposable
     /// <exception cref="TimeoutException">A job is still active after <see cref="RoomOptions.CallTimeout"/>.</exception>
     public async Task WaitForJobsAsync()
     {
-        var deadline = _runtime.DeadlineAfter(RoomRuntime.RealNow);
+        var deadline = _runtime.DeadlineAfter(_runtime.Clock.Now);
         while (await ReadActiveJobsAsync().ConfigureAwait(false) is { IsEmpty: false } jobs)
         {
-            if (RoomRuntime.RealNow > deadline)
+            if (_runtime.Clock.Now > deadline)
                 throw new TimeoutException(
                     $"The jobs {string.Join(", ", jobs.Keys)} are active after RoomOptions.CallTimeout. If they wait for the clock, call AdvanceAsync.");
             var now = _runtime.Node.Now;
@@ -329,9 +329,9 @@ public sealed class TestRoom : IAsyncDisposable
         var relations = stored is null ? RoomRelations.None : InspectedRoom.Of(_key.Id, stored, type: null).Record.Relations;
         foreach (var removed in relations.Subscriptions.Where(relations.IsRemoved))
             await _runtime.Subscriptions.EndAsync(_key, removed).ConfigureAwait(false);
-        for (var deadline = _runtime.DeadlineAfter(RoomRuntime.RealNow); _runtime.IsBusy;)
+        for (var deadline = _runtime.DeadlineAfter(_runtime.Clock.Now); _runtime.IsBusy;)
         {
-            if (RoomRuntime.RealNow > deadline + RoomActor.GracePeriod + (2 * RoomActor.ClockTolerance))
+            if (_runtime.Clock.Now > deadline + RoomActor.GracePeriod + (2 * RoomActor.ClockTolerance))
                 throw new TimeoutException(
                     "The rooms were still sending one-way calls after RoomOptions.CallTimeout. Check that they do not send in an endless circle.");
             await Task.Delay(1).ConfigureAwait(false);

@@ -18,6 +18,11 @@ public class BannedCallSpecs
         new("ClusterActors.Node.Dev.DevFleet", "System.Threading.Channels.ChannelReader`1::ReadAsync", "it is cancelled only when the program ends"),
     ];
 
+    private static readonly Allowance[] RealTimeAllowances =
+    [
+        new("ClusterActors.Rooms.Turns.ThreadPoolGuard", "System.Environment::get_TickCount64", "it watches the real thread pool"),
+    ];
+
     [Fact]
     public void The_product_makes_no_banned_call()
     {
@@ -68,6 +73,26 @@ public class BannedCallSpecs
     [Fact]
     public void The_rule_accepts_await_and_in_other_classes_a_lock_and_Task_Run() =>
         Assert.Empty(BannedCallRule.Violations([Assemblies.Sample("CallerOfNothingBanned")], []));
+
+    [Fact]
+    public void Rooms_use_real_time_only_through_their_clock()
+    {
+        var rooms = Assemblies.Product.Where(RealTimeRule.AppliesTo).ToList();
+
+        Assert.Empty(RealTimeRule.Violations(rooms, RealTimeAllowances));
+        Assert.All(RealTimeAllowances, allowance => Assert.NotEmpty(
+            RealTimeRule.Violations(rooms, [.. RealTimeAllowances.Where(other => other != allowance)])));
+    }
+
+    [Fact]
+    public void The_rule_reports_each_use_of_real_time_and_accepts_a_clock()
+    {
+        var sample = Assemblies.Sample("CallerOfRealTime");
+        var violations = RealTimeRule.Violations([sample], []);
+
+        Assert.All(sample.Methods, method => Assert.Single(violations, line => line.EndsWith($"(in {method.Name})", StringComparison.Ordinal)));
+        Assert.Empty(RealTimeRule.Violations([Assemblies.Sample("CallerOfNothingBanned")], []));
+    }
 
     [Fact]
     public void An_allowance_covers_one_call_of_one_type()

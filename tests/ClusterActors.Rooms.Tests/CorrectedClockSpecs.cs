@@ -1,7 +1,7 @@
 using System.Text;
-using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.Time.Testing;
@@ -13,7 +13,7 @@ public class CorrectedClockSpecs
 {
     private static readonly TimeSpan Error = TimeSpan.FromDays(365);
 
-    private readonly FakeTimeProvider _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(RoomRuntime.RealNow) + Error);
+    private readonly FakeTimeProvider _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(RoomClock.System.Now) + Error);
     private readonly MemoryRoomStore _store = new();
     private readonly Script _script = new();
     private volatile bool _isBroken = true;
@@ -34,7 +34,7 @@ public class CorrectedClockSpecs
         await Eventually.HoldsAsync(() => !rooms.Published.IsEmpty, "the call has arrived");
         Assert.Equal(1, await rooms["b"].CallAsync(new Count()));
         Assert.Empty(rooms.Failures);
-        Assert.All((await KeySpecs.RecordAsync(rooms, "b")).Relations.Incoming, stream => Assert.InRange(stream.EndedAt, 0, RoomRuntime.RealNow));
+        Assert.All((await KeySpecs.RecordAsync(rooms, "b")).Relations.Incoming, stream => Assert.InRange(stream.EndedAt, 0, RoomClock.System.Now));
     }
 
     [Theory]

@@ -5,6 +5,7 @@ using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Alarms;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Sharding;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
@@ -146,8 +147,8 @@ public sealed class HeldWorkSpecs : IDisposable
         var meter = NodeMetrics.Of(rooms.System).Meter;
         Lines bySetting = new(), byStart = new();
 
-        WorkGate.HeldBySetting.Report(bySetting, meter, _clock, CancellationToken.None);
-        WorkGate.UntilStarted(_started.Token).Report(byStart, meter, _clock, CancellationToken.None);
+        WorkGate.HeldBySetting.Report(bySetting, meter, new RoomClock(_clock), CancellationToken.None);
+        WorkGate.UntilStarted(_started.Token).Report(byStart, meter, new RoomClock(_clock), CancellationToken.None);
 
         Assert.Equal(("WarningLevel", ""), (bySetting.Levels, byStart.Levels));
         _clock.Advance(TimeSpan.FromMinutes(1));

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Rooms.Tests;
@@ -63,7 +64,7 @@ public class JobRecoverySpecs
     public async Task The_patrol_starts_the_jobs_of_restored_rooms_a_few_at_a_time()
     {
         await using var rig = new JobRig();
-        var recovery = new JobRecovery(rig.Rooms.Runtime, rig.Clock);
+        var recovery = new JobRecovery(rig.Rooms.Runtime, new RoomClock(rig.Clock));
         rig.Script.OnJob = (_, cancel) => Task.Delay(Timeout.Infinite, cancel);
         await recovery.RunAsync(default);
         await using (var other = rig.NewProcess())

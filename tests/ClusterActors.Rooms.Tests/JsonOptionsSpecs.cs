@@ -6,6 +6,7 @@ using System.Text.Json.Serialization;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -95,7 +96,7 @@ public class JsonOptionsSpecs
     {
         await using var room = TestRoom.Start<PlayerRoom>(services: services => services.Configure<RoomOptions>(options => options.Json = SnakeCase()));
         var runtime = (RoomRuntime)room.Rooms;
-        var now = RoomRuntime.RealNow;
+        var now = RoomClock.System.Now;
         var score = new SerializedCall(nameof(Score), """{"extraPoints":7}"""u8.ToArray());
         var call = new OutgoingCall(new RoomKey("player", "test"), new CallRequest(score), now, now + 60_000);
         await using var older = new RoomHarness();

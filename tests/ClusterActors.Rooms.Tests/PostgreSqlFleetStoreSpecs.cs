@@ -1,7 +1,7 @@
 using ClusterActors.FleetStore.Routing;
 using ClusterActors.Protocol.Data;
-using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Npgsql;
@@ -78,7 +78,7 @@ public sealed class PostgreSqlFleetStoreSpecs(SharedDatabase shared) : FleetStor
         await using var node = await DatabaseNode.StartAsync(schema);
         await node.Store.GetAsync("a");
 
-        await PostgreSqlServer.ExecuteAsync(schema, $"INSERT INTO clusteractors_room_alarms VALUES (3, {RoomRuntime.RealNow}, 3, 'auction', 'left')");
+        await PostgreSqlServer.ExecuteAsync(schema, $"INSERT INTO clusteractors_room_alarms VALUES (3, {RoomClock.System.Now}, 3, 'auction', 'left')");
 
         var room = new RoomKey("auction", "left");
         while (await node.Context.Get<IBuiltInRoomStore>().ReadAsync(room, Limit) is null)
@@ -98,7 +98,7 @@ public sealed class PostgreSqlFleetStoreSpecs(SharedDatabase shared) : FleetStor
             await store.AddAlarmAsync(AlarmIndex.EntryOf(room, new IndexPosition(range.Until, count)), Limit);
             await store.AddAlarmAsync(AlarmIndex.EntryOf(room, new IndexPosition(long.MaxValue, count)), Limit);
 
-            Assert.Equal(count, await WorkMarker.ListAsync(store, range, after: null, mayLag: false, Eventually.Limit, Limit).CountAsync());
+            Assert.Equal(count, await WorkMarker.ListAsync(store, range, after: null, mayLag: false, Eventually.Limit, RoomClock.System, Limit).CountAsync());
         }
     }
 

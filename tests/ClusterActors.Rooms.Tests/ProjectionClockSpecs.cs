@@ -1,5 +1,6 @@
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Projections;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Tests;
 
@@ -44,7 +45,7 @@ public class ProjectionClockSpecs
         await using var rig = await new ProjectionRig().StartAsync();
 
         await rig.PutAsync("a", count: 3);
-        await rig.Store.AddAlarmAsync(rig.Projection.Index.NewMarker("a", RoomRuntime.RealNow + TimeSpan.MillisecondsPerDay), default);
+        await rig.Store.AddAlarmAsync(rig.Projection.Index.NewMarker("a", RoomClock.System.Now + TimeSpan.MillisecondsPerDay), default);
 
         await rig.Table.ShowsAsync("a=3");
         await rig.SettlesAsync();
@@ -53,7 +54,7 @@ public class ProjectionClockSpecs
     private static async Task<ProjectionRig> WithRowsFromTheFutureAsync()
     {
         var rig = await new ProjectionRig().StartAsync();
-        var ahead = ProjectionPass.VersionAfter(0) + TimeSpan.MicrosecondsPerDay;
+        var ahead = ProjectionPass.VersionAfter(0, RoomClock.System.UtcNow) + TimeSpan.MicrosecondsPerDay;
         foreach (var id in new[] { "a", "b" })
         {
             await rig.PutAsync(id, $$"""{"format":1,"state":{"count":5},"stateVersion":1,"version":{{ahead}}}""");

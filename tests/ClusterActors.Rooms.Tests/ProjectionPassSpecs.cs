@@ -1,5 +1,5 @@
-using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Projections;
+using ClusterActors.Rooms.Time;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Rooms.Tests;
@@ -84,7 +84,7 @@ public class ProjectionPassSpecs
         await rig.Rooms.Room.CallAsync(new Increment());
         var backup = (await rig.Store.ReadAsync(RoomHarness.Key, default))!.Json;
         await rig.Rooms.Room.CallAsync(new Increment());
-        rig.Table.Write(new SavedRoom<Tally>("gone", ProjectionPass.VersionAfter(0), IsDeleted: false, new Tally()));
+        rig.Table.Write(new SavedRoom<Tally>("gone", ProjectionPass.VersionAfter(0, RoomClock.System.UtcNow), IsDeleted: false, new Tally()));
         await rig.Table.ShowsAsync("a=2 gone=0");
         await rig.SettlesAsync();
         await rig.PutAsync("a", System.Text.Encoding.UTF8.GetString(backup.Span));
@@ -105,7 +105,8 @@ public class ProjectionPassSpecs
         var call = rig.Rooms.Room.CallAsync(new Increment());
         await Eventually.HoldsAsync(() => rig.Rooms.Store.Writes > writes, "the save has begun");
 
-        await ProjectionPass.ChangeAsync(rig.Store, ProjectionRig.Name, last => ProjectionPass.Restarted(last, highest: 0, RoomRuntime.RealNow + 60_000), default);
+        var ahead = RoomClock.System.Now + 60_000;
+        await ProjectionPass.ChangeAsync(rig.Store, ProjectionRig.Name, last => ProjectionPass.Restarted(last, highest: 0, ahead), default);
         await rig.PassEndsAsync();
         Assert.Equal("a=1", rig.Table.Content);
         frozen.SetResult();

@@ -7,6 +7,7 @@ using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
@@ -62,8 +63,7 @@ internal sealed class ProjectionRig : IAsyncDisposable
     public const string Name = "script/TallyRows";
 
     private ProjectionPeers _peers = ProjectionPeers.Alone;
-    private CancellationTokenSource _stopTicks = new();
-    private Task _ticks = Task.CompletedTask;
+    private PeriodicRunner? _steps;
 
     public Script Script { get; } = new();
 
@@ -101,8 +101,9 @@ internal sealed class ProjectionRig : IAsyncDisposable
             Script.AddTo(services.AddSingleton(Timing));
             Table.AddTo(services);
         });
-        _stopTicks = new CancellationTokenSource();
-        _ticks = TickAsync(Rooms.Runtime, _stopTicks.Token);
+        var runtime = Rooms.Runtime;
+        var steps = Projection.Keeper.StepsEvery(TimeSpan.FromMilliseconds(10)).Select(step => step with { OnlyIf = () => runtime.Node.Gate.IsOpen });
+        _steps = new PeriodicRunner(runtime.Clock, steps, runtime.Monitor!.PeriodicTaskFailed);
     }
 
     /// <summary>Ends the process without a further write.</summary>
@@ -144,19 +145,8 @@ internal sealed class ProjectionRig : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stopTicks.CancelAsync();
-        await _ticks;
+        _steps?.Dispose();
         await Rooms.DisposeAsync();
-    }
-
-    private static async Task TickAsync(RoomRuntime runtime, CancellationToken stop)
-    {
-        while (!stop.IsCancellationRequested)
-        {
-            if (runtime.Node.Gate.IsOpen)
-                _ = runtime.Projections.TickAsync();
-            await Task.Delay(10, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
     }
 
     private sealed class Router(ProjectionRig rig, IRoomRouter inner) : IRoomRouter

@@ -2,6 +2,7 @@ using System.Text;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
@@ -134,7 +135,7 @@ public class ProjectionSpecs
     public async Task A_version_rises_although_the_clock_is_behind_the_stored_one_and_the_room_is_deleted()
     {
         await using var rig = await new ProjectionRig().StartAsync();
-        var ahead = ProjectionPass.VersionAfter(0) + TimeSpan.MicrosecondsPerHour;
+        var ahead = ProjectionPass.VersionAfter(0, RoomClock.System.UtcNow) + TimeSpan.MicrosecondsPerHour;
         await rig.PutAsync("a", $$"""{"format":1,"state":{"count":1},"stateVersion":1,"version":{{ahead}}}""");
 
         await rig.Rooms.Room.DeleteAsync();

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Text;
 using Akka.Actor;
 using ClusterActors.Rooms.Calls;
-using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 
@@ -334,7 +334,7 @@ public class RoomFailureSpecs
 
     private static RoomRequest Request(long sequence, Run call, Action<RoomReply> reply, long timeLeft = 120_000) => new(
         RoomHarness.Key, new CallRequest(new(nameof(Run), System.Text.Json.JsonSerializer.SerializeToUtf8Bytes(call))),
-        new RoomCallId(1, 0, sequence), RoomRuntime.RealNow, RoomRuntime.RealNow + timeLeft)
+        new RoomCallId(1, 0, sequence), RoomClock.System.Now, RoomClock.System.Now + timeLeft)
     {
         ReplyTo = new Relay(reply: reply),
     };

@@ -145,12 +145,14 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
 
     public Task<string> RunAsync(Func<ScriptRoom, CancellationToken, Task<string>> step) => Room.CallAsync(Script.Step(step));
 
-    /// <summary>Starts the alarm scanners and the check for idle rooms.</summary>
+    /// <summary>Starts the periodic work, such as the alarm scanners and the check for idle rooms.</summary>
     public RoomHarness WithKeeper()
     {
-        System.ActorOf(RoomKeeperActor.Props(Runtime));
+        System.RegisterOnTermination(PeriodicWork.Start(Runtime).Dispose);
         return this;
     }
+
+    public Task RefreshSchedulesAsync() => Task.WhenAll(Runtime.Schedules.Own.Select(Runtime.Schedules.RefreshAsync));
 
     /// <summary>Waits until each room has handled its current message. A reply or a write can be seen before that.</summary>
     public Task FinishMessagesAsync() => Task.WhenAll(

@@ -130,7 +130,7 @@ public sealed class ScheduleGuestSpecs : IAsyncLifetime
         _isCut = true;
         await Host.StopRoomsAsync();
         _isCut = false;
-        await _guests[0].Runtime.Schedules.RefreshAsync();
+        await _guests[0].RefreshSchedulesAsync();
         gate.SetResult();
 
         await UntilAsync(status => status.LastSuccess is not null);
@@ -186,7 +186,7 @@ public sealed class ScheduleGuestSpecs : IAsyncLifetime
             services: services => services.AddSingleton(_timing).AddSingleton(_runs)
                 .AddFleetSchedule<Cleanup>("0 3 * * *", zone).ConfigureFleetSchedule<Cleanup>(_policy));
         _guests.Add(guest);
-        await guest.Runtime.Schedules.RefreshAsync();
+        await guest.RefreshSchedulesAsync();
     }
 
     private async Task UntilAsync(Func<ScheduleStatus, bool> condition)

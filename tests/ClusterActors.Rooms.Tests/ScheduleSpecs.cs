@@ -145,12 +145,12 @@ public class ScheduleSpecs
         _runs.OnRun = cancel => Task.Delay(Timeout.Infinite, cancel);
         await using var rooms = await StartAsync(cron);
         await AdvanceAsync(rooms, TimeSpan.FromMinutes(minutesToRun), runs: 1, waitsForEnd: false);
-        await rooms.Runtime.Schedules.RefreshAsync();
+        await rooms.RefreshSchedulesAsync();
         Assert.Empty(rooms.Failures);
 
         _clock.Advance(TimeSpan.FromMinutes(minutesInRun));
-        await rooms.Runtime.Schedules.RefreshAsync();
-        await rooms.Runtime.Schedules.RefreshAsync();
+        await rooms.RefreshSchedulesAsync();
+        await rooms.RefreshSchedulesAsync();
 
         Assert.Equal(["schedule"], rooms.Failures);
         var status = Assert.Single(rooms.Runtime.Schedules.Registered);
@@ -185,7 +185,7 @@ public class ScheduleSpecs
         await schedules.ResumeAsync(Key.Id, default);
 
         Assert.NotNull(await _store.TryWriteAsync(Key, backup!.Json, (await _store.ReadAsync(Key, default))!.Version, lifetime: null, default));
-        await schedules.RefreshAsync();
+        await rooms.RefreshSchedulesAsync();
 
         Assert.True(Assert.Single(schedules.Registered).IsPaused);
     }
@@ -309,7 +309,7 @@ public class ScheduleSpecs
             options => options.MaxJobFailures = 1,
             _clock,
             services: services => services.AddSingleton(_runs).AddFleetSchedule<Cleanup>(cron, zone, name).ConfigureFleetSchedule<Cleanup>(_policy));
-        await rooms.Runtime.Schedules.RefreshAsync();
+        await rooms.RefreshSchedulesAsync();
         return rooms;
     }
 

@@ -17,7 +17,7 @@ namespace ClusterActors.Rooms.Alarms;
 /// whose room could not be woken. Two scanners of one shard do no harm. After its start, and after its clock was set back, a scanner
 /// also looks through the future for entries that a wrong clock has put there.
 /// </remarks>
-internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent) : UntypedActor, IWithTimers
+internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent) : UntypedActor
 {
     private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -43,6 +43,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
     // The entries whose room could not be woken, with the number of the last full pass that has seen each.
     private readonly Dictionary<AlarmEntry, int> _failed = [];
 
+    private ITimer? _ticks;
     private int _shard = -1;
     private (long Due, long Token)? _position;
     private long _until;
@@ -53,15 +54,13 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
     private bool _mustLookAhead = true;
     private Task _lookingAhead = Task.CompletedTask;
 
-    public ITimerScheduler Timers { get; set; } = null!;
-
     public static Props Props(RoomRuntime runtime, IRoomParent parent) => Akka.Actor.Props.Create(() => new AlarmScannerActor(runtime, parent));
 
     /// <summary>Wakes the room of an entry, and removes the entry once the room no longer relies on it.</summary>
     public static async Task WakeAsync(RoomRuntime runtime, AlarmEntry entry)
     {
         await runtime.WakeAsync(entry.Room, entry.Token).ConfigureAwait(false);
-        using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
+        using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
         await runtime.Node.Store.RemoveAlarmAsync(entry, timeout.Token).ConfigureAwait(false);
     }
 
@@ -71,7 +70,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
         {
             case RoomRequest request when _shard < 0 && AlarmIndex.ShardOf(request.Room) is { } shard:
                 _shard = shard;
-                Timers.StartPeriodicTimer(new Tick(), new Tick(), TimeSpan.Zero, Interval);
+                StartTicks(Self);
                 break;
             case Tick when runtime.Node.Gate.IsOpen:
                 OnTick();
@@ -92,6 +91,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
 
     protected override void PostStop()
     {
+        _ticks?.Dispose();
         if (_shard >= 0)
             runtime.ReportOverdue(_shard, 0);
     }
@@ -103,7 +103,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
         {
             for ((long, long)? position = (runtime.Node.Now + ClockCorrection.LongestPause, 0); position is { } after && parent.MayAct;)
             {
-                using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
+                using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
                 var page = await runtime.Node.Store.ListAlarmsAsync(shard, after, long.MaxValue, PageSize, timeout.Token).ConfigureAwait(false);
                 position = page.Count == PageSize && page[^1].Due < RoomRecord.Never ? (page[^1].Due, page[^1].Token) : null;
                 await Parallel.ForEachAsync(
@@ -118,6 +118,12 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
         }
     }
 
+    private void StartTicks(IActorRef self)
+    {
+        _ticks = runtime.Clock.NewTimer(() => self.Tell(new Tick(), ActorRefs.NoSender));
+        _ticks.Change(TimeSpan.Zero, Interval);
+    }
+
     private void OnTick()
     {
         var now = runtime.Node.Now;
@@ -126,10 +132,10 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
         if (_position is not null || _page.Count > 0)
             return;
         _mustLookAhead |= now < _until - RoomActor.ClockTolerance || _lookingAhead.Exception is not null;
-        _isFullPass = Environment.TickCount64 >= _nextFullPass;
+        _isFullPass = runtime.Clock.Uptime >= _nextFullPass;
         if (_isFullPass)
         {
-            _nextFullPass = Environment.TickCount64 + FullPassInterval;
+            _nextFullPass = runtime.Clock.Uptime + FullPassInterval;
             _fullPasses = _fullPasses + 1;
         }
 
@@ -205,7 +211,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
 
     private async Task<IReadOnlyList<AlarmEntry>> ListAsync((long Due, long Token) after, long until)
     {
-        using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
+        using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
         return await runtime.Node.Store.ListAlarmsAsync(_shard, after, until, PageSize, timeout.Token).ConfigureAwait(false);
     }
 }

@@ -1,6 +1,6 @@
-using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Turns;
 
 namespace ClusterActors.Rooms.Calls;
@@ -8,7 +8,7 @@ namespace ClusterActors.Rooms.Calls;
 /// <summary>A call that a turn has made to a room.</summary>
 /// <param name="Room">The target.</param>
 /// <param name="Reply">Completes with the reply.</param>
-/// <param name="SentAt">When it was made, in real time.</param>
+/// <param name="SentAt">When it was made, as in <see cref="RoomClock.Now"/>.</param>
 /// <param name="IsInFlow">Whether it was made in the <see cref="TurnFlow"/>, so that the turn probably awaits it.</param>
 internal sealed record NestedCall(RoomKey Room, Task Reply, long SentAt, bool IsInFlow);
 
@@ -42,18 +42,18 @@ internal sealed class TurnFlow : SynchronizationContext
 /// .NET cannot show whether a task is awaited. A call that the turn has made in its own flow counts as awaited if the turn does not end soon.
 /// A call from a background task counts as awaited only if the turn is about to reach its deadline.
 /// </remarks>
-internal sealed class CycleCheck
+internal sealed class CycleCheck(RoomClock clock)
 {
     private const long MaxGrace = 1000;
 
-    /// <summary>When <see cref="RefuseOverdue"/> is due, in real time.</summary>
+    /// <summary>When <see cref="RefuseOverdue"/> is due, as in <see cref="RoomClock.Now"/>.</summary>
     public long NextDue { get; private set; } = CheckTimer.Never;
 
     /// <summary>Notes a request that arrives while a turn may be running.</summary>
     public void Note(RoomRequest request, RoomTurn? turn)
     {
         if (turn is not null && request.Callers.Contains(request.Room))
-            NextDue = Math.Min(NextDue, RoomRuntime.RealNow + GraceAfter(RoomRuntime.RealNow, turn));
+            NextDue = Math.Min(NextDue, clock.Now + GraceAfter(clock.Now, turn));
     }
 
     /// <summary>Refuses the queued calls for which the running turn has waited too long.</summary>

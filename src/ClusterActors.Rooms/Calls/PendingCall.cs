@@ -4,6 +4,7 @@ using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Calls;
 
@@ -50,7 +51,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     private readonly RequestBody _body;
     private readonly NestedCalls? _outer;
     private readonly CommandScope? _command;
-    private readonly long _started = Environment.TickCount64;
+    private readonly long _started;
     private readonly long _timeout;
     private volatile RoomRequest? _request;
     private volatile string? _lastProblem;
@@ -71,6 +72,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         _body = call.Body;
         _outer = call.Outer;
         _command = call.Command;
+        _started = runtime.Clock.Uptime;
         _timeout = call.Deadline - call.SentAt;
     }
 
@@ -102,7 +104,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     }
 
     /// <summary>Ends the call at its deadline, or makes the next attempt when that is due.</summary>
-    /// <param name="now">The value of <see cref="Environment.TickCount64"/>.</param>
+    /// <param name="now">The value of <see cref="RoomClock.Uptime"/>.</param>
     public void OnTick(long now)
     {
         var late = now - _started - _timeout;
@@ -185,7 +187,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     {
         if (!StaysUnrecorded(reply) || Volatile.Read(ref _unaccounted) <= 1)
             return false;
-        var now = Environment.TickCount64;
+        var now = Runtime.Clock.Uptime;
         Interlocked.CompareExchange(ref _forgottenAt, now, 0);
         return now - Volatile.Read(ref _forgottenAt) < LateReplyMilliseconds;
     }
@@ -207,11 +209,11 @@ internal abstract class PendingCall : IRoomReplyTarget
             Count(-1);
         _isHeld = reply.Status == RoomStatus.InProgress && _body is WatchRequest;
         if (_isHeld)
-            Volatile.Write(ref _nextAttempt, Environment.TickCount64 + HeldPollMilliseconds);
+            Volatile.Write(ref _nextAttempt, Runtime.Clock.Uptime + HeldPollMilliseconds);
         if (reply.Status == RoomStatus.InProgress)
             return;
         _lastProblem = reply.Error;
-        Volatile.Write(ref _nextAttempt, Environment.TickCount64 + (FirstRetryMilliseconds << Math.Min(_attempts, 5)));
+        Volatile.Write(ref _nextAttempt, Runtime.Clock.Uptime + (FirstRetryMilliseconds << Math.Min(_attempts, 5)));
         Runtime.Caller.ScheduleSweep();
     }
 

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Requests;
@@ -28,7 +27,7 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
 
     // Marks the blocks of slots that may have a call. A sweep reads only those, because the whole table has a megabyte.
     private readonly bool[] _usedBlocks = new bool[Slots / BlockSlots];
-    private readonly long _id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue;
+    private readonly long _id = Random.Shared.NextInt64();
     private readonly RoomRuntime _runtime;
     private readonly ITimer _timer;
     private readonly ITimer _heldTimer;
@@ -39,8 +38,8 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     public RoomCaller(RoomRuntime runtime)
     {
         _runtime = runtime;
-        _timer = TimeProvider.System.CreateTimer(_ => Sweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _heldTimer = TimeProvider.System.CreateTimer(_ => ScheduleSweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = _runtime.Clock.NewTimer(Sweep);
+        _heldTimer = _runtime.Clock.NewTimer(ScheduleSweep);
     }
 
     public ReleasedKeys Released { get; } = new();
@@ -133,7 +132,7 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     private void Sweep()
     {
         Interlocked.Exchange(ref _isSweepDue, 0);
-        var now = Environment.TickCount64;
+        var now = _runtime.Clock.Uptime;
         var found = false;
         var isUrgent = false;
         for (var block = 0; block < _usedBlocks.Length; block++)

@@ -251,7 +251,7 @@ internal sealed class RoomRef : IRoomRef
             return Task.FromException<TReply>(AccessRules.NoCaller(_type));
         if (key is not null)
             envelope = (envelope ?? new Envelope(Caller.None, IsRequired: true)) with { IsRequired = true, Key = key };
-        var now = RoomRuntime.RealNow;
+        var now = _runtime.Clock.Now;
         var call = new OutgoingCall(Key, body.In(envelope), now, _runtime.DeadlineAfter(now)) { Trace = RoomTraces.Current };
         if (RoomTurn.Current is not { IsOver: false } turn)
             return _runtime.Caller.Start<TReply>(call with { Command = CommandScope.Current?.NoteCall() }, cancellation);

@@ -44,7 +44,7 @@ internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instanc
     {
         try
         {
-            using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
+            using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
             var store = runtime.Segments;
             var writes = store.WriteAsync(instance.Storage, step.Segments, timeout.Token);
             var removals = step.Garbage.Select(block => store.RemoveAsync(instance.Key, block, timeout.Token));
@@ -69,7 +69,7 @@ internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instanc
         catch (Exception failure)
         {
             runtime.Monitor!.Failed(instance.Type, instance.Key.Id, "history", $"{failure.Message} No entry is lost, and it is tried again.");
-            await Task.Delay(RetryDelay, TimeProvider.System).ConfigureAwait(false);
+            await runtime.Clock.DelayAsync(RetryDelay).ConfigureAwait(false);
             return new Ended(null);
         }
     }

@@ -68,7 +68,7 @@ internal sealed class HistoryFollower<T> : HistoryReader
             catch (RoomException failure) when (RoomFeed.EndsByItself(failure))
             {
                 Runtime.Monitor?.Failed(_type, Room.Id, "watch", $"{failure.Message} The watch waits.");
-                await Task.Delay(AskPause, TimeProvider.System, cancellation).ConfigureAwait(false);
+                await Runtime.Clock.DelayAsync(AskPause, cancellation).ConfigureAwait(false);
             }
         }
     }

@@ -121,7 +121,7 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
             return this;
         var longer = this with
         {
-            Id = Id.Length > 0 ? Id : Guid.NewGuid().ToString("N"),
+            Id = Id.Length > 0 ? Id : RandomId.Next(),
             Recent = Recent.AddRange(items),
             TrimAt = KeepAge > 0 && First > Last ? TrimTimeOf(items[0]) : TrimAt,
             PurgeAt = KeepCount > 0 && !HasLeftovers ? items[0].Time + PurgeDelay : PurgeAt,

@@ -85,7 +85,7 @@ internal class HistoryReader(RoomRuntime runtime, RoomKey room, CheckedReader? r
             return items;
 
         // The history has been deleted meanwhile, or the answer is from an instance that does not know yet that it has been replaced.
-        await Task.Delay(AskAgainDelay, TimeProvider.System, cancellation).ConfigureAwait(false);
+        await runtime.Clock.DelayAsync(AskAgainDelay, cancellation).ConfigureAwait(false);
         Log = await ReadLogAsync(cancellation).ConfigureAwait(false);
         return [];
     }

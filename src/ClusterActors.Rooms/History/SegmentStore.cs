@@ -207,7 +207,7 @@ internal sealed class SegmentStore(RoomRuntime runtime)
     {
         try
         {
-            using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
+            using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
             return ItemsOf(await Store.ReadAsync(read.Key, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false));
         }
         finally

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Akka.Event;
 using ClusterActors.Core.Hosting;
@@ -10,6 +9,7 @@ using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Hosting;
@@ -21,21 +21,25 @@ internal sealed class RoomMonitor : IDisposable
 
     private static readonly double[] Buckets = [0.0001, 0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30];
 
+    private readonly RoomClock _clock;
     private readonly ILoggingAdapter _log;
     private readonly LogThrottle _throttle;
 
     // It has a kind for each room, and many of those would push the node's other lines out of the shared throttle.
-    private readonly LogThrottle _byRoom = new(TimeProvider.System);
+    private readonly LogThrottle _byRoom;
     private readonly Counter<long> _failures;
     private readonly Counter<long> _callErrors;
     private readonly Counter<long> _appended;
     private readonly Counter<long> _evictions;
+    private readonly Counter<long> _periodicFailures;
     private readonly Histogram<double> _duration;
 
     public RoomMonitor(RoomRuntime runtime, Meter meter, ILoggingAdapter log, LogThrottle throttle)
     {
+        _clock = runtime.Clock;
         _log = log;
         _throttle = throttle;
+        _byRoom = new LogThrottle(_clock.Provider);
         meter.CreateObservableUpDownCounter("clusteractors.rooms.live", () => ByType(counts => counts.Live), "{room}", "Rooms in this worker's memory.");
         meter.CreateObservableCounter("clusteractors.rooms.calls", () => ByType(counts => counts.Calls), "{call}", "Calls that rooms on this worker have run.");
         meter.CreateObservableGauge("clusteractors.rooms.alarms.overdue", () => runtime.OverdueAlarms, "{alarm}", "Rooms whose alarm is more than 2 s late.");
@@ -62,6 +66,7 @@ internal sealed class RoomMonitor : IDisposable
         runtime.Hosting.Changed += LogHosting;
         _failures = meter.CreateCounter<long>("clusteractors.rooms.failures", "{failure}", "Failures in the rooms on this worker, by what failed.");
         _callErrors = meter.CreateCounter<long>("clusteractors.rooms.call.errors", "{call}", "Calls from this worker that ended with an exception, by error.");
+        _periodicFailures = meter.CreateCounter<long>("clusteractors.rooms.periodic.failures", "{failure}", "Passes of periodic work that have thrown.");
         _duration = meter.CreateHistogram(
             "clusteractors.rooms.call.duration",
             "s",
@@ -83,10 +88,10 @@ internal sealed class RoomMonitor : IDisposable
 
     /// <summary>Counts a call that has run.</summary>
     /// <param name="type">The room type.</param>
-    /// <param name="started">The <see cref="Stopwatch"/> timestamp of its start.</param>
+    /// <param name="started">The <see cref="RoomClock.Timestamp"/> of its start.</param>
     public void CallEnded(RoomType type, long started)
     {
-        var duration = type.CountCall(started);
+        var duration = type.CountCall(started, _clock.Timestamp);
         if (_duration.Enabled)
             _duration.Record(duration.TotalSeconds, Tag(TypeTag, type.Name));
     }
@@ -117,7 +122,7 @@ internal sealed class RoomMonitor : IDisposable
 
         // A room that has thrown has reported that itself.
         if (failure.ExceptionType is null)
-            Errors.Add(Stopwatch.GetTimestamp(), new ErrorKind("caller", type, "call", error), failure.Message, id);
+            Errors.Add(_clock.Timestamp, new ErrorKind("caller", type, "call", error), failure.Message, id);
     }
 
     /// <summary>Counts and logs a failure in a room.</summary>
@@ -218,6 +223,13 @@ internal sealed class RoomMonitor : IDisposable
             { Failure: var (code, problem) } => $"{code}: {Wording.WithoutControls(problem)}",
         });
 
+    /// <summary>Counts and logs a pass of a <see cref="PeriodicTask"/> that has thrown.</summary>
+    public void PeriodicTaskFailed(string task, Exception failure)
+    {
+        _periodicFailures.Add(1, Tag("clusteractors.task", task));
+        _throttle.Log(_log, LogLevel.WarningLevel, $"rooms periodic {task}", "Cannot {Task}, which is tried again: {Problem}", task, failure);
+    }
+
     public void CensusFailed(Exception failure) => _throttle.Log(
         _log, LogLevel.WarningLevel, "rooms count set aside", "Cannot count the work that is set aside, which is tried again: {Problem}", failure.Message);
 
@@ -238,8 +250,8 @@ internal sealed class RoomMonitor : IDisposable
     {
         var shown = (problem as RefusedException)?.Message ?? problem;
         var exceptionType = (cause ?? shown) is Exception failure ? TypeNames.Of(failure.GetType()) : null;
-        type.CountFailure();
-        Errors.Add(Stopwatch.GetTimestamp(), new ErrorKind("room", type.Name, operation, exceptionType), shown, id);
+        type.CountFailure(_clock.Timestamp);
+        Errors.Add(_clock.Timestamp, new ErrorKind("room", type.Name, operation, exceptionType), shown, id);
         OnFailure?.Invoke(new RoomKey(type.Name, id), operation, problem);
         _failures.Add(1, Tag(TypeTag, type.Name), Tag("clusteractors.room.operation", operation));
         throttle.Log(

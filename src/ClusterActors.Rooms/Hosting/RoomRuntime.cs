@@ -17,6 +17,7 @@ using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Types;
 using ClusterActors.Rooms.Watching;
 using Microsoft.Extensions.DependencyInjection;
@@ -29,7 +30,7 @@ namespace ClusterActors.Rooms.Hosting;
 /// <summary>What rooms need from their node.</summary>
 /// <param name="Store">Stores records and the alarm index.</param>
 /// <param name="Audience">Reaches subscribed clients.</param>
-/// <param name="Clock">The clock of alarms and timers. Deadlines, retries and idle time always use real time.</param>
+/// <param name="Clock">The application's clock, which drives alarms and timers. Deadlines, retries and idle time follow the <see cref="RoomClock"/>.</param>
 internal sealed record RoomNode(IRoomStore Store, IRoomAudience Audience, TimeProvider Clock)
 {
     /// <summary>Holds jobs, schedules and alarms.</summary>
@@ -71,6 +72,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public RoomRuntime(IServiceProvider services, IEnumerable<RoomClass> classes, IOptions<RoomOptions> options)
     {
         Services = services;
+        Clock = services.GetService<RoomClock>() ?? RoomClock.System;
         _startNode = services.GetService<StartNode>();
         IsDevelopment = services.GetService<IHostEnvironment>()?.IsDevelopment() ?? false;
         ReportsUnsavedChanges = IsDevelopment;
@@ -91,13 +93,13 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         Projections = new RoomProjections(this);
         Segments = new SegmentStore(this);
         Jobs = new JobRunner(this, services.GetServices<JobClass>());
-        Recovery = new JobRecovery(this, TimeProvider.System);
+        Recovery = new JobRecovery(this, Clock);
         Schedules = new Schedules(this, services.GetServices<Schedule>());
         HotReload.Track(this);
     }
 
-    /// <summary>The real time in Unix milliseconds, as in the deadlines of requests.</summary>
-    public static long RealNow => TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+    /// <summary>The clock of deadlines, retries, idle time and periodic work. Alarms and timers follow <see cref="RoomNode.Clock"/>.</summary>
+    public RoomClock Clock { get; }
 
     public IServiceProvider Services { get; }
 
@@ -184,6 +186,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     /// <summary>Connects the rooms to their node. Call it once, before any actor of a room starts.</summary>
     public void Attach(RoomNode node, ActorSystem system, Meter meter)
     {
+        LogThrottle.Install(system, Clock.Provider);
         Monitor = new RoomMonitor(this, meter, Logging.GetLogger(system, typeof(Room)), LogThrottle.Of(system));
         _node = node;
         Feeds.Attach(system);
@@ -267,7 +270,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     /// <inheritdoc cref="AskAsync{TReply}(RoomKey, RequestBody, CancellationToken)"/>
     public Task<TReply> AskAsync<TReply>(RoomKey room, RequestBody body, TraceOrigin? trace, CancellationToken cancellation)
     {
-        var now = RealNow;
+        var now = Clock.Now;
         return Caller.Start<TReply>(new OutgoingCall(room, body, now, DeadlineAfter(now)) { Trace = trace }, cancellation);
     }
 

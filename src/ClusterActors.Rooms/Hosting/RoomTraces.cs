@@ -76,11 +76,10 @@ internal static class RoomTraces
     /// <summary>Records a write that has ended as a span under each turn that shares it.</summary>
     /// <param name="type">The room type.</param>
     /// <param name="turns">The spans of the turns.</param>
-    /// <param name="started">The <see cref="Stopwatch"/> timestamp of the write's start.</param>
+    /// <param name="start">When the write has begun.</param>
     /// <param name="problem">Why the write was not committed; null if it was.</param>
-    public static void RecordSave(string type, List<ActivityContext> turns, long started, string? problem)
+    public static void RecordSave(string type, List<ActivityContext> turns, DateTimeOffset start, string? problem)
     {
-        var start = TimeProvider.System.GetUtcNow() - Stopwatch.GetElapsedTime(started);
         foreach (var turn in turns)
         {
             using var save = Source.StartActivity($"{type} save", ActivityKind.Internal, turn, startTime: start);

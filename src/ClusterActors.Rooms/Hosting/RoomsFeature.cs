@@ -100,20 +100,20 @@ internal sealed class RoomsFeature : INodeFeature
             return;
         }
 
-        runtime.Node.Gate.Report(Logging.GetLogger(node.System, typeof(Room)), node.Metrics.Meter, TimeProvider.System, host.Stopping);
+        runtime.Node.Gate.Report(Logging.GetLogger(node.System, typeof(Room)), node.Metrics.Meter, runtime.Clock, host.Stopping);
         if (runtime.Options.ProtectMemory)
             runtime.Memory.Start(node.Get<IProcessMemory>());
         runtime.Jobs.StopTimeout = node.Settings.FleetStore.HandOverTimeout;
         node.System.OnStop(StopStage.HandOver, "stop-jobs", runtime.Jobs.StopAsync);
         runtime.Start(membership is null ? StartLocalParent(node.System, runtime) : StartShards(node, runtime, membership));
-        var keeper = node.System.ActorOf(RoomKeeperActor.Props(runtime), "room-keeper");
-        host.Stopping.Register(() => node.System.Stop(keeper));
         node.System.OnStop(StopStage.HandOver, "hand-over-schedules", () =>
-            Task.WhenAny(runtime.Schedules.StopAsync(), Task.Delay(node.Settings.FleetStore.HandOverTimeout / 2, TimeProvider.System)));
+            Task.WhenAny(runtime.Schedules.StopAsync(), runtime.Clock.DelayAsync(node.Settings.FleetStore.HandOverTimeout / 2)));
         node.System.OnStop(membership is null ? StopStage.AfterClients : StopStage.HandOver, "flush-projections", runtime.Projections.FlushAsync);
         node.Get<WorkerAdditions>().BeforeFlush.Insert(
-            0, () => Task.WhenAny(runtime.Subscriptions.RemoveDisconnectedAsync(), Task.Delay(FarewellTimeout, TimeProvider.System)));
-        WatchStore(node, runtime, isAlone: membership is null);
+            0, () => Task.WhenAny(runtime.Subscriptions.RemoveDisconnectedAsync(), runtime.Clock.DelayAsync(FarewellTimeout)));
+        var periodic = PeriodicWork.Start(runtime, WatchStore(node, runtime, isAlone: membership is null));
+        host.Stopping.Register(periodic.Dispose);
+        node.System.RegisterOnTermination(periodic.Dispose);
         if (membership is null)
             ReportReadiness(node.System, runtime);
         new ThreadPoolGuard(runtime).Start(host.Stopping);
@@ -134,19 +134,17 @@ internal sealed class RoomsFeature : INodeFeature
         }
     }
 
-    private static void WatchStore(NodeContext node, RoomRuntime runtime, bool isAlone)
+    /// <summary>Prepares the use of the store, and returns its probe if it needs one.</summary>
+    private static StoreProbe? WatchStore(NodeContext node, RoomRuntime runtime, bool isAlone)
     {
         if (runtime.Node.Store is IBuiltInRoomStore)
         {
-            runtime.Hosting.Change(state => state.Reached(StoreProbeActor.FleetStore, isAlone));
+            runtime.Hosting.Change(state => state.Reached(StoreProbe.FleetStore, isAlone));
             StoreCaches.Of(node.System).Add("the records of its rooms", cancellation => ImportedRooms.StopAsync(runtime, cancellation));
         }
 
-        // That store is then a part of this very node.
-        if (runtime.Node.Store is FleetRoomStore && isAlone)
-            return;
-        var probe = node.System.ActorOf(StoreProbeActor.Props(runtime, isAlone), "room-store-probe");
-        node.Get<IBusinessHost>().Stopping.Register(() => node.System.Stop(probe));
+        // The fleet store of a single node is a part of that very node.
+        return runtime.Node.Store is FleetRoomStore && isAlone ? null : new StoreProbe(runtime, isAlone);
     }
 
     private static IRoomStore StoreOf(RoomRuntime runtime, NodeContext node) =>
@@ -191,7 +189,7 @@ internal sealed class RoomsFeature : INodeFeature
             Readiness.Of(node.System).BeginHandOver();
             var moved = rooms.HandOverAsync();
             var limit = node.Settings.FleetStore.HandOverTimeout / 2;
-            await moved.WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await runtime.Clock.WaitAsync(moved, limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!moved.IsCompleted)
             {
                 node.System.Log.Warning(

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Rooms.Time;
 using Microsoft.Extensions.Hosting;
 
 namespace ClusterActors.Rooms.Hosting;
@@ -46,27 +47,27 @@ internal sealed class WorkGate
         _opened.UnsafeRegister(static actor => ((IActorRef)actor!).Tell(new Opened(), ActorRefs.NoSender), actor);
 
     /// <summary>Makes held work visible in a metric, and in the log unless it is just an ordinary start.</summary>
-    public void Report(ILoggingAdapter log, Meter meter, TimeProvider time, CancellationToken stopping)
+    public void Report(ILoggingAdapter log, Meter meter, RoomClock clock, CancellationToken stopping)
     {
         meter.CreateObservableGauge(
             "clusteractors.rooms.work.held", () => IsOpen ? 0 : 1, unit: null, "1 while this worker holds jobs, schedules and alarms.");
         if (this == HeldBySetting)
             log.Warning("Jobs, schedules and alarms are held, because {Reason}. Turn it off and restart to run them", _reason);
         else if (!IsOpen)
-            _ = ReportSlowStartAsync(log, time, stopping);
+            _ = ReportSlowStartAsync(log, clock, stopping);
     }
 
-    private async Task ReportSlowStartAsync(ILoggingAdapter log, TimeProvider time, CancellationToken stopping)
+    private async Task ReportSlowStartAsync(ILoggingAdapter log, RoomClock clock, CancellationToken stopping)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(_opened, stopping);
-        await Task.Delay(WarnAfter, time, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await clock.DelayAsync(WarnAfter, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (ended.IsCancellationRequested)
             return;
         log.Warning(
             "Jobs, schedules and alarms have been held for {Seconds} s, because the application has not finished starting. "
                 + "Start the host, and do not wait for them in the StartAsync of a hosted service",
             WarnAfter.TotalSeconds);
-        await Task.Delay(Timeout.Infinite, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await clock.DelayAsync(Timeout.InfiniteTimeSpan, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (IsOpen)
             log.Info("The application has started, so jobs, schedules and alarms run now");
     }

@@ -1,9 +1,10 @@
 using ClusterActors.Rooms.Sharding;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Jobs;
 
 /// <summary>The attempts on this worker that have left the queue and have not reported their outcome. Thread-safe.</summary>
-internal sealed class ExecutingJobs
+internal sealed class ExecutingJobs(RoomClock clock)
 {
     /// <summary>One of them.</summary>
     public sealed class Entry(ExecutingJobs owner, JobExecution execution) : IDisposable
@@ -82,14 +83,14 @@ internal sealed class ExecutingJobs
         lock (_lock)
         {
             foreach (var shard in Enumerable.Range(0, _byShard.Length).Where(each => _byShard[each] > 0).OrderBy(each => _byShard[each]).Take(shards))
-                _drainsUntil[shard] = Environment.TickCount64 + DrainLifetime;
+                _drainsUntil[shard] = clock.Uptime + DrainLifetime;
         }
     }
 
     public bool IsDraining(RoomKey room)
     {
         lock (_lock)
-            return Environment.TickCount64 < _drainsUntil[RoomShards.Of(room)];
+            return clock.Uptime < _drainsUntil[RoomShards.Of(room)];
     }
 
     /// <summary>Lets no further attempt begin.</summary>
@@ -110,7 +111,8 @@ internal sealed class ExecutingJobs
     {
         var cancelled = Array.FindAll(ToArray(), entry => entry.Execution.Token.IsCancellationRequested);
         await Task.WhenAll(cancelled.Select(entry => entry.CodeEnded.Task)).ConfigureAwait(false);
-        await Task.WhenAll(cancelled.Select(entry => entry.Reported.Task)).WaitAsync(ReportTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await clock.WaitAsync(Task.WhenAll(cancelled.Select(entry => entry.Reported.Task)), ReportTimeout)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private void Remove(Entry entry)

@@ -2,6 +2,7 @@ using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Jobs;
 
@@ -12,8 +13,8 @@ namespace ClusterActors.Rooms.Jobs;
 /// that worker. A room that is running writes nothing for a visit.
 /// </remarks>
 /// <param name="runtime">The worker's rooms.</param>
-/// <param name="time">Measures the pauses.</param>
-internal sealed class JobRecovery(RoomRuntime runtime, TimeProvider time)
+/// <param name="clock">Measures the pauses and timeouts.</param>
+internal sealed class JobRecovery(RoomRuntime runtime, RoomClock clock)
 {
     private enum Sweep
     {
@@ -47,7 +48,7 @@ internal sealed class JobRecovery(RoomRuntime runtime, TimeProvider time)
     private long _nextVisits;
     private int _failedListings;
 
-    private long Now => (long)time.GetElapsedTime(0).TotalMilliseconds;
+    private long Now => clock.Uptime;
 
     /// <summary>Notes that this worker has joined a cluster.</summary>
     public void NoteJoined() => Owe(Sweep.Joined);
@@ -141,7 +142,7 @@ internal sealed class JobRecovery(RoomRuntime runtime, TimeProvider time)
     }
 
     private IAsyncEnumerable<AlarmEntry> List((long, long) range, AlarmEntry? after, bool mayLag, ParallelOptions limit) =>
-        WorkMarker.ListAsync(runtime.Node.Store, range, after, mayLag, runtime.Options.CurrentCallTimeout, limit.CancellationToken);
+        WorkMarker.ListAsync(runtime.Node.Store, range, after, mayLag, runtime.Options.CurrentCallTimeout, clock, limit.CancellationToken);
 
     /// <summary>Visits a room that has nothing to run only if its record does not name the marker.</summary>
     private async ValueTask CheckAsync(AlarmEntry marker, CancellationToken cancel)
@@ -185,10 +186,5 @@ internal sealed class JobRecovery(RoomRuntime runtime, TimeProvider time)
         }
     }
 
-    private CancellationTokenSource TimeoutOf(CancellationToken cancel)
-    {
-        var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        timeout.CancelAfter(runtime.Options.CurrentCallTimeout);
-        return timeout;
-    }
+    private ClockTimeout TimeoutOf(CancellationToken cancel) => clock.NewTimeout(runtime.Options.CurrentCallTimeout, cancel);
 }

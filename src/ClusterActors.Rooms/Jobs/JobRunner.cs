@@ -43,6 +43,7 @@ internal sealed class JobRunner
     public JobRunner(RoomRuntime runtime, IEnumerable<JobClass> classes)
     {
         _runtime = runtime;
+        Executing = new ExecutingJobs(runtime.Clock);
         _queue = new JobQueue(runtime.Options.MaxRunningJobs);
         _defaultPolicy = JobPolicy.Of(new JobOptions(), runtime.Options);
         _byName = classes.ToFrozenDictionary(job => job.Name, Describe, StringComparer.Ordinal);
@@ -55,7 +56,7 @@ internal sealed class JobRunner
             (runtime.Services as IKeyedServiceProvider)?.GetKeyedService<IJobOptionsByRoom>(job.Type));
     }
 
-    public ExecutingJobs Executing { get; } = new();
+    public ExecutingJobs Executing { get; }
 
     /// <summary>How long a cancelled attempt is waited for. A node sets it to its limit for the hand-over before any job runs.</summary>
     public TimeSpan StopTimeout { get; set; } = TimeSpan.FromSeconds(1);
@@ -110,7 +111,7 @@ internal sealed class JobRunner
         if (Find(execution.Room, job) is not { } known)
         {
             Warn(execution, $"The job {execution.Name} waits, because no job on this worker takes {job.Type}. Call AddRoomJob for it on every worker.");
-            await Task.Delay(UnknownDelay, TimeProvider.System, execution.Token).ConfigureAwait(false);
+            await _runtime.Clock.DelayAsync(UnknownDelay, execution.Token).ConfigureAwait(false);
             return;
         }
 
@@ -149,7 +150,7 @@ internal sealed class JobRunner
     public async Task WaitForCodeAsync(Task code, string name, Action<string> warn, CancellationToken cancel)
     {
         await code.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await code.WaitAsync(StopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _runtime.Clock.WaitAsync(code, StopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!code.IsCompleted)
             warn($"The job {name} is still running {StopTimeout.TotalSeconds:0.#} s after its cancellation, and is no longer waited for.");
     }
@@ -189,7 +190,7 @@ internal sealed class JobRunner
 
         // This worker is stopping, so the job waits for its room's move.
         await LeaveAfterAsync(Task.CompletedTask, known).ConfigureAwait(false);
-        await Task.Delay(Timeout.Infinite, execution.Token).ConfigureAwait(false);
+        await _runtime.Clock.DelayAsync(Timeout.InfiniteTimeSpan, execution.Token).ConfigureAwait(false);
         throw new UnreachableException();
     }
 
@@ -201,10 +202,10 @@ internal sealed class JobRunner
         if (isSuspect || !ShouldYield())
             return;
         _queue.Leave(type);
-        var started = Stopwatch.GetTimestamp();
+        var started = _runtime.Clock.Timestamp;
         do
-            await Task.Delay(YieldInterval, TimeProvider.System, execution.Token).ConfigureAwait(false);
-        while (ShouldYield() && Stopwatch.GetElapsedTime(started) < MaxYield);
+            await _runtime.Clock.DelayAsync(YieldInterval, execution.Token).ConfigureAwait(false);
+        while (ShouldYield() && _runtime.Clock.Since(started) < MaxYield);
         await _queue.EnterAsync(type, maxRunning, isFirst: true, execution.Token).ConfigureAwait(false);
 
         bool ShouldYield() => Executing.IsDraining(execution.Room) && _queue.HasWaiting(type);
@@ -303,7 +304,7 @@ internal sealed class JobRunner
                 Warn(execution, $"{failure.Message} It is tried again.");
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(RoomRecord.RetryDelay(failures)), TimeProvider.System, cancel).ConfigureAwait(false);
+            await _runtime.Clock.DelayAsync(TimeSpan.FromMilliseconds(RoomRecord.RetryDelay(failures)), cancel).ConfigureAwait(false);
         }
     }
 }

@@ -1,6 +1,7 @@
-using System.Diagnostics;
 using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Jobs;
@@ -20,16 +21,16 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
         try
         {
             while (!runtime.Node.Gate.IsOpen)
-                await Task.Delay(_timing.Renewal, TimeProvider.System, stop).ConfigureAwait(false);
+                await runtime.Clock.DelayAsync(_timing.Renewal, stop).ConfigureAwait(false);
             while (!stop.IsCancellationRequested)
             {
-                var claim = Guid.NewGuid().ToString("N");
-                var askedAt = Stopwatch.GetTimestamp();
+                var claim = RandomId.Next();
+                var askedAt = runtime.Clock.Timestamp;
                 var grant = await _room.CallAsync(new ScheduleRoom.Claim(claim), CancellationToken.None).ConfigureAwait(false);
                 if (grant.Due is { } due)
                     await _room.CallAsync(await RunAsync(claim, due, askedAt, stop).ConfigureAwait(false), CancellationToken.None).ConfigureAwait(false);
                 else if (grant.Pause is { } pause)
-                    await Task.Delay(pause, TimeProvider.System, stop).ConfigureAwait(false);
+                    await runtime.Clock.DelayAsync(pause, stop).ConfigureAwait(false);
                 else
                     return;
             }
@@ -44,7 +45,8 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
     {
         var limit = runtime.Schedules.Options.Find(schedule.Name).Timeout ?? Timeout.InfiniteTimeSpan;
         using var timeout = new CancellationTokenSource(limit, runtime.Node.Clock);
-        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
+        using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
+        using var cancel = runtime.Clock.NewTimeout(Timeout.InfiniteTimeSpan, interrupted.Token);
         using var ended = new CancellationTokenSource();
         using var bound = runtime.LeaseBound.Add(cancel);
         var renewing = RenewAsync(claim, askedAt, cancel, ended.Token);
@@ -105,19 +107,19 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
     }
 
     /// <summary>Renews a claim for as long as its run is waited for, also after a cancellation, so that the next run waits too.</summary>
-    private async Task RenewAsync(string claim, long askedAt, CancellationTokenSource run, CancellationToken ended)
+    private async Task RenewAsync(string claim, long askedAt, ClockTimeout run, CancellationToken ended)
     {
         for (var isHeld = true; ;)
         {
-            var left = _timing.Trust - Stopwatch.GetElapsedTime(askedAt);
+            var left = _timing.Trust - runtime.Clock.Since(askedAt);
             if (isHeld && left > TimeSpan.Zero)
-                run.CancelAfter(left);
+                run.Restart(left);
             else
                 _ = run.CancelAsync();
-            await Task.Delay(_timing.Renewal, TimeProvider.System, ended).ConfigureAwait(false);
+            await runtime.Clock.DelayAsync(_timing.Renewal, ended).ConfigureAwait(false);
             try
             {
-                var now = Stopwatch.GetTimestamp();
+                var now = runtime.Clock.Timestamp;
                 isHeld = await _room.CallAsync(new ScheduleRoom.Renew(claim), ended).ConfigureAwait(false);
                 askedAt = now;
             }

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Jobs;
 
@@ -97,7 +97,7 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
                     // The call is counted as an error, and the schedule is reported if it gets late.
                 }
 
-                await Task.Delay(runtime.Schedules.Timing.Poll, TimeProvider.System, cancel).ConfigureAwait(false);
+                await runtime.Clock.DelayAsync(runtime.Schedules.Timing.Poll, cancel).ConfigureAwait(false);
             }
         }
     }
@@ -109,10 +109,10 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
 
     private static readonly TimeSpan WarnEvery = TimeSpan.FromMinutes(10);
 
-    private ScheduleGuests _guests = new(runtime.Schedules.Timing, Elapsed);
+    private ScheduleGuests _guests = new(runtime.Schedules.Timing, runtime.Clock.Since(0));
     private (string Text, TimeSpan At)? _warned;
 
-    private static TimeSpan Elapsed => Stopwatch.GetElapsedTime(0);
+    private TimeSpan Elapsed => runtime.Clock.Since(0);
 
     private Schedule? Own => runtime.Schedules.Find(Id);
 
@@ -272,7 +272,7 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
         if (state.Next < State.Next && (state.Cron, state.Zone) == (State.Cron, State.Zone))
             Warn(FormattableString.Invariant($"The clock was set back, so the schedule {Id} is next due at {state.Next:u} instead of {State.Next:u}."));
         if (state != State)
-            Save(State.Cron.Length == 0 ? state with { Origin = Guid.NewGuid().ToString("N") } : state);
+            Save(State.Cron.Length == 0 ? state with { Origin = RandomId.Next() } : state);
         if (state.AlarmAt(now, IsRunning) is not { } alarm)
             Alarms.Cancel(RunName);
         else if (Alarms.Get(RunName) != alarm)

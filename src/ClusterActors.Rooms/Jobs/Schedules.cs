@@ -20,15 +20,14 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
     private readonly ConcurrentDictionary<string, ScheduleStatus> _latest = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, Task> _refreshing = [];
     private readonly Dictionary<string, Task> _guests = [];
 
     public ScheduleTiming Timing { get; } = runtime.Services.GetService<ScheduleTiming>() ?? new();
 
     public ScheduleOptions Options { get; } = runtime.Services.GetRequiredService<ScheduleOptions>();
 
-    /// <summary>Whether this worker has registered a schedule.</summary>
-    public bool HasOwn => _own.Count > 0;
+    /// <summary>The schedules that this worker has registered.</summary>
+    public IReadOnlyList<Schedule> Own => _own.Values;
 
     /// <summary>The schedules of this worker, as of their last refresh.</summary>
     public IReadOnlyList<ScheduleStatus> Registered => [.. _latest.Values.OrderBy(status => status.Name, StringComparer.Ordinal)];
@@ -40,7 +39,7 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
     public Schedule? Find(string name) => _own.GetValueOrDefault(name);
 
     /// <summary>Whether operators see a room type. Every worker has that of schedules, which is of no interest until it is used.</summary>
-    public bool IsShown(RoomTypeCounts counts) => counts.Type != ScheduleRoom.TypeName || HasOwn || counts.Live + counts.Calls + counts.Failures > 0;
+    public bool IsShown(RoomTypeCounts counts) => counts.Type != ScheduleRoom.TypeName || _own.Count > 0 || counts.Live + counts.Calls + counts.Failures > 0;
 
     /// <summary>Reads all schedules of the fleet from the store, ordered by name. It starts no room.</summary>
     public async Task<IReadOnlyList<ScheduleStatus>> ListAsync(CancellationToken cancellation)
@@ -78,8 +77,29 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
     /// <inheritdoc cref="PauseAsync" path="/exception"/>
     public Task<ScheduleStatus> ResumeAsync(string name, CancellationToken cancellation) => CommandAsync(name, new ScheduleRoom.SetPaused(false), cancellation);
 
-    /// <summary>Offers this worker's schedules to their rooms. One that does not reply holds up no other. It never throws.</summary>
-    public Task RefreshAsync() => Task.WhenAll(_own.Values.Select(schedule => StartUnlessRunning(_refreshing, schedule, RefreshAsync)));
+    /// <summary>Offers one of this worker's schedules to its room. It never throws.</summary>
+    public async Task RefreshAsync(Schedule schedule)
+    {
+        var room = runtime.Get<ScheduleRoom>(schedule.Name);
+        try
+        {
+            var standing = await room.CallAsync(OfferOf(schedule)).ConfigureAwait(false);
+            if (standing.NeedsGuest)
+                ServeAsGuest(schedule);
+
+            // The room notices that an import has replaced its record only when it next writes, which a paused schedule gives it no cause to.
+            Note(await ReadAsync(schedule.Name).ConfigureAwait(false) ?? standing.Status);
+        }
+        catch (RoomException failure) when (failure.Error == RoomError.Unknown)
+        {
+            await room.CallAsync(new ScheduleRoom.Refresh()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await WatchFromOutsideAsync(schedule, "Its room is on an instance of version 0.9, which lacks it or is busy with a run.").ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            await WatchFromOutsideAsync(schedule, failure.Message).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Cancels the runs that this worker has as a guest. It completes when they have ended, and their rooms know that.</summary>
     public Task StopAsync()
@@ -102,11 +122,14 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
         TimeZoneInfo.TryFindSystemTimeZoneById(schedule.Zone.Id, out _) ? "" : schedule.Zone.ToSerializedString(),
         ScheduleRetries.Of(Options.Find(schedule.Name)));
 
-    // The work yields before it does anything, so none of it runs under the lock.
-    private Task StartUnlessRunning(Dictionary<string, Task> tasks, Schedule schedule, Func<Schedule, Task> work)
+    // A guest yields before it does anything, so none of it runs under the lock.
+    private void ServeAsGuest(Schedule schedule)
     {
         lock (_lock)
-            return tasks.GetValueOrDefault(schedule.Name) is { IsCompleted: false } running ? running : tasks[schedule.Name] = work(schedule);
+        {
+            if (_guests.GetValueOrDefault(schedule.Name) is not { IsCompleted: false })
+                _guests[schedule.Name] = new ScheduleGuest(runtime, schedule).ServeAsync(_stop.Token);
+        }
     }
 
     private async Task<ScheduleStatus> CommandAsync(string name, IRoomCall<ScheduleStatus> command, CancellationToken cancellation)
@@ -120,30 +143,6 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
         catch (RoomException failure) when (failure.Error == RoomError.Unknown)
         {
             throw new RoomException(RoomError.Unknown, $"The schedule {name} is on an instance of version 0.9. Try again when all instances are upgraded.");
-        }
-    }
-
-    private async Task RefreshAsync(Schedule schedule)
-    {
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var room = runtime.Get<ScheduleRoom>(schedule.Name);
-        try
-        {
-            var standing = await room.CallAsync(OfferOf(schedule)).ConfigureAwait(false);
-            if (standing.NeedsGuest)
-                _ = StartUnlessRunning(_guests, schedule, own => new ScheduleGuest(runtime, own).ServeAsync(_stop.Token));
-
-            // The room notices that an import has replaced its record only when it next writes, which a paused schedule gives it no cause to.
-            Note(await ReadAsync(schedule.Name).ConfigureAwait(false) ?? standing.Status);
-        }
-        catch (RoomException failure) when (failure.Error == RoomError.Unknown)
-        {
-            await room.CallAsync(new ScheduleRoom.Refresh()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await WatchFromOutsideAsync(schedule, "Its room is on an instance of version 0.9, which lacks it or is busy with a run.").ConfigureAwait(false);
-        }
-        catch (Exception failure)
-        {
-            await WatchFromOutsideAsync(schedule, failure.Message).ConfigureAwait(false);
         }
     }
 
@@ -174,7 +173,7 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
     /// <summary>Reads a schedule for a refresh, and gives up before the next one is due.</summary>
     private async Task<ScheduleStatus?> ReadAsync(string name)
     {
-        using var timeout = new CancellationTokenSource(Timing.Refresh);
+        using var timeout = runtime.Clock.NewTimeout(Timing.Refresh);
         return await ReadAsync(name, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
     }
 

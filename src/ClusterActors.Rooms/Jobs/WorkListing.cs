@@ -70,7 +70,7 @@ internal sealed record WorkListing(WorkPhase? Phase = null, string? RoomType = n
         RoomRuntime runtime, (long, long) range, AlarmEntry? after, bool mayLag, CancellationToken cancellation) =>
         runtime.Hosting.State.Conflict is { } conflict
             ? throw new InvalidOperationException(conflict)
-            : WorkMarker.ListAsync(runtime.Node.Store, range, after, mayLag, runtime.Options.CurrentCallTimeout, cancellation);
+            : WorkMarker.ListAsync(runtime.Node.Store, range, after, mayLag, runtime.Options.CurrentCallTimeout, runtime.Clock, cancellation);
 
     private AlarmEntry? ParseAfter()
     {

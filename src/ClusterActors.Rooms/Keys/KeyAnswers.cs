@@ -75,7 +75,7 @@ internal static class KeyAnswers
 
     /// <summary>Returns when no attempt can arrive any more of a call that has begun by now.</summary>
     private static long EndOfAttempts(RoomRuntime runtime, RoomRequest request) =>
-        runtime.Node.Now + Math.Max(request.Deadline - RoomRuntime.RealNow, (long)runtime.Options.CurrentCallTimeout.TotalMilliseconds) + Margin;
+        runtime.Node.Now + Math.Max(request.Deadline - runtime.Clock.Now, (long)runtime.Options.CurrentCallTimeout.TotalMilliseconds) + Margin;
 
     /// <returns><see langword="null"/> if the call runs all the same.</returns>
     private static RoomReply? RefusalOf(RoomDispatcher room, RoomRequest request, CallKey key, KeyStatus status)

@@ -134,7 +134,7 @@ internal sealed class RoomKeys(RoomRuntime runtime, RoomType type, RoomKey room,
         var (id, expires) = segment.Name;
         var json = JsonSerializer.SerializeToUtf8Bytes(new Content(UsedKey.WriteAll(segment.Keys)), RoomRelations.Format);
         var lifetime = TimeSpan.FromMilliseconds(Math.Max(expires - runtime.Node.Now, 0)) + Margin;
-        using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
+        using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
         var store = runtime.Node.Store;
         _versions[id] = await store.TryWriteAsync(SegmentStore.KeyOf(room, Series, id), json, expected: null, lifetime, timeout.Token).ConfigureAwait(false)
             ?? throw new InvalidOperationException("The store already has a new segment of the room's keys.");
@@ -156,7 +156,7 @@ internal sealed class RoomKeys(RoomRuntime runtime, RoomType type, RoomKey room,
     {
         try
         {
-            using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
+            using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
             await runtime.Segments.RemoveAsync(SegmentStore.KeyOf(room, Series, id), version, timeout.Token).ConfigureAwait(false);
         }
         catch (Exception failure)

@@ -41,7 +41,7 @@ internal static class ImportedRooms
         while (!ended.IsCompleted && type.Live.GetValueOrDefault(id) == live)
         {
             cancellation.ThrowIfCancellationRequested();
-            await ended.WaitAsync(PollInterval, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await runtime.Clock.WaitAsync(ended, PollInterval, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

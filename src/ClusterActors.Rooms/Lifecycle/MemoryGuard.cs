@@ -93,7 +93,7 @@ internal sealed class MemoryGuard(RoomRuntime runtime) : IDisposable
                 return new((Admission?)null);
             if (_waiters.Count == 0 && CanAdmit)
                 return new(Admit());
-            var waiter = new Waiter(new(TaskCreationOptions.RunContinuationsAsynchronously), Environment.TickCount64);
+            var waiter = new Waiter(new(TaskCreationOptions.RunContinuationsAsynchronously), runtime.Clock.Uptime);
             _waiters.Enqueue(waiter);
             _wake.TrySetResult();
             return new(waiter.Result.Task);
@@ -121,7 +121,7 @@ internal sealed class MemoryGuard(RoomRuntime runtime) : IDisposable
             var woken = (_wake = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
             // While memory is short, each call would ask for another sample.
-            var next = TryKeepSpare(memory) ? woken.WaitAsync(Interval, TimeProvider.System) : Task.Delay(ShortInterval, TimeProvider.System);
+            var next = TryKeepSpare(memory) ? runtime.Clock.WaitAsync(woken, Interval) : runtime.Clock.DelayAsync(ShortInterval);
             await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         }
 
@@ -140,7 +140,7 @@ internal sealed class MemoryGuard(RoomRuntime runtime) : IDisposable
         try
         {
             var use = Sample(memory);
-            return !MemoryPressure.IsShort(_pressure.ShouldCollect(use, Environment.TickCount64) ? Collect(memory) : use);
+            return !MemoryPressure.IsShort(_pressure.ShouldCollect(use, runtime.Clock.Uptime) ? Collect(memory) : use);
         }
         catch (OutOfMemoryException)
         {
@@ -153,7 +153,7 @@ internal sealed class MemoryGuard(RoomRuntime runtime) : IDisposable
     {
         var allocated = memory.Allocated;
         var use = memory.Read();
-        var now = Environment.TickCount64;
+        var now = runtime.Clock.Uptime;
         Change(_pressure.AfterSample(use), use);
         lock (_lock)
         {
@@ -173,9 +173,9 @@ internal sealed class MemoryGuard(RoomRuntime runtime) : IDisposable
 
     private MemoryUse Collect(IProcessMemory memory)
     {
-        var started = Environment.TickCount64;
+        var started = runtime.Clock.Uptime;
         memory.Collect();
-        var now = Environment.TickCount64;
+        var now = runtime.Clock.Uptime;
         var use = Sample(memory);
         var idle = MemoryPressure.NeedsRelief(use) && _stopping.IsCompleted ? LongestIdle() : [];
         if (idle.Length > 0)

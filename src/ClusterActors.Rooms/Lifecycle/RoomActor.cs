@@ -47,7 +47,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     private readonly RoomRuntime _runtime;
     private readonly IRoomParent _parent;
     private readonly RoomMailbox _mailbox;
-    private readonly CheckTimer _checks = new(Context.Self, Check);
+    private readonly CheckTimer _checks;
     private RoomType? _type;
     private string _id = "";
     private LiveRoom? _live;
@@ -62,6 +62,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         _runtime = runtime;
         _parent = parent;
         _mailbox = new RoomMailbox(runtime, parent, OnClosed);
+        _checks = new CheckTimer(runtime.Clock, Self, Check);
     }
 
     private bool IsStopping => _stopAt != CheckTimer.Never;
@@ -102,7 +103,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
                 EndLoad(load);
                 break;
             case CheckDue:
-                CheckTimes(RoomRuntime.RealNow);
+                CheckTimes(_runtime.Clock.Now);
                 break;
             case StopIfIdle stop when !HasWork && _live!.IdleFor >= stop.Time && _mailbox.Closed is null:
                 if (stop.IsEviction)
@@ -122,7 +123,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
 
         _room?.Continue();
         _live?.HasWork = HasWork;
-        if (_admission is not null && (_room is not { IsQuiet: false } || RoomRuntime.RealNow >= AdmissionEndsAt))
+        if (_admission is not null && (_room is not { IsQuiet: false } || _runtime.Clock.Now >= AdmissionEndsAt))
         {
             _admission.Dispose();
             _admission = null;
@@ -178,7 +179,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         }
         else if (_mailbox.MayAct())
         {
-            _type.Live[_id] = _live = new LiveRoom(Self);
+            _type.Live[_id] = _live = new LiveRoom(Self, _runtime.Clock);
             _load = LoadAsync(_type, first.Room, first.Body.Kind);
             _load.PipeTo(Self);
         }
@@ -190,7 +191,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
             return new LoadEnded(this, null, null, null);
         try
         {
-            using var timeout = new CancellationTokenSource(_runtime.Options.CurrentCallTimeout);
+            using var timeout = _runtime.Clock.NewTimeout(_runtime.Options.CurrentCallTimeout);
             var room = await RoomStorage.LoadAsync(_runtime.Node.Store, key, type.State, first, MayFence, timeout.Token).ConfigureAwait(false);
             if (room.Record.Keys is { } keys)
                 room = room with { Keys = await RoomKeys.LoadAsync(_runtime, type, key, keys, timeout.Token).ConfigureAwait(false) };
@@ -215,7 +216,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         _admission?.EndLoad();
         if (load.Room is { } room)
         {
-            _loadedAt = RoomRuntime.RealNow;
+            _loadedAt = _runtime.Clock.Now;
             _live!.Storage = room.Storage;
             _room = new RoomDispatcher(_runtime, new RoomInstance(_runtime, _type!, new RoomKey(_type!.Name, _id), room), _live, _mailbox, _parent);
         }
@@ -245,7 +246,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     private void BeginStop()
     {
         // All rooms of a shard wait for this one, and a write to a store that cannot be reached does not end.
-        _stopAt = RoomRuntime.RealNow + (_runtime.Hosting.State.Outage is null ? GracePeriod : 0);
+        _stopAt = _runtime.Clock.Now + (_runtime.Hosting.State.Outage is null ? GracePeriod : 0);
         if (_mailbox.Closed is null && _parent.MayAct)
             _room?.PrepareMove();
         _mailbox.Close(RoomStatus.Retry, "The room is stopping or moving to another worker.");

@@ -119,7 +119,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     /// <summary>Whether the room was loaded with subscribers, and its object has yet to start, so that its timers run for them.</summary>
     public bool MustStart { get; private set; } = !loaded.Record.Relations.Subscriptions.IsEmpty && loaded.Problem is null && type.State is not null;
 
-    /// <summary>When <see cref="ConfirmMessages"/> is due, in real time; <see cref="long.MaxValue"/> if it is not needed.</summary>
+    /// <summary>When <see cref="ConfirmMessages"/> is due, as in <see cref="Time.RoomClock.Now"/>; <see cref="long.MaxValue"/> if it is not needed.</summary>
     public long ConfirmMessagesAt => _record.PublishedAt == 0 || Problem is not null ? long.MaxValue : _record.PublishedAt + LostMessages.Quiet;
 
     public CallReceipts Receipts { get; } = loaded.Receipts;
@@ -157,7 +157,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
 
     /// <summary>Returns the reply to a request that has run or may have, or <see langword="null"/> if it is new.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="now">The real time.</param>
+    /// <param name="now">The value of <see cref="Time.RoomClock.Now"/>.</param>
     public RoomReply? FindReceipt(RoomRequest request, long now)
     {
         if (_forgotten.FollowClock(Receipts, Relations, now, LongestCall) is var relations && !ReferenceEquals(relations, Relations))
@@ -172,7 +172,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         var now = runtime.Node.Now;
         var ticks = runtime.Node.NowTicks;
         var before = _record;
-        if (!Relations.Incoming.IsEmpty && _forgotten.WithPresentEnds(Relations, RoomRuntime.RealNow, LongestCall) is var relations && relations != Relations)
+        if (!Relations.Incoming.IsEmpty && _forgotten.WithPresentEnds(Relations, runtime.Clock.Now, LongestCall) is var relations && relations != Relations)
             Relations = relations;
         _recheckAt = Math.Min(_recheckAt, now + RecheckDelay);
         foreach (var (name, timer) in _timers)
@@ -332,22 +332,22 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             var before = _record;
             if (IsMoving)
                 HandOverJobs();
-            Relations = Relations.Trimmed(RoomRuntime.RealNow);
+            Relations = Relations.Trimmed(runtime.Clock.Now);
             _record = _record.Reindexed(runtime.Node.Now, _recheckAt, IsMoving).Marked();
             if (batch.Publications.Exists(publication => publication.Joins is null))
-                _record = _record with { PublishedAt = RoomRuntime.RealNow };
+                _record = _record with { PublishedAt = runtime.Clock.Now };
             if (_keys is not null)
                 _record = _record with { Keys = _keys.Save(Committed.Keys) };
-            Receipts.Trim(RoomRuntime.RealNow - LongestCall);
+            Receipts.Trim(runtime.Clock.Now - LongestCall);
             var projected = Projected?.Begin(_record, Committed);
             batch.Record = _record = projected?.Record ?? _record;
-            var started = Stopwatch.GetTimestamp();
+            var started = runtime.Clock.Timestamp;
             var json = RoomRecordJson.Write(_record, Receipts, type.HasRules);
             var isWritten = await TryWriteAsync(batch, _record, json, before, projected).ConfigureAwait(false);
             if (projected is not null)
                 Projected!.End(projected, isWritten);
             if (batch.Traces is { } calls)
-                RoomTraces.RecordSave(key.Type, calls, started, batch.Problem);
+                RoomTraces.RecordSave(key.Type, calls, runtime.Clock.UtcNow - runtime.Clock.Since(started), batch.Problem);
             if (!isWritten)
                 return;
         }
@@ -372,7 +372,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
 
             // The messages of the next instance take another route, and must not overtake these.
             if (handsOver)
-                await runtime.Node.Audience.FlushAsync().WaitAsync(FlushTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await runtime.Clock.WaitAsync(runtime.Node.Audience.FlushAsync(), FlushTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         catch (Exception failure)
         {
@@ -402,7 +402,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         Layout = _layout,
         Request = request,
         Callers = callers,
-        Deadline = request?.Deadline ?? runtime.DeadlineAfter(RoomRuntime.RealNow),
+        Deadline = request?.Deadline ?? runtime.DeadlineAfter(runtime.Clock.Now),
         EarlierSaves = earlierSaves,
         Alarms = _record.Alarms,
         Timers = _timers,
@@ -442,7 +442,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
 
     private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, ReadOnlyMemory<byte> json, RoomRecord before, ProjectedRoom.Save? projected)
     {
-        using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
+        using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
         var outcome = BatchOutcome.Rejected;
         var reserve = ReserveRules.ForSave(Committed, record);
         string problem;
@@ -502,7 +502,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     {
         try
         {
-            using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
+            using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
             await runtime.Node.Store.RemoveAlarmAsync(AlarmIndex.EntryOf(key, position), timeout.Token).ConfigureAwait(false);
         }
         catch (Exception failure)

@@ -114,7 +114,7 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
             runtime.Monitor!.Failed(instance.Type, instance.Key.Id, "keys", problem);
         }
 
-        var now = RoomRuntime.RealNow;
+        var now = runtime.Clock.Now;
         var attempt = new OutgoingCall(call.Target, RequestOf(call), now, runtime.DeadlineAfter(now))
         {
             IsResend = isInherited,

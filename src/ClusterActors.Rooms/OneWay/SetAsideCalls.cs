@@ -38,7 +38,7 @@ internal static class SetAsideCalls
     /// <summary>Has the room's own actor carry out an operator's decision. None of the room's code runs. It never throws.</summary>
     public static async Task<ResolvedCalls> ResolveAsync(RoomRuntime runtime, RoomsRequest request)
     {
-        using var timeout = new CancellationTokenSource(RoomDeletion.Timeout);
+        using var timeout = runtime.Clock.NewTimeout(RoomDeletion.Timeout);
         var resolution = new Resolution(request.Resolve == RoomsRequest.Drop, request.Key) { IsConfirmed = request.IsConfirmed };
         try
         {

@@ -1,8 +1,8 @@
-using System.Diagnostics;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol.Activity;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Projections;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Operations;
 
@@ -12,9 +12,11 @@ namespace ClusterActors.Rooms.Operations;
 /// <param name="rooms">Its rooms; <see langword="null"/> if none is registered.</param>
 internal sealed class ActivityReports(string node, HubMetrics hubs, RoomRuntime? rooms)
 {
+    private RoomClock Clock => rooms?.Clock ?? RoomClock.System;
+
     public ActivityView Create(ActivityRequest request)
     {
-        var now = Stopwatch.GetTimestamp();
+        var now = Clock.Timestamp;
         var types = rooms?.Types.Where(type => rooms.Schedules.IsShown(type.Counts)).ToList() ?? [];
         RecentError[] errors = [.. hubs.Errors.Read(now, node, request.WithDetails), .. rooms?.Monitor?.Errors.Read(now, node, request.WithDetails) ?? []];
         return new ActivityView(
@@ -38,7 +40,7 @@ internal sealed class ActivityReports(string node, HubMetrics hubs, RoomRuntime?
 
     private BusyRoom[] BusiestRooms()
     {
-        var now = Environment.TickCount64;
+        var now = Clock.Uptime;
         return
         [
             .. (rooms?.Types ?? [])

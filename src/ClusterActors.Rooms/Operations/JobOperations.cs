@@ -15,7 +15,7 @@ internal static class JobOperations
     /// <returns>A failure with <see cref="FailureCode.Unreachable"/> only if nothing was changed.</returns>
     public static async Task<JobsView> RunAsync(RoomRuntime runtime, JobsRequest request)
     {
-        using var timeout = new CancellationTokenSource(RoomDeletion.Timeout);
+        using var timeout = runtime.Clock.NewTimeout(RoomDeletion.Timeout);
         if (request.Order is not { } order)
             return await ListAsync(runtime, request, timeout.Token).ConfigureAwait(false);
         var view = await ObeyAsync(runtime, order, request, timeout.Token).ConfigureAwait(false);

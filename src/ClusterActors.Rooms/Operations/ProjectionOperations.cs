@@ -26,7 +26,7 @@ internal static class ProjectionOperations
                 $"No projection is named {Wording.Quote(request.Name!)}. The names are {string.Join(", ", all.Select(projection => projection.Name))}.");
         }
 
-        using var timeout = new CancellationTokenSource(Timeout);
+        using var timeout = runtime.Clock.NewTimeout(Timeout);
         try
         {
             var statuses = request.Rebuilds ? selected.Select(RebuildAsync) : selected.Select(ShowAsync);

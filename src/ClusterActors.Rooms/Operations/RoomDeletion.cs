@@ -14,7 +14,7 @@ internal static class RoomDeletion
     /// <summary>Deletes one room, or the next page of the rooms of a type. It never throws.</summary>
     public static async Task<DeletedRooms> RunAsync(RoomRuntime runtime, RoomsRequest request)
     {
-        using var timeout = new CancellationTokenSource(Timeout);
+        using var timeout = runtime.Clock.NewTimeout(Timeout);
         var type = request.Type!;
         var count = 0;
         try

@@ -23,16 +23,16 @@ internal sealed class SetAsideCensus(RoomRuntime runtime)
     private volatile Counted? _counted;
 
     /// <summary>The room types that have set work aside, ordered by name; <see langword="null"/> if there is no recent count.</summary>
-    public SetAsideFigures[]? Latest => _counted is { } counted && Environment.TickCount64 - counted.At < ValidFor ? counted.Figures : null;
+    public SetAsideFigures[]? Latest => _counted is { } counted && runtime.Clock.Uptime - counted.At < ValidFor ? counted.Figures : null;
 
     /// <summary>Counts again, unless that has just been done. It never throws.</summary>
     public Task RefreshAsync()
     {
         lock (_lock)
         {
-            if (_counting.IsCompleted && Environment.TickCount64 >= _freshUntil)
+            if (_counting.IsCompleted && runtime.Clock.Uptime >= _freshUntil)
             {
-                _freshUntil = Environment.TickCount64 + FreshFor;
+                _freshUntil = runtime.Clock.Uptime + FreshFor;
                 _counting = CountAsync();
             }
 
@@ -58,12 +58,12 @@ internal sealed class SetAsideCensus(RoomRuntime runtime)
     {
         // The caller holds the lock.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        using var timeout = new CancellationTokenSource(Interval);
+        using var timeout = runtime.Clock.NewTimeout(Interval);
         try
         {
             var counts = await WorkListing.CountSetAsideAsync(runtime, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
             var figures = counts.Select(type => new SetAsideFigures(type.Key, type.Value.Jobs, type.Value.Calls, type.Value.Alarms));
-            _counted = new Counted([.. figures.OrderBy(type => type.Type, StringComparer.Ordinal)], Environment.TickCount64);
+            _counted = new Counted([.. figures.OrderBy(type => type.Type, StringComparer.Ordinal)], runtime.Clock.Uptime);
         }
         catch (Exception failure)
         {

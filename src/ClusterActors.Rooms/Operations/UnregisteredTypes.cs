@@ -33,9 +33,9 @@ internal sealed class UnregisteredTypes(RoomRuntime runtime)
     {
         lock (_lock)
         {
-            if (_searching.IsCompleted && Environment.TickCount64 >= _freshUntil)
+            if (_searching.IsCompleted && runtime.Clock.Uptime >= _freshUntil)
             {
-                _freshUntil = Environment.TickCount64 + (long)FreshFor.TotalMilliseconds;
+                _freshUntil = runtime.Clock.Uptime + (long)FreshFor.TotalMilliseconds;
                 _searching = Task.Run(SearchAsync);
             }
 
@@ -45,7 +45,7 @@ internal sealed class UnregisteredTypes(RoomRuntime runtime)
 
     private async Task SearchAsync()
     {
-        using var timeout = new CancellationTokenSource(FreshFor);
+        using var timeout = runtime.Clock.NewTimeout(FreshFor);
         try
         {
             _found = await runtime.Node.Store.ListTypesAsync(timeout.Token)

@@ -66,20 +66,20 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
         return pass;
 
         ProjectionPass Needed(ProjectionPass? last) =>
-            ProjectionPass.Needed(last, peers.HasOutsiders, _hasWitness, runtime.IsDevelopment, projection.Highest, RoomRuntime.RealNow);
+            ProjectionPass.Needed(last, peers.HasOutsiders, _hasWitness, runtime.IsDevelopment, projection.Highest, runtime.Clock.Now);
     }
 
     private async Task ContinueAsync(ProjectionPass pass)
     {
-        using var reading = CancellationTokenSource.CreateLinkedTokenSource(projection.Stopped);
+        using var reading = runtime.Clock.NewTimeout(Timeout.InfiniteTimeSpan, projection.Stopped);
         var rooms = Store.ListRoomsAsync(projection.Class.RoomType, "", pass.After, reading.Token).GetAsyncEnumerator(reading.Token);
         await using (rooms.ConfigureAwait(false))
         {
             for (var isLast = false; !isLast;)
             {
-                reading.CancelAfter(runtime.Options.CurrentCallTimeout);
+                reading.Restart(runtime.Options.CurrentCallTimeout);
                 var page = await ReadPageAsync(rooms, pass).ConfigureAwait(false);
-                reading.CancelAfter(Timeout.InfiniteTimeSpan);
+                reading.Restart(Timeout.InfiniteTimeSpan);
                 isLast = page.IsLast;
                 if (await DeliverAsync(pass, page).ConfigureAwait(false) is not { } failed)
                     return;
@@ -97,7 +97,7 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
             _ when pass.Failed > 0 || pass.HasOutsiders => RowRemoval.Waiting,
             _ => await RemoveMissingAsync(pass).ConfigureAwait(false),
         };
-        if (!await TrySaveAsync(pass, pass with { EndedAt = RoomRuntime.RealNow, Removal = removal }).ConfigureAwait(false))
+        if (!await TrySaveAsync(pass, pass with { EndedAt = runtime.Clock.Now, Removal = removal }).ConfigureAwait(false))
             return;
         if (pass.Delivered + pass.Failed > 0)
             runtime.Monitor!.Projected(projection.Name, pass.Delivered, pass.Failed);
@@ -122,7 +122,7 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
     {
         if (_failed != (pass.Version, pass.StartedAt, pass.Failed))
         {
-            await TrySaveAsync(pass, pass.Repeated(RoomRuntime.RealNow)).ConfigureAwait(false);
+            await TrySaveAsync(pass, pass.Repeated(runtime.Clock.Now)).ConfigureAwait(false);
             return;
         }
 
@@ -192,7 +192,7 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
         {
             var haveAllFailed = projection.With((queue, _) =>
             {
-                unqueued.RemoveAll(copy => queue.TryAdd(copy, Environment.TickCount64));
+                unqueued.RemoveAll(copy => queue.TryAdd(copy, runtime.Clock.Uptime));
                 if (unqueued.Count == 0)
                     pending.RemoveAll(copy => queue.LaneOf(copy.Id, copy.Version) is null);
                 return unqueued.Count == 0 && pending.TrueForAll(copy => queue.LaneOf(copy.Id) == Lane.Failing);
@@ -205,7 +205,7 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
                 return pending;
             }
 
-            await Task.Delay(PollInterval, projection.Stopped).ConfigureAwait(false);
+            await runtime.Clock.DelayAsync(PollInterval, projection.Stopped).ConfigureAwait(false);
         }
 
         return null;
@@ -214,7 +214,7 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
     private async Task MarkAsync(RoomCopy copy)
     {
         using var timeout = projection.NewTimeout();
-        var marker = projection.Index.NewMarker(copy.Id, RoomRuntime.RealNow);
+        var marker = projection.Index.NewMarker(copy.Id, runtime.Clock.Now);
         await Store.AddAlarmAsync(marker, timeout.Token).ConfigureAwait(false);
         projection.With((queue, ledger) => ledger.Adopt(marker, queue.LaneOf(copy.Id, copy.Version) is null ? 0 : copy.Version));
     }

@@ -1,11 +1,12 @@
 using System.Diagnostics;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Projections;
 
 /// <summary>Connects the saves of a room's instance to its projections. It belongs to that instance, which has one write at a time.</summary>
-internal sealed class ProjectedRoom(string id, Projection[] projections)
+internal sealed class ProjectedRoom(string id, Projection[] projections, RoomClock clock)
 {
     /// <summary>One write that changes the state.</summary>
     /// <param name="Record">The record with its new version.</param>
@@ -61,7 +62,7 @@ internal sealed class ProjectedRoom(string id, Projection[] projections)
         }
 
         _markers = markers;
-        return new Save(record with { Version = ProjectionPass.VersionAfter(version), Trace = traces.LastOrDefault() }, markers, added, traces);
+        return new Save(record with { Version = ProjectionPass.VersionAfter(version, clock.UtcNow), Trace = traces.LastOrDefault() }, markers, added, traces);
     }
 
     /// <summary>Ends a write. Called on any thread.</summary>

@@ -2,6 +2,7 @@ using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Types;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -52,7 +53,7 @@ internal sealed class Projection : IDisposable
 
         // The user's code must not inherit the context of the request that has first used rooms.
         using (ExecutionContext.SuppressFlow())
-            _timer = TimeProvider.System.CreateTimer(_ => BeginDeliveries(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _timer = _runtime.Clock.NewTimer(BeginDeliveries);
     }
 
     public ProjectionClass Class { get; }
@@ -69,7 +70,7 @@ internal sealed class Projection : IDisposable
     /// <summary>How many rooms this worker has delivered.</summary>
     public long Delivered => Volatile.Read(ref _delivered);
 
-    /// <summary>When the last batch began that has failed, as in <see cref="Environment.TickCount64"/>.</summary>
+    /// <summary>When the last batch began that has failed, as in <see cref="RoomClock.Uptime"/>.</summary>
     public long LastFailedStart => Volatile.Read(ref _lastFailedStart);
 
     /// <inheritdoc cref="MarkerLedger.Floor"/>
@@ -88,7 +89,7 @@ internal sealed class Projection : IDisposable
         return new Backlog(queue.Count, TimeSpan.FromMilliseconds(now - (queue.OldestSince ?? now)), queue.Failing.Count(), [.. examples]);
     });
 
-    private static long Now => Environment.TickCount64;
+    private long Now => _runtime.Clock.Uptime;
 
     /// <summary>Describes a failure for an operator by its innermost cause, because Entity Framework and others wrap the database's message.</summary>
     public static string Describe(Exception failure)
@@ -120,7 +121,7 @@ internal sealed class Projection : IDisposable
     public Marker BeginSave(string id, Marker? last)
     {
         lock (_lock)
-            return last is not null && MarkerLedger.TryBeginSave(last) ? last : _ledger.BeginSave(Index.NewMarker(id, RoomRuntime.RealNow), Now);
+            return last is not null && MarkerLedger.TryBeginSave(last) ? last : _ledger.BeginSave(Index.NewMarker(id, _runtime.Clock.Now), Now);
     }
 
     /// <summary>Ends a save.</summary>
@@ -161,7 +162,7 @@ internal sealed class Projection : IDisposable
     {
         await SyncHighestAsync(cancellation).ConfigureAwait(false);
         return await ProjectionPass
-            .ChangeAsync(_runtime.Node.Store, Name, last => ProjectionPass.Restarted(last, Highest, RoomRuntime.RealNow), cancellation)
+            .ChangeAsync(_runtime.Node.Store, Name, last => ProjectionPass.Restarted(last, Highest, _runtime.Clock.Now), cancellation)
             .ConfigureAwait(false);
     }
 
@@ -171,7 +172,7 @@ internal sealed class Projection : IDisposable
         using var timeout = NewTimeout();
         var isShortened = limit < _runtime.Options.CurrentCallTimeout;
         if (isShortened)
-            timeout.CancelAfter(limit!.Value);
+            timeout.Restart(limit!.Value);
         var cancel = timeout.Token;
         try
         {
@@ -197,12 +198,7 @@ internal sealed class Projection : IDisposable
     }
 
     /// <summary>Returns the limit for one operation of the store or of the user's code.</summary>
-    public CancellationTokenSource NewTimeout()
-    {
-        var timeout = CancellationTokenSource.CreateLinkedTokenSource(Stopped);
-        timeout.CancelAfter(_runtime.Options.CurrentCallTimeout);
-        return timeout;
-    }
+    public ClockTimeout NewTimeout() => _runtime.Clock.NewTimeout(_runtime.Options.CurrentCallTimeout, Stopped);
 
     /// <summary>Counts and logs a failure, which is tried again.</summary>
     /// <param name="id">A room that it concerns, or <c>*</c>.</param>

@@ -1,4 +1,5 @@
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Projections;
 
@@ -27,8 +28,9 @@ internal sealed class ProjectionIndex(ProjectionClass projection)
         AlarmIndex.EntryOf(new RoomKey(projection.RoomType, id), new IndexPosition(DueOf(now), Random.Shared.NextInt64(1, long.MaxValue)));
 
     /// <summary>Lists the markers that were created between two times in Unix milliseconds.</summary>
-    public IAsyncEnumerable<AlarmEntry> ListMarkersAsync(IRoomStore store, long from, long until, TimeSpan timeout, CancellationToken cancellation) =>
-        WorkMarker.ListAsync(store, (DueOf(from), DueOf(until)), after: null, mayLag: true, timeout, cancellation)
+    public IAsyncEnumerable<AlarmEntry> ListMarkersAsync(
+        IRoomStore store, long from, long until, TimeSpan timeout, RoomClock clock, CancellationToken cancellation) =>
+        WorkMarker.ListAsync(store, (DueOf(from), DueOf(until)), after: null, mayLag: true, timeout, clock, cancellation)
             .Where(marker => marker.Room.Type == projection.RoomType);
 
     // Without an upper limit, no store answers from a cache.

@@ -1,6 +1,7 @@
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Projections;
 
@@ -14,12 +15,8 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
 
     private readonly PassRunner _passes = new(runtime, projection);
 
-    // A step does not start while its previous run is in progress, and does not wait for the others.
-    private Task _settling = Task.CompletedTask;
+    // A flush waits for it, because both write the highest version.
     private Task _syncing = Task.CompletedTask;
-    private Task _visiting = Task.CompletedTask;
-    private Task _sweeping = Task.CompletedTask;
-    private Task _passing = Task.CompletedTask;
     private ProjectionPeers _peers = ProjectionPeers.Unknown;
 
     // In Unix milliseconds: a worker that has gone may have left the markers up to this time.
@@ -27,6 +24,7 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
     private long _nextSweep;
     private long _nextSync;
     private int _failures;
+    private bool _mustCheckWitness;
 
     /// <inheritdoc cref="PassRunner.Problem"/>
     public string? PassProblem => _passes.Problem;
@@ -35,43 +33,27 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
 
     private ParallelOptions Limit => new() { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = projection.Stopped };
 
-    /// <summary>Starts what is due. Calls must not overlap.</summary>
-    /// <returns>Completes when all steps but a pass have ended. It never fails.</returns>
-    public Task TickAsync()
+    /// <summary>Returns its steps. They are separate tasks, so that a slow one does not delay the others. Each reports its own failures.</summary>
+    public IEnumerable<PeriodicTask> StepsEvery(TimeSpan interval)
     {
-        var peers = runtime.PeersOf(projection.Class);
-        var hasLost = peers.IsLeading && (!_peers.IsLeading || _peers.Workers.Except(peers.Workers).Any());
-        var lostUntil = RoomRuntime.RealNow + RoomActor.ClockTolerance - (long)timing.OrphanAgeAfterLoss.TotalMilliseconds;
+        return
+        [
+            Step("store its highest version", () => runtime.Clock.Uptime >= Volatile.Read(ref _nextSync) ? _syncing = SyncAsync() : Task.CompletedTask),
+            Step("remove the markers of delivered rooms", () => SettleAsync(runtime.Clock.Uptime)),
+            Step("reach a room", VisitAllAsync),
+            Step("look for rooms that are not delivered", SweepIfDueAsync),
+            Step("deliver the existing rooms", PassIfLeadingAsync),
+        ];
 
-        // It falls when the clock is set back.
-        _lostUntil = hasLost ? lostUntil : Math.Min(_lostUntil, lostUntil);
-        if (hasLost)
-            _nextSweep = 0;
-        _peers = peers;
-        if (_syncing.IsCompleted && Environment.TickCount64 >= Volatile.Read(ref _nextSync))
-            _syncing = TryAsync("store its highest version", SyncAsync);
-        if (_settling.IsCompleted)
-            _settling = TryAsync("remove the markers of delivered rooms", () => SettleAsync(Environment.TickCount64));
-        if (_visiting.IsCompleted)
-            _visiting = TryAsync("reach a room", VisitAllAsync);
-        var isSweepDue = peers.IsLeading && _sweeping.IsCompleted && Environment.TickCount64 >= Volatile.Read(ref _nextSweep);
-        if (isSweepDue)
-        {
-            _nextSweep = Environment.TickCount64 + (long)timing.Sweep.TotalMilliseconds;
-            _sweeping = TryAsync("look for rooms that are not delivered", SweepAsync);
-        }
-
-        if (peers.IsLeading && _passing.IsCompleted)
-            _passing = TryAsync("deliver the existing rooms", () => _passes.RunAsync(peers, checksWitness: isSweepDue));
-        return Task.WhenAll(_syncing, _settling, _visiting, _sweeping);
+        PeriodicTask Step(string purpose, Func<Task> run) => new($"keep the projection {projection.Name}", interval, _ => TryAsync(purpose, run));
     }
 
     /// <summary>Delivers what it can before the worker stops, and removes those markers, so that no other worker repeats them. It never fails.</summary>
     public Task FlushAsync() => TryAsync("remove the markers of delivered rooms", async () =>
     {
         while (projection.With((queue, _) => queue.IsFlowing))
-            await Task.Delay(PassRunner.PollInterval, projection.Stopped).ConfigureAwait(false);
-        await _syncing.ConfigureAwait(false);
+            await runtime.Clock.DelayAsync(PassRunner.PollInterval, projection.Stopped).ConfigureAwait(false);
+        await _syncing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await SyncAsync().ConfigureAwait(false);
         await SettleAsync(now: long.MaxValue).ConfigureAwait(false);
     });
@@ -80,7 +62,7 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
     {
         try
         {
-            await Task.Run(step).ConfigureAwait(false);
+            await step().ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -93,7 +75,7 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
     {
         using var timeout = projection.NewTimeout();
         await projection.SyncHighestAsync(timeout.Token).ConfigureAwait(false);
-        Volatile.Write(ref _nextSync, Environment.TickCount64 + (long)timing.HighestVersionInterval.TotalMilliseconds);
+        Volatile.Write(ref _nextSync, runtime.Clock.Uptime + (long)timing.HighestVersionInterval.TotalMilliseconds);
     }
 
     /// <summary>Reads the floor, and removes the markers that are no longer needed. A sweep finds those that it fails to remove.</summary>
@@ -116,7 +98,7 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
         await Store.RemoveAlarmAsync(marker, timeout.Token).ConfigureAwait(false);
     }
 
-    private Task VisitAllAsync() => Parallel.ForEachAsync(projection.With((_, ledger) => ledger.TakeVisits(Environment.TickCount64)), Limit, VisitAsync);
+    private Task VisitAllAsync() => Parallel.ForEachAsync(projection.With((_, ledger) => ledger.TakeVisits(runtime.Clock.Uptime)), Limit, VisitAsync);
 
     /// <summary>Has a room save again under a marker of its own, unless it holds this one.</summary>
     private async ValueTask VisitAsync(Marker marker, CancellationToken cancel)
@@ -137,39 +119,49 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
         }
     }
 
-    /// <summary>Takes over the markers that their workers have not removed in time.</summary>
-    private async Task SweepAsync()
+    private Task PassIfLeadingAsync() => runtime.PeersOf(projection.Class) is { IsLeading: true } peers
+        ? _passes.RunAsync(peers, checksWitness: Interlocked.Exchange(ref _mustCheckWitness, false))
+        : Task.CompletedTask;
+
+    /// <summary>Takes over the markers that their workers have not removed in time, if this worker leads.</summary>
+    private async Task SweepIfDueAsync()
     {
-        try
-        {
-            await Parallel.ForEachAsync(ListOrphans(), Limit, (marker, _) => AdoptAsync(marker)).ConfigureAwait(false);
-        }
-        catch
-        {
-            Volatile.Write(ref _nextSweep, 0);
-            throw;
-        }
+        var peers = runtime.PeersOf(projection.Class);
+        var hasLost = peers.IsLeading && (!_peers.IsLeading || _peers.Workers.Except(peers.Workers).Any());
+        var lostUntil = runtime.Clock.Now + RoomActor.ClockTolerance - (long)timing.OrphanAgeAfterLoss.TotalMilliseconds;
+
+        // It falls when the clock is set back.
+        _lostUntil = hasLost ? lostUntil : Math.Min(_lostUntil, lostUntil);
+        _peers = peers;
+        if (hasLost)
+            _nextSweep = 0;
+        var started = runtime.Clock.Uptime;
+        if (!peers.IsLeading || started < _nextSweep)
+            return;
+        Volatile.Write(ref _mustCheckWitness, true);
+        await Parallel.ForEachAsync(ListOrphans(), Limit, (marker, _) => AdoptAsync(marker)).ConfigureAwait(false);
+        _nextSweep = started + (long)timing.Sweep.TotalMilliseconds;
     }
 
     private IAsyncEnumerable<AlarmEntry> ListOrphans()
     {
-        var now = RoomRuntime.RealNow;
+        var now = runtime.Clock.Now;
         var age = (long)timing.OrphanAge.TotalMilliseconds;
 
         // A marker from the future was created by a clock that was ahead, so its age is unknown.
-        return List(0, Math.Max(now - age, Volatile.Read(ref _lostUntil)))
+        return List(0, Math.Max(now - age, _lostUntil))
             .Concat(List(now + age + RoomActor.ClockTolerance, long.MaxValue))
             .TakeWhile(_ => projection.With((queue, _) => queue.HasSpace))
             .Where(marker => !projection.With((_, ledger) => ledger.Contains(marker)));
 
         IAsyncEnumerable<AlarmEntry> List(long from, long until) =>
-            projection.Index.ListMarkersAsync(Store, from, until, runtime.Options.CurrentCallTimeout, projection.Stopped);
+            projection.Index.ListMarkersAsync(Store, from, until, runtime.Options.CurrentCallTimeout, runtime.Clock, projection.Stopped);
     }
 
     private async ValueTask AdoptAsync(AlarmEntry marker)
     {
         var copy = await projection.ReadAsync(marker.Room.Id).ConfigureAwait(false);
-        var since = Environment.TickCount64 - Math.Max(RoomRuntime.RealNow - ProjectionIndex.TimeOf(marker), 0);
+        var since = runtime.Clock.Uptime - Math.Max(runtime.Clock.Now - ProjectionIndex.TimeOf(marker), 0);
         projection.With((queue, ledger) =>
         {
             if (copy is null || queue.TryAdd(copy, since))

@@ -42,8 +42,8 @@ internal sealed record ProjectionPass(long Version, long StartedAt)
     public bool OwesRemoval => Removal == RowRemoval.Waiting || (Removal == RowRemoval.Due && EndedAt is null);
 
     /// <summary>Returns a version that is higher than another, and near the Unix time in microseconds, so that it also rises when a record is lost.</summary>
-    public static long VersionAfter(long version) =>
-        Math.Max(version + 1, (TimeProvider.System.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
+    public static long VersionAfter(long version, DateTimeOffset now) =>
+        Math.Max(version + 1, (now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
 
     /// <summary>Returns a new pass in place of the last one, as an operator orders it.</summary>
     /// <param name="last">The stored one.</param>

@@ -28,21 +28,18 @@ internal sealed class RoomProjections : IDisposable
     public IEnumerable<string> Roles => All.Count == 0 ? [] : [ProjectionsSurvey.Role, .. All.Select(projection => ProjectionPeers.RoleOf(projection.Class))];
 
     /// <summary>Returns the link for a new instance of a room; <see langword="null"/> if its type has no projection.</summary>
-    public ProjectedRoom? Connect(RoomKey room) => _byType.TryGetValue(room.Type, out var projections) ? new ProjectedRoom(room.Id, projections) : null;
+    public ProjectedRoom? Connect(RoomKey room) =>
+        _byType.TryGetValue(room.Type, out var projections) ? new ProjectedRoom(room.Id, projections, _runtime.Clock) : null;
 
     /// <summary>Whether an entry of the alarm index is the <see cref="ProjectionIndex.Witness"/> of one of them.</summary>
     public bool IsWitness(AlarmEntry entry) => All.Count > 0 && All.Any(projection => projection.Index.Witness == entry);
-
-    /// <inheritdoc cref="ProjectionKeeper.TickAsync"/>
-    public Task TickAsync() => Task.WhenAll(All.Select(projection => projection.Keeper.TickAsync()));
 
     /// <inheritdoc cref="ProjectionKeeper.FlushAsync"/>
     public async Task FlushAsync()
     {
         if (_runtime.Node.Gate.IsOpen)
         {
-            await Task.WhenAll(All.Select(projection => projection.Keeper.FlushAsync()))
-                .WaitAsync(FlushTimeout)
+            await _runtime.Clock.WaitAsync(Task.WhenAll(All.Select(projection => projection.Keeper.FlushAsync())), FlushTimeout)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -51,14 +48,14 @@ internal sealed class RoomProjections : IDisposable
     /// <exception cref="InvalidOperationException">The delivery of a room has failed meanwhile.</exception>
     public async Task WaitUntilDeliveredAsync()
     {
-        var started = Environment.TickCount64;
+        var started = _runtime.Clock.Uptime;
         foreach (var projection in All)
         {
             while (projection.Backlog is { Pending: > 0 } backlog)
             {
                 if (projection.LastFailedStart > started && backlog.Examples is [var (id, _, error), ..])
                     throw new InvalidOperationException($"The projection {projection.Name} has failed for the room {id}. {error}");
-                await Task.Delay(1, projection.Stopped).ConfigureAwait(false);
+                await _runtime.Clock.DelayAsync(TimeSpan.FromMilliseconds(1), projection.Stopped).ConfigureAwait(false);
             }
         }
     }

@@ -88,9 +88,9 @@ internal sealed class BusyShardsActor(RoomRuntime runtime, BusyShards busy) : Un
 
     private void Report(Surplus surplus)
     {
-        if (_reportedAt.TryGetValue(surplus.Worker, out var at) && Stopwatch.GetElapsedTime(at) < SurplusInterval)
+        if (_reportedAt.TryGetValue(surplus.Worker, out var at) && runtime.Clock.Since(at) < SurplusInterval)
             return;
-        _reportedAt[surplus.Worker] = Stopwatch.GetTimestamp();
+        _reportedAt[surplus.Worker] = runtime.Clock.Timestamp;
         PeerAt(surplus.Worker).Tell(surplus.Shards.ToString(CultureInfo.InvariantCulture), Self);
     }
 

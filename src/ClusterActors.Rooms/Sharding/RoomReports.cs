@@ -45,7 +45,7 @@ internal static class RoomReports
             return view with { Stored = await ReadAsync(runtime, key).ConfigureAwait(false), Subscribers = await subscribers.ConfigureAwait(false) };
         }
 
-        using var timeout = new CancellationTokenSource(StoreTimeout);
+        using var timeout = runtime.Clock.NewTimeout(StoreTimeout);
         var running = (request.Count == 0 ? [] : runtime.LiveRooms)
             .Where(room => (request.Type is null || room.Type == request.Type) && room.Id.StartsWith(request.Prefix ?? "", StringComparison.Ordinal))
             .OrderBy(room => room.Type, StringComparer.Ordinal)
@@ -70,7 +70,7 @@ internal static class RoomReports
     {
         if (runtime.Hosting.State.Conflict is { } conflict)
             return Unreadable(conflict);
-        using var timeout = new CancellationTokenSource(StoreTimeout);
+        using var timeout = runtime.Clock.NewTimeout(StoreTimeout);
         try
         {
             if (await runtime.InspectAsync(key, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false) is not { } stored)
@@ -104,7 +104,7 @@ internal static class RoomReports
 
     private static async Task<SavedRooms> ListAsync(RoomRuntime runtime, RoomListing listing)
     {
-        using var timeout = new CancellationTokenSource(StoreTimeout);
+        using var timeout = runtime.Clock.NewTimeout(StoreTimeout);
         try
         {
             var (rooms, next) = await listing.ReadAsync(runtime, room => !room.IsEmpty, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);

@@ -128,7 +128,7 @@ internal sealed class ShardedRooms(RoomRuntime runtime) : IRoomRouter
     private async Task StartAsync(ActorSystem system)
     {
         var lease = MemberLease.Of(system);
-        var link = system.ActorOf(RoomLinkActor.Props(runtime.Replies, runtime.TryDeliver, OnWorkerLost, TimeProvider.System), RoomLinkActor.Name);
+        var link = system.ActorOf(RoomLinkActor.Props(runtime.Replies, runtime.TryDeliver, OnWorkerLost, runtime.Clock.Provider), RoomLinkActor.Name);
         var stopping = new StoppingHosts();
         var cluster = Akka.Cluster.Cluster.Get(system);
         var departure = system.ActorOf(RoomDepartureActor.Props(stopping), RoomDepartureActor.Name);

@@ -28,8 +28,7 @@ internal static class StoreReads
         RoomRuntime runtime, string type, string purpose, Func<CancellationToken, Task<T>> read, CancellationToken cancellation)
     {
         await runtime.StartNodeAsync().WaitAsync(cancellation).ConfigureAwait(false);
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(runtime.Options.CurrentCallTimeout);
+        using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout, cancellation);
         var problem = "The store did not reply.";
         for (var failures = 0; !timeout.IsCancellationRequested; failures++)
         {
@@ -50,7 +49,8 @@ internal static class StoreReads
                 problem = failure is OperationCanceledException ? problem : failure.Message;
             }
 
-            await Task.Delay(Backoff.Pause(FirstRetry, LastRetry, failures), timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var pause = Backoff.Pause(FirstRetry, LastRetry, failures);
+            await runtime.Clock.DelayAsync(pause, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         cancellation.ThrowIfCancellationRequested();

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Storage;
 
@@ -59,6 +60,7 @@ internal static class WorkMarker
     /// <param name="after">Continues after this marker; <see langword="null"/> to start with the first.</param>
     /// <param name="mayLag">Whether the store may answer from a cache that lacks the markers of the last second. This suits periodic passes.</param>
     /// <param name="timeout">The limit for each read.</param>
+    /// <param name="clock">Measures that limit.</param>
     /// <param name="cancellation">Ends the enumeration.</param>
     public static async IAsyncEnumerable<AlarmEntry> ListAsync(
         IRoomStore store,
@@ -66,6 +68,7 @@ internal static class WorkMarker
         AlarmEntry? after,
         bool mayLag,
         TimeSpan timeout,
+        RoomClock clock,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
         // Without an upper limit, no store answers from a cache.
@@ -76,8 +79,7 @@ internal static class WorkMarker
             var position = after is { } last && last.Shard == shard && last.Due >= range.From ? (last.Due, last.Token) : (range.From, 0L);
             for (var isComplete = false; !isComplete;)
             {
-                using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-                limit.CancelAfter(timeout);
+                using var limit = clock.NewTimeout(timeout, cancellation);
                 var page = await store.ListAlarmsAsync(shard, position, until, PageSize, limit.Token).ConfigureAwait(false);
                 isComplete = page.Count < PageSize || page[^1].Due > range.Until;
                 foreach (var marker in page.TakeWhile(entry => entry.Due <= range.Until))

@@ -19,7 +19,7 @@ internal static class LostMessages
     /// <summary>Starts a room whose instance has failed. If that fails too, it reports the gap itself. It never throws.</summary>
     public static async Task RestartAsync(RoomRuntime runtime, RoomKey room)
     {
-        var failedAt = RoomRuntime.RealNow;
+        var failedAt = runtime.Clock.Now;
         try
         {
             await runtime.WakeAsync(room, token: 0).ConfigureAwait(false);
@@ -46,7 +46,7 @@ internal static class LostMessages
     {
         if (runtime.FindType(room.Type) is { } type)
             runtime.Monitor!.Failed(type, room.Id, "publish", "Its last messages may be lost, so its subscribers are notified of a gap.");
-        var age = Math.Clamp(RoomRuntime.RealNow - publishedAt - RoomActor.ClockTolerance, 0, int.MaxValue);
+        var age = Math.Clamp(runtime.Clock.Now - publishedAt - RoomActor.ClockTolerance, 0, int.MaxValue);
         return runtime.Node.Audience.ReportGapAsync(room, TimeSpan.FromMilliseconds(age));
     }
 
@@ -54,7 +54,7 @@ internal static class LostMessages
     {
         try
         {
-            using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
+            using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
             return await runtime.Node.Store.ReadAsync(room, timeout.Token).ConfigureAwait(false) is { } stored
                 && RoomRecordJson.Read(stored.Json, out _).PublishedAt != 0;
         }

@@ -56,7 +56,7 @@ internal sealed class SubscriberCheck(RoomRuntime runtime, RoomInstance instance
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrent },
             (subscription, _) => new(runtime.Subscriptions.EndAsync(instance.Key, subscription))).ConfigureAwait(false);
         if (!isComplete)
-            await Task.Delay(RepeatDelay, TimeProvider.System).ConfigureAwait(false);
+            await runtime.Clock.DelayAsync(RepeatDelay).ConfigureAwait(false);
         return isComplete;
     }
 }

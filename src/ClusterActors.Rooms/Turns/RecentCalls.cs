@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Turns;
 
@@ -10,7 +10,7 @@ namespace ClusterActors.Rooms.Turns;
 /// The calls that one actor has accepted, the last of each slot. It keeps a slow call from running again when its caller
 /// resends it, whether or not the call saves. It is not stored.
 /// </summary>
-internal sealed class RecentCalls
+internal sealed class RecentCalls(RoomClock clock)
 {
     /// <param name="Sequence">The sequence number of the call.</param>
     /// <param name="Deadline">Its deadline.</param>
@@ -64,7 +64,7 @@ internal sealed class RecentCalls
 
     private void Prune()
     {
-        var now = RoomRuntime.RealNow;
+        var now = clock.Now;
         foreach (var (slot, entry) in _bySlot)
         {
             if (entry.Reply is not null && RoomActor.HasExpired(entry.Deadline, now))

@@ -27,7 +27,7 @@ internal sealed class RoomDispatcher : IDisposable
     private readonly TurnRunner _turns;
     private readonly DueTimer _due;
     private readonly CancellationTokenRegistration _waitForGate;
-    private readonly CycleCheck _cycles = new();
+    private readonly CycleCheck _cycles;
     private readonly LiveRoom _live;
     private CrashGuard? _guard;
     private RoomChores? _chores;
@@ -48,13 +48,14 @@ internal sealed class RoomDispatcher : IDisposable
         _actor = live.Actor;
         Outbox = new RoomOutbox(runtime, instance.Type, instance, mailbox.Recent);
         _turns = new TurnRunner(runtime, instance, live, mailbox, Outbox);
+        _cycles = new CycleCheck(runtime.Clock);
         _due = new DueTimer(runtime.Node, live);
         if (runtime.Node.Gate.IsOpen)
             instance.Release();
         else
             _waitForGate = runtime.Node.Gate.NotifyWhenOpen(live.Actor);
         if (mailbox.Waiting.Any(request => request.Body is WakeRequest))
-            _answerWakesAt = RoomRuntime.RealNow + WakeTimeout;
+            _answerWakesAt = Runtime.Clock.Now + WakeTimeout;
         if (instance.Problem is null && instance.Type.State is not null)
         {
             Recover();
@@ -71,7 +72,7 @@ internal sealed class RoomDispatcher : IDisposable
     public RoomOutbox Outbox { get; }
 
     /// <summary>The watchers, which are created on first use.</summary>
-    public RoomWatchers Watchers => _watchers ??= new RoomWatchers(Instance.Type, _mailbox.Recent);
+    public RoomWatchers Watchers => _watchers ??= new RoomWatchers(Instance.Type, _mailbox.Recent, Runtime.Clock);
 
     /// <summary>Whether a turn is running, or an alarm or a timer waits for its turn.</summary>
     public bool IsBusy => _turns.Current is not null || _due.IsDue;
@@ -82,7 +83,7 @@ internal sealed class RoomDispatcher : IDisposable
     /// <summary>Whether the room must stay in memory although no call arrives.</summary>
     public bool HasWork => !IsQuiet || Instance.Relations.NeedsWake || _chores is { IsRunning: true } || _watchers is { IsEmpty: false };
 
-    /// <summary>When <see cref="Check"/> is due, in real time.</summary>
+    /// <summary>When <see cref="Check"/> is due, as in <see cref="Time.RoomClock.Now"/>.</summary>
     public long NextCheck => Math.Min(Math.Min(_turns.NextCheck, _cycles.NextDue), _mailbox.Closed is null ? NextCheckWhileOpen : CheckTimer.Never);
 
     private long NextCheckWhileOpen => Math.Min(Math.Min(_answerWakesAt, Instance.ConfirmMessagesAt), _watchers?.NextCheck ?? CheckTimer.Never);
@@ -176,7 +177,7 @@ internal sealed class RoomDispatcher : IDisposable
             return;
 
         // An alarm that is due runs before the request that the scanner has sent for it.
-        _answerWakesAt = Math.Min(_answerWakesAt, RoomRuntime.RealNow + WakeTimeout);
+        _answerWakesAt = Math.Min(_answerWakesAt, Runtime.Clock.Now + WakeTimeout);
         WatchNextDue(force: true);
         _chores?.Subscribers.Request();
     }
@@ -366,7 +367,7 @@ internal sealed class RoomDispatcher : IDisposable
     {
         if (request.Body.IsRepeatable)
             return request.Body.TryAnswer(this, request);
-        var now = RoomRuntime.RealNow;
+        var now = Runtime.Clock.Now;
         if (Instance.FindReceipt(request, now) is { } known)
             Outbox.Hold(new HeldReply(request, known));
         else if (RoomActor.HasExpired(request.Deadline, now))

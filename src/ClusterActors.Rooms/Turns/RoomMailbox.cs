@@ -17,7 +17,7 @@ internal sealed class RoomMailbox(RoomRuntime runtime, IRoomParent parent, Actio
 
     private readonly Queue<RoomRequest> _queue = new(1);
 
-    public RecentCalls Recent { get; } = new();
+    public RecentCalls Recent { get; } = new(runtime.Clock);
 
     /// <summary>The reply to all further requests; <see langword="null"/> while the mailbox is open. Read on any thread.</summary>
     public RoomReply? Closed { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }

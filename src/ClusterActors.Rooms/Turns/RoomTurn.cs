@@ -16,6 +16,7 @@ using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Types;
 using ClusterActors.Rooms.Watching;
 using Microsoft.Extensions.DependencyInjection;
@@ -93,14 +94,14 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     /// <summary>The rooms that wait for this turn.</summary>
     public RoomKey[] Callers { get; init; } = [];
 
-    /// <summary>When the turn is cancelled, in Unix milliseconds of real time.</summary>
+    /// <summary>When the turn is cancelled, as in <see cref="RoomClock.Now"/>.</summary>
     public long Deadline { get; init; }
 
     /// <summary>Completes when the changes of all earlier turns are durable. It is cancelled if they are not.</summary>
     public Task EarlierSaves { get; init; } = Task.CompletedTask;
 
-    /// <summary>The <see cref="Stopwatch"/> timestamp of the start.</summary>
-    public long Started { get; } = Stopwatch.GetTimestamp();
+    /// <summary>The <see cref="RoomClock.Timestamp"/> of the start.</summary>
+    public long Started { get; } = runtime.Clock.Timestamp;
 
     public required RoomObject Object { get; init; }
 
@@ -188,7 +189,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         _actor = actor;
         _cancel = cancel;
         Room = Object.Room;
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: true);
+        runtime.Clock.Queue(this);
     }
 
     /// <summary>Gives the object up while its code is still running.</summary>

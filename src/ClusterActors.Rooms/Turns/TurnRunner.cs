@@ -26,7 +26,7 @@ internal sealed class TurnRunner(RoomRuntime runtime, RoomInstance instance, Liv
     /// <summary>Whether the instance can no longer be trusted, so that the changes of its turn are dropped.</summary>
     public bool IsDiscarded { get; private set; }
 
-    /// <summary>When <see cref="CancelIfLate"/> is due, in real time.</summary>
+    /// <summary>When <see cref="CancelIfLate"/> is due, as in <see cref="Time.RoomClock.Now"/>.</summary>
     public long NextCheck => Current is { } turn && !IsLate ? turn.Deadline : _abandonAt;
 
     private bool IsLate => _abandonAt != CheckTimer.Never;

@@ -8,6 +8,7 @@ using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Watching;
 
 namespace ClusterActors.Rooms.Types;
@@ -21,9 +22,9 @@ namespace ClusterActors.Rooms.Types;
 internal sealed record RoomTypeCounts(string Type, int Live, long Calls, long Failures, TimeSpan Duration);
 
 /// <summary>A room in this worker's memory. Its actor writes the fields, and any thread reads them.</summary>
-internal sealed class LiveRoom(IActorRef actor)
+internal sealed class LiveRoom(IActorRef actor, RoomClock clock)
 {
-    private long _lastUsed = Environment.TickCount64;
+    private long _lastUsed = clock.Uptime;
     private long _nextDue = long.MaxValue;
 
     // A torn read only distorts one estimate.
@@ -35,7 +36,7 @@ internal sealed class LiveRoom(IActorRef actor)
     public RoomStorage? Storage { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>The time since the last call or alarm.</summary>
-    public TimeSpan IdleFor => TimeSpan.FromMilliseconds(Environment.TickCount64 - Volatile.Read(ref _lastUsed));
+    public TimeSpan IdleFor => TimeSpan.FromMilliseconds(clock.Uptime - Volatile.Read(ref _lastUsed));
 
     /// <summary>When the next alarm or timer is due, as in <see cref="RoomInstance.NextDue"/>.</summary>
     public long NextDue
@@ -50,15 +51,15 @@ internal sealed class LiveRoom(IActorRef actor)
     /// <summary>Whether it has been used since its load. Only its actor reads this.</summary>
     public bool WasUsed { get; private set; }
 
-    /// <summary>Returns the recent rate of its calls at a value of <see cref="Environment.TickCount64"/>.</summary>
+    /// <summary>Returns the recent rate of its calls at a value of <see cref="RoomClock.Uptime"/>.</summary>
     public double CallsPerSecond(long now) => _calls.PerSecond(now);
 
-    public void CountCall() => _calls = _calls.Add(Environment.TickCount64);
+    public void CountCall() => _calls = _calls.Add(clock.Uptime);
 
     public void NoteUse()
     {
         WasUsed = true;
-        Volatile.Write(ref _lastUsed, Environment.TickCount64);
+        Volatile.Write(ref _lastUsed, clock.Uptime);
     }
 }
 
@@ -120,15 +121,14 @@ internal sealed class RoomType
 
     public Room Create(IServiceProvider services) => (Room)Code.Factory!(services, null);
 
-    /// <summary>Counts a call that has begun at a <see cref="Stopwatch"/> timestamp, and returns its duration.</summary>
-    public TimeSpan CountCall(long started)
+    /// <summary>Counts a call between two values of <see cref="RoomClock.Timestamp"/>, and returns its duration.</summary>
+    public TimeSpan CountCall(long started, long now)
     {
-        var now = Stopwatch.GetTimestamp();
         var duration = Stopwatch.GetElapsedTime(started, now);
         Calls.Add(now, CallResult.Success, duration);
         Interlocked.Add(ref _ticks, duration.Ticks);
         return duration;
     }
 
-    public void CountFailure() => Calls.AddError(Stopwatch.GetTimestamp());
+    public void CountFailure(long now) => Calls.AddError(now);
 }

@@ -1,3 +1,5 @@
+using ClusterActors.Rooms.Time;
+
 namespace ClusterActors.Rooms.Watching;
 
 /// <summary>An HTTP response that may contain watches. A web server waits for its responses when it stops, so these must end. Thread-safe.</summary>
@@ -12,7 +14,7 @@ internal sealed class ResponseScope(Action abort, CancellationToken stopping) : 
         private readonly CancellationTokenRegistration _stop;
         private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public Watch(ResponseScope scope) => _stop = scope.Stopping.UnsafeRegister(_ => _ = StopAsync(scope, _ended.Token), null);
+        public Watch(ResponseScope scope, RoomClock clock) => _stop = scope.Stopping.UnsafeRegister(_ => _ = StopAsync(scope, clock, _ended.Token), null);
 
         /// <summary>Completes when the watch must end.</summary>
         public Task Stopped => _stopped.Task;
@@ -24,15 +26,15 @@ internal sealed class ResponseScope(Action abort, CancellationToken stopping) : 
             _ended.Dispose();
         }
 
-        private async Task StopAsync(ResponseScope scope, CancellationToken ended)
+        private async Task StopAsync(ResponseScope scope, RoomClock clock, CancellationToken ended)
         {
-            await Task.Delay(Grace, TimeProvider.System, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await clock.DelayAsync(Grace, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (ended.IsCancellationRequested || !scope.TryStop())
                 return;
             _stopped.SetResult();
 
             // A client that does not read blocks the response in a write, where the watch cannot end it.
-            await Task.Delay(2 * Grace, TimeProvider.System, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await clock.DelayAsync(2 * Grace, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!ended.IsCancellationRequested)
                 scope.Abort();
         }

@@ -92,7 +92,7 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
             };
             _added.ExceptWith(added);
             _removed.ExceptWith(poll.Removed);
-            var now = RoomRuntime.RealNow;
+            var now = runtime.Clock.Now;
             var call = new OutgoingCall(room, new WatchRequest(poll).In(_envelope), now, now + WatchPoll.Timeout);
             runtime.Caller.Start<RoomReply>(call, _cancel.Token)
                 .PipeTo(actor, success: reply => new Ended(this, poll, reply, null), failure: failure => new Ended(this, poll, null, failure));
@@ -169,6 +169,6 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
         _added.UnionWith(_byName.Values);
         var resumed = new Ended(this, new WatchPoll(_id, 0, [], []), null, null);
         if (waits)
-            Task.Delay(Backoff.Pause(FirstPause, LastPause, _failures++), TimeProvider.System).PipeTo(actor, success: () => resumed);
+            runtime.Clock.DelayAsync(Backoff.Pause(FirstPause, LastPause, _failures++)).PipeTo(actor, success: () => resumed);
     }
 }

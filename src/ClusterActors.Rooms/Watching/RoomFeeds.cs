@@ -65,7 +65,7 @@ internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
     /// <param name="cancellation">Ends the watch.</param>
     public async IAsyncEnumerable<TopicVersion> WatchAsync(RoomKey room, string name, ReadRight? right, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        using var inResponse = ResponseScope.Current is { } response ? new ResponseScope.Watch(response) : null;
+        using var inResponse = ResponseScope.Current is { } response ? new ResponseScope.Watch(response, runtime.Clock) : null;
 
         // The room ends the watches of its view when it is deleted, so those that remain save a read.
         if (runtime.FindType(room.Type) is { WatchOnlyIfExists: true } && !_watchers.ContainsKey(room)

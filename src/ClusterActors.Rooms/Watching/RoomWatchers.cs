@@ -1,9 +1,9 @@
 using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.History;
-using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Turns;
 using ClusterActors.Rooms.Types;
 
@@ -23,7 +23,7 @@ namespace ClusterActors.Rooms.Watching;
 /// The same turn asks the room's rules about each <see cref="ReadRight"/>. The head of the history needs no turn, so it waits for those answers.
 /// </para>
 /// </remarks>
-internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
+internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock clock)
 {
     private sealed class Topic(string name)
     {
@@ -97,7 +97,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
 
     public bool HasStaleViews => _stale.Count > 0;
 
-    /// <summary>When <see cref="Check"/> is due, in real time.</summary>
+    /// <summary>When <see cref="Check"/> is due, as in <see cref="RoomClock.Now"/>.</summary>
     public long NextCheck => IsEmpty ? CheckTimer.Never : _feeds.Values.Min(feed => feed.Due);
 
     public void Accept(RoomRequest request, WatchPoll poll)
@@ -120,7 +120,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
         feed.Sequence = poll.Sequence;
         feed.TakesParts = poll.TakesParts;
         feed.Held = request;
-        feed.Due = RoomRuntime.RealNow + WatchPoll.MaxHold;
+        feed.Due = clock.Now + WatchPoll.MaxHold;
         _hasNews = true;
         foreach (var (number, name) in poll.Added)
             feed.Watches[number] = Add(name);
@@ -269,7 +269,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent)
         }
 
         feed.Held = null;
-        feed.Due = RoomRuntime.RealNow + WatchPoll.Timeout;
+        feed.Due = clock.Now + WatchPoll.Timeout;
         Reply(held, reply);
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 
 namespace ClusterActors.Architecture.Tests.Samples.Elsewhere;
@@ -20,6 +21,10 @@ internal static class CallerOfNothingBanned
     public static Task Run() => Task.Run(() => { });
 
     public static long Time(TimeProvider time) => time.GetTimestamp();
+
+    public static TimeSpan Between(long start, long end) => Stopwatch.GetElapsedTime(start, end);
+
+    public static Task Delay(TimeSpan delay, TimeProvider time, CancellationToken cancel) => Task.Delay(delay, time, cancel).WaitAsync(cancel);
 
     public static Task Pipe(Task<string> task, IActorRef self) => task.PipeTo(self);
 }

@@ -1,18 +1,13 @@
-using System.Diagnostics;
 using System.Text.Json;
-using Akka.Actor;
-using Akka.Event;
 using ClusterActors.Rooms.Hosting;
 
 namespace ClusterActors.Rooms.Storage;
 
-/// <summary>Finds out which store this worker has, and keeps checking that it can be reached. It has no children and one behavior.</summary>
+/// <summary>Finds out which store this worker has, and keeps checking that it can be reached.</summary>
 /// <remarks>The identity of a store is a random id in a record that the first worker creates. The fleet store needs none.</remarks>
-internal sealed class StoreProbeActor(RoomRuntime runtime, bool isAlone) : UntypedActor, IWithTimers
+internal sealed class StoreProbe(RoomRuntime runtime, bool isAlone)
 {
-    private sealed record Probe : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-    private sealed record Probed(string? StoreId, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    private sealed record Probed(string? StoreId, Exception? Failure);
 
     /// <summary>The identity of the fleet store, which is known without a probe.</summary>
     public const string FleetStore = "the fleet store";
@@ -28,31 +23,19 @@ internal sealed class StoreProbeActor(RoomRuntime runtime, bool isAlone) : Untyp
 
     // Longer than a failover of the store, and short enough that the waiting calls still succeed on another worker.
     private readonly TimeSpan _tolerance = TimeSpan.FromSeconds(Math.Clamp(runtime.Options.CallTimeout.TotalSeconds / 3, 1, 10));
-    private long _reachedAt = Stopwatch.GetTimestamp();
+    private long _reachedAt = runtime.Clock.Timestamp;
     private int _probes;
     private bool _hasReached;
 
-    public ITimerScheduler Timers { get; set; } = null!;
+    public TimeSpan Interval => _tolerance / ProbesPerTolerance;
 
-    public static Props Props(RoomRuntime runtime, bool isAlone) => Akka.Actor.Props.Create(() => new StoreProbeActor(runtime, isAlone));
-
-    protected override void PreStart() => Self.Tell(new Probe());
-
-    protected override void OnReceive(object message)
+    /// <summary>Probes once, and updates the <see cref="HostingState"/>. Calls must not overlap.</summary>
+    public async Task RunAsync(CancellationToken stopping)
     {
-        switch (message)
-        {
-            case Probe:
-                ProbeAsync(_probes++, writes: runtime.Hosting.State is { StoreId: null } or { Outage: not null }).PipeTo(Self);
-                break;
-            case Probed probed:
-                OnProbed(probed);
-                Timers.StartSingleTimer(nameof(Probe), new Probe(), _tolerance / ProbesPerTolerance);
-                break;
-            default:
-                Unhandled(message);
-                break;
-        }
+        var writes = runtime.Hosting.State is { StoreId: null } or { Outage: not null };
+        var probed = await ProbeAsync(_probes++, writes).ConfigureAwait(false);
+        if (!stopping.IsCancellationRequested)
+            OnProbed(probed);
     }
 
     /// <param name="store">The store.</param>
@@ -77,11 +60,11 @@ internal sealed class StoreProbeActor(RoomRuntime runtime, bool isAlone) : Untyp
     {
         if (probed.StoreId is { } id)
         {
-            _reachedAt = Stopwatch.GetTimestamp();
+            _reachedAt = runtime.Clock.Timestamp;
             _hasReached = true;
             runtime.Hosting.Change(state => state.Reached(id, isAlone));
         }
-        else if (runtime.Hosting.State.StoreId is null || Stopwatch.GetElapsedTime(_reachedAt) >= ToleranceFor(probed.Failure))
+        else if (runtime.Hosting.State.StoreId is null || runtime.Clock.Since(_reachedAt) >= ToleranceFor(probed.Failure))
         {
             var cause = probed.Failure is OperationCanceledException ? $"no reply within {ProbeTimeout.TotalSeconds} s" : probed.Failure!.Message;
             runtime.Hosting.Change(state => state with { Outage = $"this worker cannot use the store of its rooms: {cause}" });
@@ -93,7 +76,7 @@ internal sealed class StoreProbeActor(RoomRuntime runtime, bool isAlone) : Untyp
 
     private async Task<Probed> ProbeAsync(int number, bool writes)
     {
-        using var timeout = new CancellationTokenSource(ProbeTimeout);
+        using var timeout = runtime.Clock.NewTimeout(ProbeTimeout);
         var store = runtime.Node.Store;
         try
         {
