@@ -163,6 +163,8 @@
       href: contribute/leadership-rules.md
     - name: Replication rules
       href: contribute/replication-rules.md
+    - name: Room rules
+      href: contribute/room-rules.md
     - name: PostgreSQL rules
       href: contribute/postgresql-rules.md
     - name: Tests

@@ -353,7 +353,7 @@ public sealed class TestRoom : IAsyncDisposable
     {
         await DeliverAfterAsync(Task.WhenAll(_runtime.LiveRooms.Select(room => _runtime.WakeAsync(room, token: 0)))).ConfigureAwait(false);
         return _runtime.Types.SelectMany(type => type.Live.Values).Select(room => room.NextDue)
-            .Concat(_store.Alarms.Where(entry => !WorkMarker.Is(entry)).Select(entry => entry.Due * TimeSpan.TicksPerMillisecond))
+            .Concat(_store.Alarms.Where(entry => !IndexEntry.IsMarker(entry)).Select(entry => entry.Due * TimeSpan.TicksPerMillisecond))
             .Append(long.MaxValue)
             .Min();
     }

@@ -105,9 +105,9 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
             {
                 using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
                 var page = await runtime.Node.Store.ListAlarmsAsync(shard, after, long.MaxValue, PageSize, timeout.Token).ConfigureAwait(false);
-                position = page.Count == PageSize && page[^1].Due < RoomRecord.Never ? (page[^1].Due, page[^1].Token) : null;
+                position = page.Count == PageSize && IndexEntry.Of(page[^1]) is IndexEntry.Wake ? (page[^1].Due, page[^1].Token) : null;
                 await Parallel.ForEachAsync(
-                    page.Where(entry => entry.Due < RoomRecord.Never && AlarmIndex.WasDueSoon(entry)),
+                    page.Where(entry => IndexEntry.Of(entry) is IndexEntry.Wake { WasDueSoon: true }),
                     (entry, _) => new(WakeAsync(runtime, entry))).ConfigureAwait(false);
             }
         }

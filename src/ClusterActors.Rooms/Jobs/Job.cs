@@ -149,8 +149,8 @@ internal sealed record Job(string Type, [property: JsonConverter(typeof(RawJson)
 
     /// <summary>Returns when the alarm index must wake the room for this job.</summary>
     /// <remarks>
-    /// After a crash, the room's <see cref="WorkMarker"/> has it woken. Version 0.9 does not read those, so there is also an entry for a rollback.
-    /// Its distance doubles each time, so that a job that waits or runs for long costs almost no writes.
+    /// After a crash, the room's <see cref="IndexEntry.WorkMarker"/> has it woken. Version 0.9 does not read those, so there is also an
+    /// entry for a rollback. Its distance doubles each time, so that a job that waits or runs for long costs almost no writes.
     /// </remarks>
     public long NextWake(long now) => PhaseAt(now) switch
     {

@@ -8,9 +8,9 @@ namespace ClusterActors.Rooms.Jobs;
 
 /// <summary>Keeps the rooms with jobs running, and removes the markers that no record names. Thread-safe.</summary>
 /// <remarks>
-/// A sweep visits the room of each <see cref="WorkMarker"/>. Each worker sweeps when it joins, and the one that keeps the scanners also sweeps when
-/// another has gone. That one also patrols the markers slowly, for example for restored rooms. A room that stops on a live worker is visited by
-/// that worker. A room that is running writes nothing for a visit.
+/// A sweep visits the room of each <see cref="IndexEntry.WorkMarker"/>. Each worker sweeps when it joins, and the one that keeps the scanners also
+/// sweeps when another has gone. That one also patrols the markers slowly, for example for restored rooms. A room that stops on a live worker is
+/// visited by that worker. A room that is running writes nothing for a visit.
 /// </remarks>
 /// <param name="runtime">The worker's rooms.</param>
 /// <param name="clock">Measures the pauses and timeouts.</param>
@@ -126,14 +126,16 @@ internal sealed class JobRecovery(RoomRuntime runtime, RoomClock clock)
 
     private async Task SweepAsync(ParallelOptions limit)
     {
-        await Parallel.ForEachAsync(List(WorkMarker.WithActiveJobs, after: null, mayLag: false, limit), limit, VisitAsync).ConfigureAwait(false);
-        await Parallel.ForEachAsync(List(WorkMarker.WithoutActiveJobs, after: null, mayLag: false, limit), limit, CheckAsync).ConfigureAwait(false);
+        var active = List(IndexEntry.WorkMarker.WithActiveJobs, after: null, mayLag: false, limit);
+        await Parallel.ForEachAsync(active, limit, VisitAsync).ConfigureAwait(false);
+        var idle = List(IndexEntry.WorkMarker.WithoutActiveJobs, after: null, mayLag: false, limit);
+        await Parallel.ForEachAsync(idle, limit, CheckAsync).ConfigureAwait(false);
         _nextPatrol = Now + PatrolPause;
     }
 
     private async Task PatrolAsync(ParallelOptions limit)
     {
-        var markers = await List(WorkMarker.WithActiveJobs, _patrolled, mayLag: true, limit)
+        var markers = await List(IndexEntry.WorkMarker.WithActiveJobs, _patrolled, mayLag: true, limit)
             .Take(PatrolStep).ToListAsync(limit.CancellationToken).ConfigureAwait(false);
         await Parallel.ForEachAsync(markers, limit, VisitAsync).ConfigureAwait(false);
         _patrolled = markers.Count == PatrolStep ? markers[^1] : null;
@@ -141,8 +143,8 @@ internal sealed class JobRecovery(RoomRuntime runtime, RoomClock clock)
             _nextPatrol = Now + PatrolPause;
     }
 
-    private IAsyncEnumerable<AlarmEntry> List((long, long) range, AlarmEntry? after, bool mayLag, ParallelOptions limit) =>
-        WorkMarker.ListAsync(runtime.Node.Store, range, after, mayLag, runtime.Options.CurrentCallTimeout, clock, limit.CancellationToken);
+    private IAsyncEnumerable<AlarmEntry> List(IndexRange range, AlarmEntry? after, bool mayLag, ParallelOptions limit) =>
+        MarkerListing.ListAsync(runtime.Node.Store, range, after, mayLag, runtime.Options.CurrentCallTimeout, clock, limit.CancellationToken);
 
     /// <summary>Visits a room that has nothing to run only if its record does not name the marker.</summary>
     private async ValueTask CheckAsync(AlarmEntry marker, CancellationToken cancel)

@@ -11,7 +11,7 @@ namespace ClusterActors.Rooms.Jobs;
 /// <param name="Next">Where the next page begins; <see langword="null"/> after the last.</param>
 internal sealed record WorkPage(IReadOnlyList<WorkItem> Items, string? Next);
 
-/// <summary>Lists the fleet's jobs and set-aside work. It reads only the rooms that have a <see cref="WorkMarker"/>, and starts none.</summary>
+/// <summary>Lists the fleet's jobs and set-aside work. It reads only the rooms with a <see cref="IndexEntry.WorkMarker"/>, and starts none.</summary>
 /// <param name="Phase">The phase to list; <see langword="null"/> for all.</param>
 /// <param name="RoomType">The room type to list; <see langword="null"/> for all.</param>
 /// <param name="After">The <see cref="WorkPage.Next"/> of the previous page.</param>
@@ -27,10 +27,11 @@ internal sealed record WorkListing(WorkPhase? Phase = null, string? RoomType = n
     {
         Dictionary<string, SetAsideCounts> counts = [];
         HashSet<RoomKey> seen = [];
-        await foreach (var marker in Markers(runtime, WorkMarker.WithSetAside, after: null, mayLag: true, cancellation).ConfigureAwait(false))
+        var markers = Markers(runtime, IndexEntry.WorkMarker.WithSetAside, after: null, mayLag: true, cancellation);
+        await foreach (var marker in markers.ConfigureAwait(false))
         {
-            if (seen.Add(marker.Room))
-                counts[marker.Room.Type] = counts.GetValueOrDefault(marker.Room.Type) + WorkMarker.CountsOf(marker);
+            if (IndexEntry.Of(marker) is IndexEntry.WorkMarker work && seen.Add(marker.Room))
+                counts[marker.Room.Type] = counts.GetValueOrDefault(marker.Room.Type) + work.SetAside;
         }
 
         return counts;
@@ -41,9 +42,9 @@ internal sealed record WorkListing(WorkPhase? Phase = null, string? RoomType = n
     {
         var range = Phase switch
         {
-            null => WorkMarker.All,
-            WorkPhase.SetAside => WorkMarker.WithSetAside,
-            _ => WorkMarker.WithActiveJobs,
+            null => IndexEntry.WorkMarker.All,
+            WorkPhase.SetAside => IndexEntry.WorkMarker.WithSetAside,
+            _ => IndexEntry.WorkMarker.WithActiveJobs,
         };
         List<WorkItem> items = [];
         HashSet<RoomKey> listed = [];
@@ -67,10 +68,10 @@ internal sealed record WorkListing(WorkPhase? Phase = null, string? RoomType = n
     }
 
     private static IAsyncEnumerable<AlarmEntry> Markers(
-        RoomRuntime runtime, (long, long) range, AlarmEntry? after, bool mayLag, CancellationToken cancellation) =>
+        RoomRuntime runtime, IndexRange range, AlarmEntry? after, bool mayLag, CancellationToken cancellation) =>
         runtime.Hosting.State.Conflict is { } conflict
             ? throw new InvalidOperationException(conflict)
-            : WorkMarker.ListAsync(runtime.Node.Store, range, after, mayLag, runtime.Options.CurrentCallTimeout, runtime.Clock, cancellation);
+            : MarkerListing.ListAsync(runtime.Node.Store, range, after, mayLag, runtime.Options.CurrentCallTimeout, runtime.Clock, cancellation);
 
     private AlarmEntry? ParseAfter()
     {

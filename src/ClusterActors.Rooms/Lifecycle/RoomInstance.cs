@@ -494,7 +494,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     /// <summary>Has a marker removed later, unless the stored record turns out to name it.</summary>
     private void RecheckMarker(IndexPosition? position)
     {
-        if (position is not null && AlarmIndex.EntryOf(key, position) is var entry && WorkMarker.Is(entry))
+        if (position is not null && AlarmIndex.EntryOf(key, position) is var entry && IndexEntry.Of(entry) is IndexEntry.WorkMarker)
             runtime.Recovery.Revisit(key, entry);
     }
 

@@ -378,7 +378,7 @@ internal sealed class JobCallRequest(SerializedCall call, JobAttempt attempt) : 
     protected override WireBody Encode() => new(Kind, Call.Name, Call.Json, attempt.Numbers);
 }
 
-/// <summary>Starts a room so that its jobs run. The reply is 1 if its record names a <see cref="WorkMarker"/>, and otherwise 0.</summary>
+/// <summary>Starts a room so that its jobs run. The reply is 1 if its record names a <see cref="IndexEntry.WorkMarker"/>, and otherwise 0.</summary>
 /// <param name="token">That marker, or <see cref="WakeRequest.NoEntry"/>.</param>
 internal sealed class ResumeRequest(long token) : RecordRequest
 {

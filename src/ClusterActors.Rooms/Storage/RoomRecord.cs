@@ -71,7 +71,7 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>Its jobs. See <see cref="JobTable"/>.</summary>
     public ImmutableDictionary<string, Job> Jobs { get; init; } = Job.None;
 
-    /// <summary>The position of its <see cref="WorkMarker"/>. Version 0.9 drops it.</summary>
+    /// <summary>The position of its <see cref="IndexEntry.WorkMarker"/>. Version 0.9 drops it.</summary>
     public IndexPosition? Marker { get; init; }
 
     /// <summary>The turns that may have killed a process.</summary>
@@ -107,8 +107,8 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>Returns the record with the marker that its work needs. It returns the same object if it has that already.</summary>
     public RoomRecord Marked()
     {
-        var due = WorkMarker.DueOf(this);
-        return due == Marker?.Due ? this : this with { Marker = due is { } time ? new IndexPosition(time, Random.Shared.NextInt64(1, long.MaxValue)) : null };
+        var marker = IndexEntry.WorkMarker.For(this);
+        return marker?.Due == Marker?.Due ? this : this with { Marker = marker?.NewPosition() };
     }
 
     /// <summary>Returns the record with the index entry that its alarms and its unfinished work need.</summary>
@@ -125,6 +125,6 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
             needed = Math.Min(needed, isMoving ? now : Jobs.Values.Select(job => job.NextWake(now)).Append(Relations.NextWake(now)).Min());
         needed = Math.Min(needed, History.NextWake(now));
         var isUseful = Indexed is { } entry && entry.Due <= needed && (entry.Due > now || needed == now);
-        return isUseful ? this : this with { Indexed = AlarmIndex.NewPosition(needed, now) };
+        return isUseful ? this : this with { Indexed = IndexEntry.ForWakeAt(needed, now).NewPosition() };
     }
 }

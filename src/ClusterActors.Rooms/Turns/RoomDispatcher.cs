@@ -260,7 +260,7 @@ internal sealed class RoomDispatcher : IDisposable
     {
         if (!Instance.Jobs.IsEmpty)
             JobAnswers.Recover(this);
-        if (WorkMarker.DueOf(Instance.Record) != Instance.Record.Marker?.Due)
+        if (IndexEntry.WorkMarker.For(Instance.Record)?.Due != Instance.Record.Marker?.Due)
             Outbox.RequestWrite();
     }
 

@@ -28,7 +28,7 @@ internal sealed class JobRig : IAsyncDisposable
 
     public RoomHarness Rooms { get; private set; }
 
-    public int Markers => Store.Alarms.Count(WorkMarker.Is);
+    public int Markers => Store.Alarms.Count(IndexEntry.IsMarker);
 
     public RoomHarness NewProcess() => new(Store, _options, Clock, script: Script, services: services => Script.AddTo(services.AddRoomJob<ScriptJob>(_job)));
 

@@ -82,7 +82,7 @@ internal sealed class ProjectionRig : IAsyncDisposable
 
     public Projection Projection => Rooms.Runtime.Projections.All[0];
 
-    public int Markers => Store.Alarms.Count(WorkMarker.Is);
+    public int Markers => Store.Alarms.Count(IndexEntry.IsMarker);
 
     public bool HasOutsiders { set => _peers = ProjectionPeers.Alone with { HasOutsiders = value }; }
 

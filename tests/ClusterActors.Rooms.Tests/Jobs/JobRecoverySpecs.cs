@@ -36,7 +36,7 @@ public class JobRecoverySpecs
         rig.Script.OnJob = (_, cancel) => Task.Delay(Timeout.Infinite, cancel);
         await rig.StartJobAsync("a");
         await rig.ShowsAsync("a Running");
-        await rig.Store.RemoveAlarmAsync(rig.Store.Alarms.Single(WorkMarker.Is), default);
+        await rig.Store.RemoveAlarmAsync(rig.Store.Alarms.Single(IndexEntry.IsMarker), default);
         await rig.CrashAsync();
 
         await rig.AdvanceAsync(TimeSpan.FromHours(1));
@@ -85,7 +85,7 @@ public class JobRecoverySpecs
     public async Task A_sweep_removes_a_marker_that_no_record_names()
     {
         await using var rig = new JobRig();
-        await rig.Store.AddAlarmAsync(AlarmIndex.EntryOf(RoomHarness.Key, new IndexPosition(WorkMarker.All.Until, 5)), default);
+        await rig.Store.AddAlarmAsync(AlarmIndex.EntryOf(RoomHarness.Key, new IndexPosition(IndexEntry.WorkMarker.All.Until, 5)), default);
 
         await rig.Rooms.Runtime.Recovery.RunAsync(default);
 

@@ -103,7 +103,7 @@ public class SetAsideJobSpecs
         await rig.CrashAsync();
 
         await rig.ShowsAsync("a SetAside");
-        Assert.Equal(((await rig.ReadAsync()).Marker!.Token, 0), (rig.Store.Alarms.Single(WorkMarker.Is).Token, rig.Script.CountOf("job a 2")));
+        Assert.Equal(((await rig.ReadAsync()).Marker!.Token, 0), (rig.Store.Alarms.Single(IndexEntry.IsMarker).Token, rig.Script.CountOf("job a 2")));
     }
 
     [Fact]

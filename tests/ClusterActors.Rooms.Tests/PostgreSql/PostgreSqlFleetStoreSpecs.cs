@@ -91,14 +91,14 @@ public sealed class PostgreSqlFleetStoreSpecs(SharedDatabase shared) : FleetStor
         await using var node = await DatabaseNode.StartAsync(await Server.CreateSchemaAsync());
         await node.Store.GetAsync("a");
         var store = node.Context.Get<IBuiltInRoomStore>();
-        var (range, room) = (WorkMarker.WithSetAside, new RoomKey("auction", "lot-7"));
+        var (range, room) = (IndexEntry.WorkMarker.WithSetAside, new RoomKey("auction", "lot-7"));
 
         for (var count = 1; count <= AlarmIndex.Shards; count++)
         {
             await store.AddAlarmAsync(AlarmIndex.EntryOf(room, new IndexPosition(range.Until, count)), Limit);
             await store.AddAlarmAsync(AlarmIndex.EntryOf(room, new IndexPosition(long.MaxValue, count)), Limit);
 
-            Assert.Equal(count, await WorkMarker.ListAsync(store, range, after: null, mayLag: false, Eventually.Limit, RoomClock.System, Limit).CountAsync());
+            Assert.Equal(count, await MarkerListing.ListAsync(store, range, after: null, mayLag: false, Eventually.Limit, RoomClock.System, Limit).CountAsync());
         }
     }
 

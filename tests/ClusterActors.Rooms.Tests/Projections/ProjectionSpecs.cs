@@ -282,7 +282,7 @@ public class ProjectionSpecs
 
         Assert.Equal((0x4FAA794609257AFB, 1L), (index.Witness.Token, index.Witness.Due));
         Assert.Equal((0xFD7A6B49D200, 1_800_000_000_000), (marker.Due, ProjectionIndex.TimeOf(marker)));
-        Assert.True(marker.Due > WorkMarker.All.Until);
+        Assert.True(marker.Due > IndexEntry.WorkMarker.All.Until);
     }
 
     private abstract class AbstractRows : IRoomProjection<Tally>
