@@ -63,6 +63,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     private readonly FrozenDictionary<Type, RoomType> _byClass;
     private readonly int[] _overdue = new int[AlarmIndex.Shards];
     private readonly StartNode? _startNode;
+    private volatile RoomCatalog _catalog;
     private volatile IRoomRouter? _router;
     private volatile RoomNode? _node;
     private volatile bool _isStopped;
@@ -79,10 +80,8 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         Options = options.Value;
         if (string.Join(' ', Options.Problems()) is { Length: > 0 } problems)
             throw new InvalidOperationException(problems);
-        Options.Json.MakeReadOnly(populateMissingResolver: true);
-        Json = new RoomJson(Options.Json, classes);
-        Published = new PublishedJson(Options, Json.Contracts);
-        _byName = classes.ToFrozenDictionary(room => room.Name, room => new RoomType(room, Json), StringComparer.Ordinal);
+        _catalog = services.GetService<RoomCatalog>() ?? new RoomCatalog(Options, [.. classes]);
+        _byName = classes.ToFrozenDictionary(room => room.Name, room => new RoomType(room, _catalog.CodeByName[room.Name]), StringComparer.Ordinal);
         _byClass = _byName.Values.ToFrozenDictionary(type => type.Class);
         Caller = new RoomCaller(this);
         Memory = new MemoryGuard(this);
@@ -111,9 +110,9 @@ internal sealed class RoomRuntime : IRooms, IDisposable
 
     public RoomOptions Options { get; }
 
-    public RoomJson Json { get; private set; }
+    public RoomJson Json => _catalog.Json;
 
-    public PublishedJson Published { get; private set; }
+    public PublishedJson Published => _catalog.Published;
 
     public RoomCaller Caller { get; }
 
@@ -204,14 +203,11 @@ internal sealed class RoomRuntime : IRooms, IDisposable
             var classes = Types.ToDictionary(type => type, type => RoomClass.Of(type.Class));
             if (classes.FirstOrDefault(room => room.Value.Name != room.Key.Name).Key is { } renamed)
                 throw new ArgumentException($"The room {renamed.Class.Name} has a new name, which needs a restart.");
-            var json = new RoomJson(Options.Json, classes.Values);
-            var codes = classes.ToDictionary(room => room.Key, room => new RoomCode(room.Value, json));
-            var published = new PublishedJson(Options, json.Contracts);
-            Jobs.UseJson(json);
-            Json = json;
-            Published = published;
-            foreach (var (type, code) in codes)
-                type.Code = code;
+            var catalog = new RoomCatalog(Options, classes.Values);
+            Jobs.UseJson(catalog.Json);
+            _catalog = catalog;
+            foreach (var type in Types)
+                type.Code = catalog.CodeByName[type.Name];
         }
         catch (Exception failure) when (failure is ArgumentException or InvalidOperationException or NotSupportedException)
         {

@@ -51,7 +51,7 @@ internal sealed class JobRunner
 
         Known Describe(JobClass job) => new(
             job,
-            new JsonCarrier(runtime.Json, job.Input, "input"),
+            runtime.Json.InputCarrierOf(job.Input),
             JobPolicy.Of(job.Options, runtime.Options),
             (runtime.Services as IKeyedServiceProvider)?.GetKeyedService<IJobOptionsByRoom>(job.Type));
     }
@@ -75,7 +75,7 @@ internal sealed class JobRunner
     public void UseJson(RoomJson json)
     {
         _byName = _byName.ToFrozenDictionary(
-            job => job.Key, job => job.Value with { Carrier = new JsonCarrier(json, job.Value.Class.Input, "input") }, StringComparer.Ordinal);
+            job => job.Key, job => job.Value with { Carrier = json.InputCarrierOf(job.Value.Class.Input) }, StringComparer.Ordinal);
         _byInput = _byName.Values.ToFrozenDictionary(job => job.Class.Input);
     }
 

@@ -24,6 +24,7 @@ internal sealed class RoomJson
     public static readonly JsonDocumentOptions Deep = new() { MaxDepth = 1024 };
 
     private readonly ConcurrentDictionary<Type, JsonCarrier> _entries = new();
+    private readonly ConcurrentDictionary<Type, JsonCarrier> _inputs = new();
 
     /// <param name="configured">The user's options, which must be read-only.</param>
     /// <param name="rooms">The room classes.</param>
@@ -69,6 +70,9 @@ internal sealed class RoomJson
 
     /// <summary>Returns the carrier of history entries. It writes a derived class with its name, so that it can be read as any of its bases.</summary>
     public JsonCarrier EntryCarrierOf(Type entry) => _entries.GetOrAdd(entry, static (type, json) => new(json, json.RootOf(type), "history entry"), this);
+
+    /// <summary>Returns the carrier of a job's input.</summary>
+    public JsonCarrier InputCarrierOf(Type input) => _inputs.GetOrAdd(input, static (type, json) => new(json, type, "input"), this);
 
     private Type RootOf(Type type) =>
         type.BaseType is { } parent && !RoomContracts.IsFramework(parent) && Options.GetTypeInfo(parent).PolymorphismOptions is not null

@@ -68,11 +68,11 @@ internal sealed class RoomType
 {
     private long _ticks;
 
-    public RoomType(RoomClass room, RoomJson json)
+    public RoomType(RoomClass room, RoomCode code)
     {
         Name = room.Name;
         Class = room.Type;
-        Code = new RoomCode(room, json);
+        Code = code;
     }
 
     /// <summary>Stands for a type whose code this worker does not have. Its rooms can only be deleted.</summary>
