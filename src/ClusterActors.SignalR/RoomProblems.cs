@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
-using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Watching;
 using Microsoft.AspNetCore.Http;
@@ -51,7 +50,7 @@ internal sealed class RoomProblems(IEnumerable<RoomClass> rooms, IHostApplicatio
             if (reason.MayHaveHappened)
                 extensions["mayHaveHappened"] = true;
             var status = !isRefusal ? StatusCodes.Status503ServiceUnavailable
-                : reason.IsDenial || (_hasAccessRules && reason.Code == AccessRules.Code) ? StatusCodes.Status403Forbidden
+                : reason.IsDenial || (_hasAccessRules && reason.Code == RoomException.ForbiddenCode) ? StatusCodes.Status403Forbidden
                 : StatusCodes.Status409Conflict;
             await Results.Problem(reason.Message, statusCode: status, extensions: extensions).ExecuteAsync(http).ConfigureAwait(false);
         }

@@ -3,9 +3,8 @@ using System.Text;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Worker;
 using ClusterActors.Rooms;
-using ClusterActors.Rooms.Storage;
-using ClusterActors.Rooms.Subscribers;
-using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Records;
 
 namespace ClusterActors.Testing;
 

@@ -120,7 +120,7 @@ public sealed class TestFleet : IAsyncDisposable
     public TestFleetWorker WorkerOf<TRoom>(string id)
         where TRoom : Room =>
         _workers.FirstOrDefault(worker =>
-            worker.RunningNode?.Services.GetService<RoomRuntime>()?.Types.Any(type => type.Class == typeof(TRoom) && type.Live.ContainsKey(id)) == true)
+            worker.RunningNode?.Services.GetService<RoomRuntime>()?.Types.All.Any(type => type.Class == typeof(TRoom) && type.Live.ContainsKey(id)) == true)
         ?? throw new InvalidOperationException($"The {typeof(TRoom).Name} \"{id}\" is not running on any worker. Call it first.");
 
     /// <summary>Kills all nodes and deletes their data.</summary>

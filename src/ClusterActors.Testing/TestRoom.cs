@@ -7,17 +7,17 @@ using Akka.Actor;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms;
-using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Alarms;
+using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Lifecycle;
-using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Types;
 using ClusterActors.Rooms.Watching;
 using Microsoft.Extensions.DependencyInjection;
@@ -59,9 +59,9 @@ public sealed class TestRoom : IAsyncDisposable
         _services = services;
         _clock = clock;
         _runtime = services.GetRequiredService<RoomRuntime>();
-        _runtime.ReportsUnsavedChanges = true;
-        _room = new RoomRef(_runtime, _runtime.TypeOf(room), id);
-        _key = new RoomKey(_runtime.TypeOf(room).Name, id);
+        _runtime.Context.ReportsUnsavedChanges = true;
+        _room = new RoomRef(_runtime.Features, _runtime.Types.Of(room), id);
+        _key = new RoomKey(_runtime.Types.Of(room).Name, id);
         _recorder = new RecordingAudience(_key);
         _system = ActorSystem.Create(
             "test-room", "akka { stdout-loglevel = OFF, loglevel = OFF, loggers = [], coordinated-shutdown.run-by-clr-shutdown-hook = off }");
@@ -69,9 +69,9 @@ public sealed class TestRoom : IAsyncDisposable
         _runtime.Monitor!.OnFailure = NoteFailure;
 
         // The test's own watchers may not have the newest view yet, so GetViewAsync does not share their feed.
-        _views = new RoomFeeds(_runtime);
+        _views = new RoomFeeds(_runtime.Context);
         _views.Attach(_system);
-        _parent = _system.ActorOf(LocalRoomsActor.Props(_runtime), "rooms");
+        _parent = _system.ActorOf(LocalRoomsActor.Props(_runtime.Features), "rooms");
         _runtime.Start(new LocalRoomsActor.Router(_parent));
     }
 
@@ -87,7 +87,7 @@ public sealed class TestRoom : IAsyncDisposable
     /// <summary>The room itself, for example to watch it.</summary>
     public IRoomRef Room => _room;
 
-    private RoomType Type => _runtime.FindType(_key.Type)!;
+    private RoomType Type => _runtime.Types.Find(_key.Type)!;
 
     /// <summary>Sets up a room. It starts with its first call.</summary>
     /// <typeparam name="TRoom">The room to test.</typeparam>
@@ -148,7 +148,7 @@ public sealed class TestRoom : IAsyncDisposable
     public async Task<Subscriber> SubscribeAsync(string? user = null)
     {
         var subscriber = new Subscriber(FormattableString.Invariant($"test~{Interlocked.Increment(ref _subscribers.Value)}"), user ?? _room.Caller.User);
-        var envelope = Type.HasRules ? AccessRules.EnvelopeOf(Caller.Of(subscriber.User)) : null;
+        var envelope = Type.HasRules ? ClusterActors.Rooms.Requests.Envelope.ForRules(Caller.Of(subscriber.User)) : null;
         await (_room.KnowsSubscribers
             ? NotifyAsync(new SubscribeRequest(SubscriptionOf(subscriber)).In(envelope))
             : _recorder.AddAsync(_key, subscriber.ConnectionId)).ConfigureAwait(false);
@@ -172,8 +172,8 @@ public sealed class TestRoom : IAsyncDisposable
     /// <summary>Reads the saved state from the store.</summary>
     /// <returns>The state, or the default of <typeparamref name="TState"/> if the room has never saved or was deleted.</returns>
     public async Task<TState?> GetStateAsync<TState>() =>
-        await _runtime.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false) is { State: { } json }
-            ? (TState?)_runtime.Json.Dialects.Read(Encoding.UTF8.GetBytes(json), typeof(TState)).Value
+        await _runtime.Operations.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false) is { State: { } json }
+            ? (TState?)_runtime.Types.Json.Dialects.Read(Encoding.UTF8.GetBytes(json), typeof(TState)).Value
             : default;
 
     /// <summary>Returns what a viewer sees now. Without <see cref="As"/> or <see cref="AsServer"/>, access rules take the viewer for the user.</summary>
@@ -213,7 +213,7 @@ public sealed class TestRoom : IAsyncDisposable
     /// <exception cref="TimeoutException">A job is still active after <see cref="RoomOptions.CallTimeout"/>.</exception>
     public async Task WaitForJobsAsync()
     {
-        var deadline = _runtime.DeadlineAfter(_runtime.Clock.Now);
+        var deadline = _runtime.Caller.DeadlineAfter(_runtime.Clock.Now);
         while (await ReadActiveJobsAsync().ConfigureAwait(false) is { IsEmpty: false } jobs)
         {
             if (_runtime.Clock.Now > deadline)
@@ -259,7 +259,7 @@ public sealed class TestRoom : IAsyncDisposable
             if (due > _runtime.Node.NowTicks)
                 _clock.SetUtcNow(DateTimeOffset.UnixEpoch.AddTicks(due));
             foreach (var entry in _store.Alarms.Where(entry => entry.Due <= due / TimeSpan.TicksPerMillisecond))
-                await AlarmScannerActor.WakeAsync(_runtime, entry).ConfigureAwait(false);
+                await AlarmScannerActor.WakeAsync(_runtime.Context, entry).ConfigureAwait(false);
         }
 
         _clock.SetUtcNow(end);
@@ -276,8 +276,8 @@ public sealed class TestRoom : IAsyncDisposable
     public async Task RestartAsync()
     {
         await StopRoomsAsync(forGood: false).ConfigureAwait(false);
-        if (await _runtime.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false) is { Record.HasActiveJobs: true })
-            await _runtime.WakeAsync(_key, token: 0).ConfigureAwait(false);
+        if (await _runtime.Operations.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false) is { Record.HasActiveJobs: true })
+            await _runtime.Caller.WakeAsync(_key, token: 0).ConfigureAwait(false);
     }
 
     /// <summary>Stops the rooms and disposes of the services.</summary>
@@ -299,7 +299,7 @@ public sealed class TestRoom : IAsyncDisposable
     }
 
     private async Task<RoomRecord> ReadRecordAsync() =>
-        (await _runtime.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false))?.Record ?? RoomRecord.Empty;
+        (await _runtime.Operations.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false))?.Record ?? RoomRecord.Empty;
 
     private async Task<ImmutableSortedDictionary<string, Job>> ReadActiveJobsAsync() =>
         (await ReadRecordAsync().ConfigureAwait(false)).Jobs.Where(job => !job.Value.IsSetAside).ToImmutableSortedDictionary(StringComparer.Ordinal);
@@ -313,11 +313,11 @@ public sealed class TestRoom : IAsyncDisposable
     }
 
     private Task StartForSubscribersAsync() =>
-        _recorder.HasSubscribers && Type.IsStartedBySubscribers ? SubscribedRooms.StartAsync(_runtime, _key) : Task.CompletedTask;
+        _recorder.HasSubscribers && Type.IsStartedBySubscribers ? SubscribedRooms.StartAsync(_runtime.Context, _key) : Task.CompletedTask;
 
     private static Subscription SubscriptionOf(Subscriber subscriber) => new(subscriber.ConnectionId, subscriber.User, Ticket: 0);
 
-    private Task NotifyAsync(RequestBody body) => DeliverAfterAsync(_runtime.SendAsync(_key, body));
+    private Task NotifyAsync(RequestBody body) => DeliverAfterAsync(_runtime.Caller.SendAsync(_key, body));
 
     /// <summary>Waits for a request, and then until each one-way call is delivered or has failed, and the history is stored.</summary>
     private async Task DeliverAfterAsync(Task request)
@@ -329,9 +329,9 @@ public sealed class TestRoom : IAsyncDisposable
         var relations = stored is null ? RoomRelations.None : InspectedRoom.Of(_key.Id, stored, type: null).Record.Relations;
         foreach (var removed in relations.Subscriptions.Where(relations.IsRemoved))
             await _runtime.Subscriptions.EndAsync(_key, removed).ConfigureAwait(false);
-        for (var deadline = _runtime.DeadlineAfter(_runtime.Clock.Now); _runtime.IsBusy;)
+        for (var deadline = _runtime.Caller.DeadlineAfter(_runtime.Clock.Now); _runtime.Features.IsBusy;)
         {
-            if (_runtime.Clock.Now > deadline + RoomActor.GracePeriod + (2 * RoomActor.ClockTolerance))
+            if (_runtime.Clock.Now > deadline + Tolerances.GracePeriod + (2 * Tolerances.ClockSkew))
                 throw new TimeoutException(
                     "The rooms were still sending one-way calls after RoomOptions.CallTimeout. Check that they do not send in an endless circle.");
             await Task.Delay(1).ConfigureAwait(false);
@@ -351,8 +351,8 @@ public sealed class TestRoom : IAsyncDisposable
     /// <summary>Waits for the turns and writes that the live rooms have begun, and returns when anything is due next, in ticks.</summary>
     private async Task<long> SettleAsync()
     {
-        await DeliverAfterAsync(Task.WhenAll(_runtime.LiveRooms.Select(room => _runtime.WakeAsync(room, token: 0)))).ConfigureAwait(false);
-        return _runtime.Types.SelectMany(type => type.Live.Values).Select(room => room.NextDue)
+        await DeliverAfterAsync(Task.WhenAll(_runtime.Types.LiveRooms.Select(room => _runtime.Caller.WakeAsync(room, token: 0)))).ConfigureAwait(false);
+        return _runtime.Types.All.SelectMany(type => type.Live.Values).Select(room => room.NextDue)
             .Concat(_store.Alarms.Where(entry => !IndexEntry.IsMarker(entry)).Select(entry => entry.Due * TimeSpan.TicksPerMillisecond))
             .Append(long.MaxValue)
             .Min();

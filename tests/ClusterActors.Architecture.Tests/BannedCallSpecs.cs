@@ -20,7 +20,7 @@ public class BannedCallSpecs
 
     private static readonly Allowance[] RealTimeAllowances =
     [
-        new("ClusterActors.Rooms.Turns.ThreadPoolGuard", "System.Environment::get_TickCount64", "it watches the real thread pool"),
+        new("ClusterActors.Rooms.Hosting.ThreadPoolGuard", "System.Environment::get_TickCount64", "it watches the real thread pool"),
     ];
 
     [Fact]

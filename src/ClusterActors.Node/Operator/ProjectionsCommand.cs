@@ -1,6 +1,5 @@
 using System.CommandLine;
 using ClusterActors.Node.Run;
-using ClusterActors.Protocol;
 using ClusterActors.Protocol.Rooms;
 
 namespace ClusterActors.Node.Operator;

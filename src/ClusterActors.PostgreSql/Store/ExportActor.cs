@@ -4,7 +4,7 @@ using Akka.Event;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Store.Log;
 using static ClusterActors.PostgreSql.Store.StoreRows;
 
@@ -29,7 +29,7 @@ internal sealed class ExportActor(FleetDatabase database, string node) : Untyped
             (SELECT {{LastVersion(database.Schema)}} FROM {{database.Schema}}.clusteractors_store_clock AS clock) FROM (
             SELECT key, value, NULL::json AS record, expires_at FROM {{database.Schema}}.clusteractors_store
             UNION ALL SELECT convert_to('$rooms/state/' || type || '/'
-                || CASE type WHEN '{{SegmentStore.Type}}' THEN id ELSE replace(replace(id, '%', '%25'), '{', '%7B') END, 'UTF8'), NULL, record, expires_at
+                || CASE type WHEN '{{SegmentRecords.Type}}' THEN id ELSE replace(replace(id, '%', '%25'), '{', '%7B') END, 'UTF8'), NULL, record, expires_at
                 FROM {{database.Schema}}.clusteractors_rooms
             UNION ALL SELECT convert_to('$rooms/alarms/{' || shard || '}/' || lpad(to_hex(due), 12, '0') || '/' || lpad(to_hex(token), 16, '0'), 'UTF8'),
                 convert_to(type || '/' || id, 'UTF8'), NULL, NULL FROM {{database.Schema}}.clusteractors_room_alarms) AS everything

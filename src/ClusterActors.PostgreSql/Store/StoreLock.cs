@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Event;
-using ClusterActors.Rooms.PostgreSql;
 using Npgsql;
 
 namespace ClusterActors.PostgreSql.Store;

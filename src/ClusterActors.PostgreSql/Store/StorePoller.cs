@@ -6,8 +6,7 @@ using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Replication.Sessions;
 using ClusterActors.Rooms.PostgreSql;
-using ClusterActors.Rooms.Storage;
-using Npgsql;
+using ClusterActors.Rooms.Records;
 using static ClusterActors.PostgreSql.Store.StoreRows;
 
 namespace ClusterActors.PostgreSql.Store;

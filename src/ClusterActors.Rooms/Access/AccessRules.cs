@@ -1,3 +1,4 @@
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Types;
 
@@ -5,28 +6,22 @@ namespace ClusterActors.Rooms.Access;
 
 /// <summary>Keeps requests from going around the rules of a room with <see cref="IRoomAccess"/>.</summary>
 /// <remarks>
-/// The rules themselves run in turns; see <see cref="TurnAccess"/>. During a deployment, other workers may not have them:
+/// The rules themselves run in turns; see <see cref="Turns.TurnAccess"/>. During a deployment, other workers may not have them:
 /// <list type="bullet">
 /// <item>As a caller, such a worker may name no caller, and does not check its watchers. <see cref="RefusalOf"/> refuses those requests.</item>
-/// <item>As a forwarder, it must pass the envelope on whole, and as a host it must refuse it. <see cref="EnvelopeOf"/> ensures both.</item>
+/// <item>As a forwarder, it must pass the envelope on whole, and as a host it must refuse it. <see cref="Envelope.ForRules"/> ensures both.</item>
 /// <item>Version 0.9 neither runs the room nor reads its history, because it refuses the format of the record.</item>
 /// <item>A client that it adds to the room's group receives nothing, because each message goes to the checked subscribers by name.</item>
 /// </list>
 /// </remarks>
 internal static class AccessRules
 {
-    public const string Code = "forbidden";
-
     public static RoomException Forbidden(RoomAccess access) =>
-        new(RoomError.Refused, $"You are not allowed to {(access == RoomAccess.Read ? "read" : "call")} this room.") { Code = Code, IsDenial = true };
-
-    public static RoomException NoCaller(RoomType type) => new(
-        RoomError.Refused,
-        $"The room {type.Class.Name} has access rules, and the reference names no caller. Add .As(user) to it, or .AsServer() for the application itself.")
-    {
-        Code = Code,
-        IsDenial = true,
-    };
+        new(RoomError.Refused, $"You are not allowed to {(access == RoomAccess.Read ? "read" : "call")} this room.")
+        {
+            Code = RoomException.ForbiddenCode,
+            IsDenial = true,
+        };
 
     /// <summary>Returns the caller for whom a turn acts when it passes its caller on.</summary>
     /// <remarks>A call from outside that names no caller may be any user's, so it does not get the rights of the server.</remarks>
@@ -36,14 +31,6 @@ internal static class AccessRules
         { Body: CallRequest or SubscribeRequest, Body.Caller.Kind: CallerKind.None, Callers: [] } => Caller.Of(null),
         _ => Caller.Server,
     };
-
-    /// <summary>Returns whether the rules decide about a reader.</summary>
-    /// <exception cref="RoomException">The type has rules, and there is no caller.</exception>
-    public static bool MustCheck(RoomType type, Caller caller) =>
-        type.HasRules && (caller.Kind == CallerKind.None ? throw NoCaller(type) : caller.Kind == CallerKind.User);
-
-    /// <summary>Returns the envelope of a request to a room that has rules.</summary>
-    public static Envelope EnvelopeOf(Caller caller) => new(caller, IsRequired: true) { NeedsRules = true };
 
     /// <summary>Returns the reply to a request that the rules cannot judge; <see langword="null"/> if the room can accept it.</summary>
     public static RoomReply? RefusalOf(RoomRequest request, RoomType type)
@@ -58,8 +45,8 @@ internal static class AccessRules
         {
             DeleteRequest { Caller.Kind: CallerKind.User } => OtherVersion(request, $"This worker has a version of {type.Class.Name} without access rules."),
             OneWayRequest or JobCallRequest or DeleteRequest { IsFromJob: true } => null,
-            HandlerRequest or DeleteRequest when !hasCaller => Refusal(request, NoCaller(type)),
-            WatchRequest or SubscribeRequest when !senderHasRules => Refusal(request, NoCaller(type)),
+            HandlerRequest or DeleteRequest when !hasCaller => Refusal(request, type.NoCaller()),
+            WatchRequest or SubscribeRequest when !senderHasRules => Refusal(request, type.NoCaller()),
             _ => null,
         };
     }

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Context;
 
 namespace ClusterActors.Rooms.Access;
 

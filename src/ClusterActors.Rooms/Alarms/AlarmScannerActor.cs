@@ -1,10 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Rooms.Calls;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Alarms;
 
@@ -17,7 +17,7 @@ namespace ClusterActors.Rooms.Alarms;
 /// whose room could not be woken. Two scanners of one shard do no harm. After its start, and after its clock was set back, a scanner
 /// also looks through the future for entries that a wrong clock has put there.
 /// </remarks>
-internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent) : UntypedActor
+internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent, OverdueAlarms overdue, Func<AlarmEntry, bool> isWitness) : UntypedActor
 {
     private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -54,14 +54,15 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
     private bool _mustLookAhead = true;
     private Task _lookingAhead = Task.CompletedTask;
 
-    public static Props Props(RoomRuntime runtime, IRoomParent parent) => Akka.Actor.Props.Create(() => new AlarmScannerActor(runtime, parent));
+    public static Props Props(RoomContext context, IRoomParent parent, OverdueAlarms overdue, Func<AlarmEntry, bool> isWitness) =>
+        Akka.Actor.Props.Create(() => new AlarmScannerActor(context, parent, overdue, isWitness));
 
     /// <summary>Wakes the room of an entry, and removes the entry once the room no longer relies on it.</summary>
-    public static async Task WakeAsync(RoomRuntime runtime, AlarmEntry entry)
+    public static async Task WakeAsync(RoomContext context, AlarmEntry entry)
     {
-        await runtime.WakeAsync(entry.Room, entry.Token).ConfigureAwait(false);
-        using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
-        await runtime.Node.Store.RemoveAlarmAsync(entry, timeout.Token).ConfigureAwait(false);
+        await context.Caller.WakeAsync(entry.Room, entry.Token).ConfigureAwait(false);
+        using var timeout = context.Clock.NewTimeout(context.Options.CurrentCallTimeout);
+        await context.Node.Store.RemoveAlarmAsync(entry, timeout.Token).ConfigureAwait(false);
     }
 
     protected override void OnReceive(object message)
@@ -72,7 +73,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
                 _shard = shard;
                 StartTicks(Self);
                 break;
-            case Tick when runtime.Node.Gate.IsOpen:
+            case Tick when context.Node.Gate.IsOpen:
                 OnTick();
                 break;
             case Listed listed when _isListing:
@@ -93,49 +94,49 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
     {
         _ticks?.Dispose();
         if (_shard >= 0)
-            runtime.ReportOverdue(_shard, 0);
+            overdue.Report(_shard, 0);
     }
 
     /// <summary>Wakes the rooms whose entry was due soon when it was added, and is far away now. They then correct their times.</summary>
-    private static async Task WakeMisplacedAsync(RoomRuntime runtime, int shard, IRoomParent parent)
+    private static async Task WakeMisplacedAsync(RoomContext context, int shard, IRoomParent parent)
     {
         try
         {
-            for ((long, long)? position = (runtime.Node.Now + ClockCorrection.LongestPause, 0); position is { } after && parent.MayAct;)
+            for ((long, long)? position = (context.Node.Now + ClockCorrection.LongestPause, 0); position is { } after && parent.MayAct;)
             {
-                using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
-                var page = await runtime.Node.Store.ListAlarmsAsync(shard, after, long.MaxValue, PageSize, timeout.Token).ConfigureAwait(false);
+                using var timeout = context.Clock.NewTimeout(context.Options.CurrentCallTimeout);
+                var page = await context.Node.Store.ListAlarmsAsync(shard, after, long.MaxValue, PageSize, timeout.Token).ConfigureAwait(false);
                 position = page.Count == PageSize && IndexEntry.Of(page[^1]) is IndexEntry.Wake ? (page[^1].Due, page[^1].Token) : null;
                 await Parallel.ForEachAsync(
                     page.Where(entry => IndexEntry.Of(entry) is IndexEntry.Wake { WasDueSoon: true }),
-                    (entry, _) => new(WakeAsync(runtime, entry))).ConfigureAwait(false);
+                    (entry, _) => new(WakeAsync(context, entry))).ConfigureAwait(false);
             }
         }
         catch (Exception failure)
         {
-            runtime.Monitor!.IndexFailed("look for alarms that a wrong clock has postponed", failure);
+            context.Monitor!.IndexFailed("look for alarms that a wrong clock has postponed", failure);
             throw;
         }
     }
 
     private void StartTicks(IActorRef self)
     {
-        _ticks = runtime.Clock.NewTimer(() => self.Tell(new Tick(), ActorRefs.NoSender));
+        _ticks = context.Clock.NewTimer(() => self.Tell(new Tick(), ActorRefs.NoSender));
         _ticks.Change(TimeSpan.Zero, Interval);
     }
 
     private void OnTick()
     {
-        var now = runtime.Node.Now;
+        var now = context.Node.Now;
         var unfinished = _page.Concat(_waking).Where(entry => !_failed.ContainsKey(entry)).Concat(_failed.Keys);
-        runtime.ReportOverdue(_shard, unfinished.Count(entry => entry.Due < now - OverdueAfter));
+        overdue.Report(_shard, unfinished.Count(entry => entry.Due < now - OverdueAfter));
         if (_position is not null || _page.Count > 0)
             return;
-        _mustLookAhead |= now < _until - RoomActor.ClockTolerance || _lookingAhead.Exception is not null;
-        _isFullPass = runtime.Clock.Uptime >= _nextFullPass;
+        _mustLookAhead |= now < _until - Tolerances.ClockSkew || _lookingAhead.Exception is not null;
+        _isFullPass = context.Clock.Uptime >= _nextFullPass;
         if (_isFullPass)
         {
-            _nextFullPass = runtime.Clock.Uptime + FullPassInterval;
+            _nextFullPass = context.Clock.Uptime + FullPassInterval;
             _fullPasses = _fullPasses + 1;
         }
 
@@ -148,13 +149,13 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
         _isListing = false;
         if (listed.Failure is { } failure)
         {
-            runtime.Monitor!.IndexFailed("read the alarm index", failure);
+            context.Monitor!.IndexFailed("read the alarm index", failure);
             _position = null;
             _nextFullPass = 0;
             return;
         }
 
-        foreach (var entry in listed.Entries.Where(entry => !runtime.Projections.IsWitness(entry)))
+        foreach (var entry in listed.Entries.Where(entry => !isWitness(entry)))
         {
             var hasFailed = _failed.ContainsKey(entry);
             if (hasFailed)
@@ -169,7 +170,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
         if (_mustLookAhead && _lookingAhead.IsCompleted)
         {
             _mustLookAhead = false;
-            _lookingAhead = WakeMisplacedAsync(runtime, _shard, parent);
+            _lookingAhead = WakeMisplacedAsync(context, _shard, parent);
         }
 
         foreach (var (entry, pass) in _failed)
@@ -187,7 +188,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
             return;
         }
 
-        runtime.Monitor!.IndexFailed("wake a room for its alarm", woken.Failure);
+        context.Monitor!.IndexFailed("wake a room for its alarm", woken.Failure);
         if (_failed.Count < MaxFailed)
             _failed[woken.Entry] = _fullPasses;
     }
@@ -200,7 +201,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
         {
             var entry = next;
             _waking.Add(entry);
-            WakeAsync(runtime, entry).PipeTo(Self, success: () => new Woken(entry, null), failure: failure => new Woken(entry, failure));
+            WakeAsync(context, entry).PipeTo(Self, success: () => new Woken(entry, null), failure: failure => new Woken(entry, failure));
         }
 
         if (_page.Count > 0 || _isListing || _position is not { } position)
@@ -211,7 +212,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
 
     private async Task<IReadOnlyList<AlarmEntry>> ListAsync((long Due, long Token) after, long until)
     {
-        using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
-        return await runtime.Node.Store.ListAlarmsAsync(_shard, after, until, PageSize, timeout.Token).ConfigureAwait(false);
+        using var timeout = context.Clock.NewTimeout(context.Options.CurrentCallTimeout);
+        return await context.Node.Store.ListAlarmsAsync(_shard, after, until, PageSize, timeout.Token).ConfigureAwait(false);
     }
 }

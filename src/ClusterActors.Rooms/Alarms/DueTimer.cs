@@ -1,12 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Alarms;
 
-/// <summary>Tells a room's actor when its next alarm or timer is due. It belongs to one <see cref="RoomActor"/>.</summary>
+/// <summary>Tells a room's actor when its next alarm or timer is due. It belongs to one <see cref="Lifecycle.RoomActor"/>.</summary>
 internal sealed class DueTimer(RoomNode node, LiveRoom live) : IDisposable
 {
     /// <summary>Asks the actor to call <see cref="Watch"/> again.</summary>
@@ -22,7 +21,7 @@ internal sealed class DueTimer(RoomNode node, LiveRoom live) : IDisposable
     public bool IsDue { get; set; }
 
     /// <summary>Sets <see cref="IsDue"/>, or the timer.</summary>
-    /// <param name="due">The next time, as in <see cref="RoomInstance.NextDue"/>.</param>
+    /// <param name="due">The next time, as in <see cref="Dispatch.RoomInstance.NextDue"/>.</param>
     /// <param name="force">Whether to look at the clock even if that time has not changed.</param>
     public void Watch(long due, bool force)
     {

@@ -32,7 +32,7 @@ public sealed class RoomChange
     /// <summary>Creates a change from its operations.</summary>
     /// <param name="json">A JSON array.</param>
     /// <exception cref="JsonException">The text is not JSON.</exception>
-    public RoomChange(string json) => _utf8 = Encoding.UTF8.GetBytes(JsonElement.Parse(json, RoomJson.Deep).GetRawText());
+    public RoomChange(string json) => _utf8 = Encoding.UTF8.GetBytes(JsonElement.Parse(json, RawJson.Deep).GetRawText());
 
     private RoomChange(byte[] utf8) => _utf8 = utf8;
 

@@ -3,7 +3,7 @@ using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Api;
 
 namespace ClusterActors.Rooms;
 
@@ -35,7 +35,7 @@ public abstract class Room
     /// It is <see langword="null"/> for an anonymous user, in alarms and timers, and in the calls of the server, of jobs and of other rooms.
     /// To pass the caller on to another room, use <see cref="IRoomRef.AsCaller"/>.
     /// </remarks>
-    protected string? Caller => Turn.Request?.Body.Caller.User;
+    protected string? Caller => Turn.User;
 
     /// <summary>The time on the clock that alarms and timers use. Tests can advance it.</summary>
     protected DateTimeOffset Now => Turn.Now;
@@ -61,7 +61,7 @@ public abstract class Room
     /// <remarks>The constructor's services live as long as the room's object, so they keep the changes of a call that has failed.</remarks>
     protected IServiceProvider CallServices => Turn.Services;
 
-    private protected RoomTurn Turn => RoomTurn.Current is { IsOver: false } turn && ReferenceEquals(turn.Room, this)
+    private protected IRoomTurn Turn => IRoomTurn.Running.Value is { IsOver: false } turn && ReferenceEquals(turn.Room, this)
         ? turn
         : throw new InvalidOperationException(
             $"{GetType().Name} used a member of Room outside a call, an alarm, a timer or OnStartAsync. "
@@ -87,7 +87,7 @@ public abstract class Room
     /// <summary>Sends a value as JSON to the subscribed clients, after the current call's changes are durable. Bytes are sent as a binary message.</summary>
     /// <remarks>Use <see cref="PublishText"/> for a string. See <see cref="RoomOptions.PublishJson"/> for the names of members.</remarks>
     /// <exception cref="ArgumentException">The message is too long for a group.</exception>
-    protected void Publish<T>(T value) => Turn.PublishValue(value, recipient: null);
+    protected void Publish<T>(T value) => Turn.PublishValue(value, typeof(T), recipient: null);
 
     /// <summary>Sends a text to the subscribed clients as a JSON string, so that a hub's client always receives this very string.</summary>
     /// <exception cref="ArgumentException">The message is too long for a group.</exception>
@@ -122,7 +122,7 @@ public abstract class Room
         if (value is string text)
             Turn.Publish(MessageKind.Text, Encoding.UTF8.GetBytes(text), subscriber.ConnectionId);
         else
-            Turn.PublishValue(value, subscriber.ConnectionId);
+            Turn.PublishValue(value, typeof(T), subscriber.ConnectionId);
     }
 
     /// <summary>Ends a subscription with the current call's changes. The client receives what was published before, and stays connected.</summary>
@@ -156,13 +156,7 @@ public abstract class Room
     /// The next call gets a new object with the initial state. Subscriptions remain, and one-way calls are still delivered.
     /// </summary>
     /// <exception cref="InvalidOperationException">Called in <see cref="OnStartAsync"/>.</exception>
-    protected void Delete()
-    {
-        if (Turn.Kind == TurnKind.Start)
-            throw new InvalidOperationException("A room cannot delete itself in OnStartAsync. Set an alarm, and delete it there.");
-        Turn.CheckMayChange();
-        Turn.Deletes = true;
-    }
+    protected void Delete() => Turn.Delete();
 
     /// <summary>Called before the first call or alarm of this object, with the state loaded. Start timers here.</summary>
     /// <remarks>If it throws, the waiting calls fail, and the next call tries again with a new object.</remarks>
@@ -267,8 +261,7 @@ public abstract class Room<TState> : Room
     {
         if (state is null)
             throw new ArgumentNullException(nameof(state), "The state must not be null. Call Delete to remove it.");
-        Turn.CheckMayChange();
-        Turn.Saves = true;
+        Turn.Save();
         State = state;
     }
 

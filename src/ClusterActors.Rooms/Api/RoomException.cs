@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Protocol;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms;
 
@@ -8,6 +8,9 @@ namespace ClusterActors.Rooms;
 /// <param name="message">What failed and why.</param>
 public sealed class RoomException(RoomError error, string message) : Exception(message)
 {
+    /// <summary>The <see cref="Code"/> with which access rules deny a caller, unless they name another.</summary>
+    internal const string ForbiddenCode = "forbidden";
+
     /// <summary>The kind of failure.</summary>
     public RoomError Error { get; } = error;
 
@@ -29,7 +32,7 @@ public sealed class RoomException(RoomError error, string message) : Exception(m
     public string? Code
     {
         get;
-        init => field = value is null || RoomClass.IsName(value)
+        init => field = value is null || RoomNames.IsName(value)
             ? value
             : throw new ArgumentException(
                 $"The code {Wording.Quote(value)} must have 1-64 ASCII letters, digits, dots, hyphens or underscores.", nameof(value));

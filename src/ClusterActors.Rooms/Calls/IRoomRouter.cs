@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Projections;
+using ClusterActors.Rooms.Classes;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Calls;
@@ -23,7 +23,7 @@ internal interface IRoomRouter
     /// again. Called on any thread, also on event loops. Must not block or throw.
     /// </summary>
     /// <remarks>
-    /// Pass the reply to <see cref="RoomRequest.ReplyTo"/> or to <see cref="RoomRuntime.Replies"/>. If the request certainly
+    /// Pass the reply to <see cref="RoomRequest.ReplyTo"/> or to <see cref="RoomCaller.OnReply"/>. If the request certainly
     /// was not delivered, reply <see cref="RoomStatus.Retry"/>, so that the caller can report that the call did not run.
     /// </remarks>
     void Send(RoomRequest request);
@@ -71,3 +71,8 @@ internal sealed class ActorReplyTarget(IActorRef actor) : IRoomReplyTarget
 {
     public void OnReply(RoomReply reply) => actor.Tell(reply, ActorRefs.NoSender);
 }
+
+/// <summary>Asks a room to stop if it has been idle for some time.</summary>
+/// <param name="Time">The time.</param>
+/// <param name="IsEviction">Whether memory is short. Otherwise the time is <see cref="RoomOptions.IdleTimeout"/>.</param>
+internal sealed record StopIfIdle(TimeSpan Time, bool IsEviction) : INoSerializationVerificationNeeded, IDeadLetterSuppression;

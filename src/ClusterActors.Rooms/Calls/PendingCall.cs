@@ -1,9 +1,5 @@
-using ClusterActors.Actors.Rooms;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Keys;
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Calls;
@@ -18,7 +14,7 @@ internal readonly record struct OutgoingCall(RoomKey Room, RequestBody Body, lon
     public bool IsResend { get; init; }
 
     /// <summary>The calls of the turn that makes this one.</summary>
-    public NestedCalls? Outer { get; init; }
+    public INestedCalls? Outer { get; init; }
 
     /// <summary>The calls of the hub method that makes this one for a command.</summary>
     public CommandScope? Command { get; init; }
@@ -46,10 +42,10 @@ internal abstract class PendingCall : IRoomReplyTarget
     private const int HeldPollMilliseconds = 5000;
 
     // The sender of a one-way call waits beyond the deadline, to learn that the target has cancelled the call and is not just unreachable.
-    private const long OneWayLinger = RoomActor.GracePeriod + RoomActor.ClockTolerance;
+    private const long OneWayLinger = Tolerances.GracePeriod + Tolerances.ClockSkew;
 
     private readonly RequestBody _body;
-    private readonly NestedCalls? _outer;
+    private readonly INestedCalls? _outer;
     private readonly CommandScope? _command;
     private readonly long _started;
     private readonly long _timeout;
@@ -64,15 +60,15 @@ internal abstract class PendingCall : IRoomReplyTarget
     private int _unaccounted;
     private int _attempts;
 
-    protected PendingCall(RoomRuntime runtime, in OutgoingCall call)
+    protected PendingCall(RoomCaller caller, in OutgoingCall call)
     {
-        Runtime = runtime;
+        Owner = caller;
         Room = call.Room;
         Hash = call.Room.GetHashCode();
         _body = call.Body;
         _outer = call.Outer;
         _command = call.Command;
-        _started = runtime.Clock.Uptime;
+        _started = caller.Clock.Uptime;
         _timeout = call.Deadline - call.SentAt;
     }
 
@@ -88,7 +84,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     /// <summary>Whether this is a poll that its room is holding, so that <see cref="OnTick"/> may be a second late.</summary>
     public bool IsHeld => _isHeld;
 
-    protected RoomRuntime Runtime { get; }
+    protected RoomCaller Owner { get; }
 
     public void Begin(RoomCallId id, in OutgoingCall call, CancellationToken cancellation)
     {
@@ -187,7 +183,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     {
         if (!StaysUnrecorded(reply) || Volatile.Read(ref _unaccounted) <= 1)
             return false;
-        var now = Runtime.Clock.Uptime;
+        var now = Owner.Clock.Uptime;
         Interlocked.CompareExchange(ref _forgottenAt, now, 0);
         return now - Volatile.Read(ref _forgottenAt) < LateReplyMilliseconds;
     }
@@ -200,7 +196,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         Volatile.Write(ref _nextAttempt, now + (FirstResendMilliseconds << Math.Min(Math.Min(earlier, _attempts), 2)));
         _attempts++;
         _isHeld = false;
-        Runtime.Send(earlier == 0 ? _request! : _request! with { IsResend = true });
+        Owner.Send(earlier == 0 ? _request! : _request! with { IsResend = true });
     }
 
     private void KeepTrying(RoomReply reply)
@@ -209,12 +205,12 @@ internal abstract class PendingCall : IRoomReplyTarget
             Count(-1);
         _isHeld = reply.Status == RoomStatus.InProgress && _body is WatchRequest;
         if (_isHeld)
-            Volatile.Write(ref _nextAttempt, Runtime.Clock.Uptime + HeldPollMilliseconds);
+            Volatile.Write(ref _nextAttempt, Owner.Clock.Uptime + HeldPollMilliseconds);
         if (reply.Status == RoomStatus.InProgress)
             return;
         _lastProblem = reply.Error;
-        Volatile.Write(ref _nextAttempt, Runtime.Clock.Uptime + (FirstRetryMilliseconds << Math.Min(_attempts, 5)));
-        Runtime.Caller.ScheduleSweep();
+        Volatile.Write(ref _nextAttempt, Owner.Clock.Uptime + (FirstRetryMilliseconds << Math.Min(_attempts, 5)));
+        Owner.ScheduleSweep();
     }
 
     /// <summary>Changes the number of attempts that are unaccounted for, unless the call has ended. Returns the number before.</summary>
@@ -232,7 +228,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     {
         if (Interlocked.Exchange(ref _unaccounted, Ended) == Ended)
             return;
-        Runtime.Caller.Release(this);
+        Owner.Release(this);
         SetCanceled(token);
     }
 
@@ -247,7 +243,7 @@ internal abstract class PendingCall : IRoomReplyTarget
             var code = reply.ErrorType[RoomReply.RefusalType.Length..];
             SetException(new RoomException(RoomError.Refused, reply.Error ?? "")
             {
-                Code = RoomClass.IsName(code) ? code : null,
+                Code = RoomNames.IsName(code) ? code : null,
                 MayHaveHappened = mayHaveHappened || _mayHaveEffects,
                 IsDenial = reply.IsDenial,
                 ProvesNoEffect = reply.ProvesNoEffect && !_mayHaveEffects,
@@ -289,7 +285,7 @@ internal abstract class PendingCall : IRoomReplyTarget
 
     private void Release()
     {
-        Runtime.Caller.Release(this);
+        Owner.Release(this);
         _cancellation.Unregister();
     }
 
@@ -307,7 +303,7 @@ internal abstract class PendingCall : IRoomReplyTarget
 
         // No caller waits for a start, and version 0.8 refuses it.
         if (_body is not StartRequest)
-            Runtime.Monitor?.CallFailed(Room.Type, Room.Id, failure);
+            Owner.Monitor?.CallFailed(Room.Type, Room.Id, failure);
         SetException(failure);
     }
 }
@@ -317,7 +313,7 @@ internal abstract class PendingCall : IRoomReplyTarget
 /// The caller continues through the thread pool's shared queue. A thread prefers the work that it has queued itself, so a loop of
 /// calls to a local room would otherwise keep it for ever, and starve the node's heartbeats and leases.
 /// </remarks>
-internal sealed class PendingCall<TReply>(RoomRuntime runtime, in OutgoingCall call) : PendingCall(runtime, call), IThreadPoolWorkItem
+internal sealed class PendingCall<TReply>(RoomCaller caller, in OutgoingCall call) : PendingCall(caller, call), IThreadPoolWorkItem
 {
     private readonly TaskCompletionSource<TReply> _task = new();
     private TReply _reply = default!;
@@ -343,7 +339,7 @@ internal sealed class PendingCall<TReply>(RoomRuntime runtime, in OutgoingCall c
         else if (typeof(TReply) == typeof(RoomReply))
             _reply = (TReply)(object)reply;
         else if (typeof(TReply) != typeof(NoReply))
-            _reply = (TReply)Runtime.Json.Dialects.Read(reply.Json, typeof(TReply)).Value!;
+            _reply = (TReply)Owner.Json.Dialects.Read(reply.Json, typeof(TReply)).Value!;
         Continue();
     }
 

@@ -1,12 +1,17 @@
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Keys;
+using Akka.Actor;
+using ClusterActors.Core.Worker;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Telemetry;
+using ClusterActors.Rooms.Time;
+using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Calls;
 
 /// <summary>
-/// The table of a worker's calls in flight. It finds the call for a reply, and one timer drives the retries and deadlines of
-/// all calls. Thread-safe, without an actor, because every call passes through it twice.
+/// Sends a worker's requests, and has the table of its calls in flight. It finds the call for a reply, and one timer drives the
+/// retries and deadlines of all calls. Thread-safe, without an actor, because every call passes through it twice.
 /// </summary>
 /// <remarks>
 /// A call takes the first free slot after its room's hash. A room therefore sees only a few different slots from each worker,
@@ -28,28 +33,45 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     // Marks the blocks of slots that may have a call. A sweep reads only those, because the whole table has a megabyte.
     private readonly bool[] _usedBlocks = new bool[Slots / BlockSlots];
     private readonly long _id = Random.Shared.NextInt64();
-    private readonly RoomRuntime _runtime;
+    private readonly RoomTypes _types;
+    private readonly RoomOptions _options;
+    private readonly StartNode? _startNode;
     private readonly ITimer _timer;
     private readonly ITimer _heldTimer;
     private long _sequence;
     private int _isSweepDue;
     private volatile bool _isStopped;
 
-    public RoomCaller(RoomRuntime runtime)
+    public RoomCaller(RoomTypes types, RoomOptions options, RoomClock clock, StartNode? startNode)
     {
-        _runtime = runtime;
-        _timer = _runtime.Clock.NewTimer(Sweep);
-        _heldTimer = _runtime.Clock.NewTimer(ScheduleSweep);
+        _types = types;
+        _options = options;
+        _startNode = startNode;
+        Clock = clock;
+        _timer = Clock.NewTimer(Sweep);
+        _heldTimer = Clock.NewTimer(ScheduleSweep);
     }
 
-    public ReleasedKeys Released { get; } = new();
+    public RoomClock Clock { get; }
+
+    /// <summary>Reads the replies.</summary>
+    public RoomJson Json => _types.Json;
+
+    /// <summary>Counts the failures, once the node has started.</summary>
+    public RoomMonitor? Monitor { get; set; }
+
+    /// <summary>Reaches the rooms that are not live here. Calls wait until it is set.</summary>
+    public IRoomRouter? Router { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Why this node will never be able to use rooms; <see langword="null"/> if it can, or has not started yet.</summary>
+    public string? WhyUnavailable => _isStopped ? "This node has stopped." : (Router as RefusingRouter)?.Reason;
 
     /// <summary>Sends a call until it has a final reply or its deadline has passed.</summary>
     public Task<TReply> Start<TReply>(in OutgoingCall call, CancellationToken cancellation)
     {
         if (cancellation.IsCancellationRequested)
             return Task.FromCanceled<TReply>(cancellation);
-        var pending = new PendingCall<TReply>(_runtime, call);
+        var pending = new PendingCall<TReply>(this, call);
         if (TakeSlot(pending) is { } problem)
         {
             pending.Fail(RoomError.Overloaded, problem);
@@ -65,6 +87,53 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
         }
 
         return pending.Task;
+    }
+
+    /// <summary>Makes a room look at its alarms, and waits until its record is written.</summary>
+    /// <param name="room">The room.</param>
+    /// <param name="token">The index entry that the room must no longer rely on; 0 for none.</param>
+    public Task WakeAsync(RoomKey room, long token) => SendAsync(room, new WakeRequest(token));
+
+    /// <summary>Deletes a room of any type, ahead of its running and queued calls.</summary>
+    public Task DeleteNowAsync(RoomKey room, CancellationToken cancellation) => SendAsync(room, new ForcedDeleteRequest(), cancellation);
+
+    /// <summary>Sends a request that has no result, and for which no room waits.</summary>
+    public Task SendAsync(RoomKey room, RequestBody body, CancellationToken cancellation = default) => AskAsync<NoReply>(room, body, cancellation);
+
+    /// <summary>Sends a request for which no room waits, and returns its result.</summary>
+    public Task<TReply> AskAsync<TReply>(RoomKey room, RequestBody body, CancellationToken cancellation) =>
+        AskAsync<TReply>(room, body, trace: null, cancellation);
+
+    /// <inheritdoc cref="AskAsync{TReply}(RoomKey, RequestBody, CancellationToken)"/>
+    public Task<TReply> AskAsync<TReply>(RoomKey room, RequestBody body, TraceOrigin? trace, CancellationToken cancellation)
+    {
+        var now = Clock.Now;
+        return Start<TReply>(new OutgoingCall(room, body, now, DeadlineAfter(now)) { Trace = trace }, cancellation);
+    }
+
+    /// <summary>Returns the deadline of work that begins at a time, both in Unix milliseconds.</summary>
+    public long DeadlineAfter(long start) => start + (long)_options.CurrentCallTimeout.TotalMilliseconds;
+
+    /// <summary>Sends one attempt to its room.</summary>
+    public void Send(RoomRequest request)
+    {
+        if (TryDeliver(request))
+            return;
+        if (Router is { } router)
+            router.Send(request);
+        else if (_startNode?.Invoke().Exception?.InnerException is { } failure)
+            request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Refused, failure.Message));
+        else
+            request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Retry, "This node has not started."));
+    }
+
+    /// <summary>Delivers a request that has a <see cref="RoomRequest.ReplyTo"/>, if its room is live on this worker.</summary>
+    public bool TryDeliver(RoomRequest request)
+    {
+        if (_types.FindLive(request.Room) is not { } room)
+            return false;
+        room.Actor.Tell(request, ActorRefs.NoSender);
+        return true;
     }
 
     /// <summary>Sends all calls in flight again within 50 ms. Call it when requests have probably been lost.</summary>
@@ -110,7 +179,7 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     /// <returns>Why there is no slot, or <see langword="null"/>.</returns>
     private string? TakeSlot(PendingCall call)
     {
-        var mailboxSize = _runtime.Options.MailboxSize;
+        var mailboxSize = _options.MailboxSize;
         var toSameRoom = 0;
         for (var probe = 0; probe < MaxProbes; probe++)
         {
@@ -132,7 +201,7 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     private void Sweep()
     {
         Interlocked.Exchange(ref _isSweepDue, 0);
-        var now = _runtime.Clock.Uptime;
+        var now = Clock.Uptime;
         var found = false;
         var isUrgent = false;
         for (var block = 0; block < _usedBlocks.Length; block++)

@@ -1,3 +1,5 @@
+using ClusterActors.Rooms.Records;
+
 namespace ClusterActors.Rooms.History;
 
 /// <summary>What the <see cref="HistoryArchivist"/> does next. It acts only on changes that are durable.</summary>

@@ -1,16 +1,18 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.History;
 
 /// <summary>
-/// Moves a room's durable entries and edits to segments, trims and purges old entries, and removes garbage. It belongs to one <see cref="RoomActor"/>.
+/// Moves a room's durable entries and edits to segments, trims and purges old entries, and removes garbage. It belongs to one
+/// <see cref="Lifecycle.RoomActor"/>.
 /// </summary>
 /// <remarks>It takes one step at a time, so a segment is never removed before its write has ended. Each step is safe to repeat.</remarks>
-internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instance, IActorRef actor)
+internal sealed class HistoryArchivist(RoomContext context, SegmentStore segments, IRoomInstance instance, IActorRef actor)
 {
     /// <summary>Tells the room's actor how a step changes the log; <see langword="null"/> if it has failed.</summary>
     public sealed record Ended(Func<HistoryLog, HistoryLog>? Change) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -25,7 +27,7 @@ internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instanc
         var log = instance.History;
         if (IsRunning || !log.IsInUse)
             return;
-        var step = ArchiveStep.Next(log, instance.Committed.History, runtime.Node.Now);
+        var step = ArchiveStep.Next(log, instance.Committed.History, context.Node.Now);
         IsRunning = step.HasWork;
         if (IsRunning)
             RunAsync(step).PipeTo(actor);
@@ -44,8 +46,8 @@ internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instanc
     {
         try
         {
-            using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
-            var store = runtime.Segments;
+            using var timeout = context.Clock.NewTimeout(context.Options.CurrentCallTimeout);
+            var store = segments;
             var writes = store.WriteAsync(instance.Storage, step.Segments, timeout.Token);
             var removals = step.Garbage.Select(block => store.RemoveAsync(instance.Key, block, timeout.Token));
             var edits = step.Edits.GroupBy(edit => HistoryLog.BlockOf(edit.Key)).Select(block => EditAsync(step.Log, block, timeout.Token));
@@ -58,7 +60,7 @@ internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instanc
             return new Ended(log =>
             {
                 log = step.Complete(log);
-                return (trim?.Invoke(log) ?? log).WithPurgeBegun(runtime.Node.Now);
+                return (trim?.Invoke(log) ?? log).WithPurgeBegun(context.Node.Now);
             });
         }
         catch (RoomReplacedException)
@@ -68,24 +70,24 @@ internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instanc
         }
         catch (Exception failure)
         {
-            runtime.Monitor!.Failed(instance.Type, instance.Key.Id, "history", $"{failure.Message} No entry is lost, and it is tried again.");
-            await runtime.Clock.DelayAsync(RetryDelay).ConfigureAwait(false);
+            context.Monitor!.Failed(instance.Type, instance.Key.Id, "history", $"{failure.Message} No entry is lost, and it is tried again.");
+            await context.Clock.DelayAsync(RetryDelay).ConfigureAwait(false);
             return new Ended(null);
         }
     }
 
     private async Task EditAsync(HistoryLog log, IEnumerable<KeyValuePair<long, HistoryItem>> edits, CancellationToken cancellation)
     {
-        foreach (var number in await runtime.Segments.EditAsync(instance.Storage, log, edits, cancellation).ConfigureAwait(false))
-            runtime.Monitor!.Failed(instance.Type, instance.Key.Id, "entry", $"The store has lost entry {number}, so it cannot be replaced or erased.");
+        foreach (var number in await segments.EditAsync(instance.Storage, log, edits, cancellation).ConfigureAwait(false))
+            context.Monitor!.Failed(instance.Type, instance.Key.Id, "entry", $"The store has lost entry {number}, so it cannot be replaced or erased.");
     }
 
     /// <summary>Reads the oldest entries until one is young enough, and returns the change that trims those before it.</summary>
     /// <remarks>An entry from the future was appended under a wrong clock. Its age is unknown, but it expires no later than the entries after it.</remarks>
     private async Task<Func<HistoryLog, HistoryLog>> FindExpiredAsync(HistoryLog log, long durable)
     {
-        var cursor = new HistoryCursor(runtime.Segments, instance.Key);
-        var now = runtime.Node.Now;
+        var cursor = new HistoryCursor(segments, instance.Key);
+        var now = context.Node.Now;
         var first = log.First;
         var next = first;
         HistoryItem? kept = null;
@@ -98,7 +100,7 @@ internal sealed class HistoryArchivist(RoomRuntime runtime, RoomInstance instanc
                 next++;
                 if (item.Time <= now - log.KeepAge)
                     first = next;
-                else if (item.Time <= now + RoomActor.ClockTolerance)
+                else if (item.Time <= now + Tolerances.ClockSkew)
                     kept = item;
             }
         }

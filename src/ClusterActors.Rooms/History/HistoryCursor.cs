@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ClusterActors.Rooms.Records;
 
 namespace ClusterActors.Rooms.History;
 

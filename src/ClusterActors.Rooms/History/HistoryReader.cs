@@ -1,5 +1,5 @@
-using ClusterActors.Rooms.Access;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.History;
@@ -8,18 +8,19 @@ namespace ClusterActors.Rooms.History;
 /// <remarks>
 /// The store can be ahead of the room's last answer about a user's right. Entries and edits beyond that answer leave only after another one.
 /// </remarks>
-/// <param name="runtime">The worker's rooms.</param>
+/// <param name="context">The worker's rooms.</param>
+/// <param name="segments">Reads the entries that have left the record.</param>
 /// <param name="room">The room.</param>
 /// <param name="reader">The user, if the room's rules must allow the read.</param>
-internal class HistoryReader(RoomRuntime runtime, RoomKey room, CheckedReader? reader = null)
+internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey room, CheckedReader? reader = null)
 {
     public const int MaxLimit = 1000;
 
     private static readonly TimeSpan AskAgainDelay = TimeSpan.FromMilliseconds(100);
 
-    private readonly HistoryCursor _cursor = new(runtime.Segments, room);
+    private readonly HistoryCursor _cursor = new(segments, room);
 
-    protected RoomRuntime Runtime => runtime;
+    protected RoomContext Context => context;
 
     protected RoomKey Room => room;
 
@@ -85,13 +86,13 @@ internal class HistoryReader(RoomRuntime runtime, RoomKey room, CheckedReader? r
             return items;
 
         // The history has been deleted meanwhile, or the answer is from an instance that does not know yet that it has been replaced.
-        await runtime.Clock.DelayAsync(AskAgainDelay, cancellation).ConfigureAwait(false);
+        await context.Clock.DelayAsync(AskAgainDelay, cancellation).ConfigureAwait(false);
         Log = await ReadLogAsync(cancellation).ConfigureAwait(false);
         return [];
     }
 
     protected Task<HistoryLog> ReadLogAsync(CancellationToken cancellation) => RetryAsync(
-        async token => await runtime.Node.Store.ReadAsync(room, token).ConfigureAwait(false) is { } stored
+        async token => await context.Node.Store.ReadAsync(room, token).ConfigureAwait(false) is { } stored
             ? RoomRecordJson.Read(stored.Json, out _).History
             : HistoryLog.Empty,
         cancellation);
@@ -101,7 +102,7 @@ internal class HistoryReader(RoomRuntime runtime, RoomKey room, CheckedReader? r
     {
         try
         {
-            return (T)runtime.Json.Dialects.Read(item.Value!, typeof(T)).Value!;
+            return (T)context.Types.Json.Dialects.Read(item.Value!, typeof(T)).Value!;
         }
         catch (Exception failure)
         {
@@ -114,12 +115,12 @@ internal class HistoryReader(RoomRuntime runtime, RoomKey room, CheckedReader? r
     protected virtual void OnLost(string problem)
     {
         var failure = new RoomException(RoomError.UnreadableState, $"Cannot read the history of {room}. {problem}");
-        runtime.Monitor?.CallFailed(room.Type, room.Id, failure);
+        context.Monitor?.CallFailed(room.Type, room.Id, failure);
         throw failure;
     }
 
     protected virtual Task<TResult> RetryAsync<TResult>(Func<CancellationToken, Task<TResult>> read, CancellationToken cancellation) =>
-        StoreReads.RetryAsync(runtime, room.Type, $"read the history of {room}", read, cancellation);
+        StoreReads.RetryAsync(context, room.Type, $"read the history of {room}", read, cancellation);
 
     protected virtual Task<HistoryMark> AskAsync(CheckedReader user, CancellationToken cancellation) => user.AskAsync(cancellation);
 
@@ -131,7 +132,7 @@ internal class HistoryReader(RoomRuntime runtime, RoomKey room, CheckedReader? r
         Log = await ReadLogAsync(cancellation).ConfigureAwait(false);
         if ((Log.Id, Log.Origin) != (log.Id, log.Origin))
             return [];
-        OnLost($"The store has lost entry {number}. Import a backup that has the records of the type {SegmentStore.Type}.");
+        OnLost($"The store has lost entry {number}. Import a backup that has the records of the type {SegmentRecords.Type}.");
         return [new HistoryItem(Time: 0)];
     }
 }

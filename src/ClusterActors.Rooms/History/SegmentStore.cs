@@ -1,24 +1,21 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Text.Json;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.History;
 
-/// <summary>Keeps the segments of histories as records of a reserved room type, so that any <see cref="IRoomStore"/> and backup has them.</summary>
+/// <summary>Keeps the segments of histories as <see cref="SegmentRecords"/>. Thread-safe.</summary>
 /// <remarks>
-/// Thread-safe. The id begins with the room's key as a tag. In the fleet store, one partition and one snapshot then has both.
-/// <para>
 /// A write can arrive long after its instance was replaced, and must not bring back an entry that was erased or removed meanwhile:
 /// <list type="number">
 /// <item>The writer claims the segment: it reads the version of its record, or creates one without entries.</item>
 /// <item>It checks that it still is the room's current instance. Any later instance therefore finds the claim.</item>
 /// <item>It writes the entries only if the record has that version. Writing or removing the segment changes the version.</item>
 /// </list>
-/// </para>
 /// </remarks>
-internal sealed class SegmentStore(RoomRuntime runtime)
+internal sealed class SegmentStore(RoomContext context)
 {
     /// <summary>A segment with the version of its record.</summary>
     private sealed record Found(HistorySegment Segment, string Version);
@@ -29,9 +26,6 @@ internal sealed class SegmentStore(RoomRuntime runtime)
     /// <summary>A read that readers can share. One whose log no longer has an edit must not get a segment from before that edit.</summary>
     private readonly record struct SharedRead(RoomKey Key, long Revision, int PendingEdits);
 
-    /// <summary>No room class can have this name.</summary>
-    public const string Type = "~history";
-
     // Replacements can make a segment grow. Beyond this size, it is halved before it is changed again.
     private const int MaxBytes = 256 * 1024;
 
@@ -39,20 +33,19 @@ internal sealed class SegmentStore(RoomRuntime runtime)
 
     private static readonly HistorySegment None = new("", 0, []);
 
-    // The store has no operation that removes a record, so a segment is replaced with an empty one that expires.
-    private static readonly byte[] Tombstone = JsonOf(None);
-    private static readonly TimeSpan TombstoneLifetime = TimeSpan.FromSeconds(1);
-
     // A removal finds a segment only through the earlier ones of its block, so the claim of one that a crash has left unwritten must last.
     private static readonly TimeSpan ClaimLifetime = TimeSpan.FromDays(30);
 
     private readonly ConcurrentDictionary<SharedRead, Lazy<Task<IReadOnlyList<HistoryItem>>>> _reading = new();
 
-    private IRoomStore Store => runtime.Node.Store;
+    private IRoomStore Store => context.Node.Store;
 
     /// <summary>Returns the entries of a segment; none if it does not exist. Readers that ask at the same time share one read.</summary>
-    public Task<IReadOnlyList<HistoryItem>> ReadAsync(RoomKey room, HistoryLog log, long first) =>
-        _reading.GetOrAdd(new(KeyOf(room, log.Id, first), log.Revision, log.Edits?.Pending.Count ?? 0), read => new(() => ReadOnceAsync(read))).Value;
+    public Task<IReadOnlyList<HistoryItem>> ReadAsync(RoomKey room, HistoryLog log, long first)
+    {
+        var key = new SharedRead(SegmentRecords.KeyOf(room, log.Id, first), log.Revision, log.Edits?.Pending.Count ?? 0);
+        return _reading.GetOrAdd(key, read => new(() => ReadOnceAsync(read))).Value;
+    }
 
     /// <exception cref="RoomReplacedException">Another instance of the room has started. No entry was written then.</exception>
     public async Task WriteAsync(RoomStorage room, IReadOnlyCollection<HistorySegment> segments, CancellationToken cancellation)
@@ -61,7 +54,7 @@ internal sealed class SegmentStore(RoomRuntime runtime)
             return;
         var claims = await Task.WhenAll(segments.Select(segment => ClaimAsync(room.Key, segment, cancellation))).ConfigureAwait(false);
         await room.RequireCurrentAsync(cancellation).ConfigureAwait(false);
-        await Task.WhenAll(claims.Select(claim => ReplaceAsync(claim.Key, JsonOf(claim.Segment), claim.Version, lifetime: null, cancellation)))
+        await Task.WhenAll(claims.Select(claim => ReplaceAsync(claim.Key, JsonOf(claim.Segment), claim.Version, cancellation)))
             .ConfigureAwait(false);
     }
 
@@ -94,7 +87,7 @@ internal sealed class SegmentStore(RoomRuntime runtime)
                 items[number - start] = items[number - start].Edited(edit);
             }
             while (waiting.Count > 0 && waiting.Peek().Key <= segment.Last && MiddleOf(edited) is null);
-            await ReplaceAsync(KeyOf(room.Key, log.Id, start), JsonOf(edited), version, lifetime: null, cancellation).ConfigureAwait(false);
+            await ReplaceAsync(SegmentRecords.KeyOf(room.Key, log.Id, start), JsonOf(edited), version, cancellation).ConfigureAwait(false);
         }
 
         return lost;
@@ -111,7 +104,7 @@ internal sealed class SegmentStore(RoomRuntime runtime)
     /// <summary>Removes the segments of one block. It begins with the last, so that another attempt still finds the rest.</summary>
     public async Task RemoveAsync(RoomKey room, HistoryRange block, CancellationToken cancellation)
     {
-        var key = KeyOf(room, block.Id, block.From);
+        var key = SegmentRecords.KeyOf(room, block.Id, block.From);
         if (block.From > block.To || await Store.ReadAsync(key, cancellation).ConfigureAwait(false) is not { } stored)
             return;
         var segment = SegmentOf(stored);
@@ -123,16 +116,9 @@ internal sealed class SegmentStore(RoomRuntime runtime)
         // A crash may have left the second half of a segment that was being halved.
         if (MiddleOf(segment with { First = block.From }) is { } middle)
             await RemoveAsync(room, block with { From = middle }, cancellation).ConfigureAwait(false);
-        await ReplaceAsync(key, Tombstone, stored.Version, TombstoneLifetime, cancellation).ConfigureAwait(false);
+        if (!await SegmentRecords.TryRemoveAsync(Store, key, stored.Version, cancellation).ConfigureAwait(false))
+            throw new InvalidOperationException(Contended);
     }
-
-    /// <summary>Removes one record, unless it has changed.</summary>
-    public Task RemoveAsync(RoomKey key, string version, CancellationToken cancellation) =>
-        Store.TryWriteAsync(key, Tombstone, version, TombstoneLifetime, cancellation);
-
-    /// <summary>Returns the key of a segment's record. The room's <see cref="Keys.RoomKeys"/> have such records too.</summary>
-    public static RoomKey KeyOf(RoomKey room, string id, long first) =>
-        new(Type, string.Create(CultureInfo.InvariantCulture, $"{{{FleetRoomStore.KeyOf(room)}}}/{id}/{first:x12}"));
 
     private static byte[] JsonOf(HistorySegment segment) => JsonSerializer.SerializeToUtf8Bytes(segment, RoomRelations.Format);
 
@@ -157,7 +143,7 @@ internal sealed class SegmentStore(RoomRuntime runtime)
 
     private async Task<Claim> ClaimAsync(RoomKey room, HistorySegment segment, CancellationToken cancellation)
     {
-        var key = KeyOf(room, segment.Id, segment.First);
+        var key = SegmentRecords.KeyOf(room, segment.Id, segment.First);
         var empty = JsonOf(segment with { Items = [], Claimed = segment.Items.Count });
         if (await Store.TryWriteAsync(key, empty, expected: null, ClaimLifetime, cancellation).ConfigureAwait(false) is { } version)
             return new Claim(key, segment, version);
@@ -176,13 +162,13 @@ internal sealed class SegmentStore(RoomRuntime runtime)
     {
         while (start <= number)
         {
-            var key = KeyOf(room.Key, id, start);
+            var key = SegmentRecords.KeyOf(room.Key, id, start);
             var stored = await Store.ReadAsync(key, cancellation).ConfigureAwait(false);
             var segment = new HistorySegment(id, start, ItemsOf(stored));
             if (MiddleOf(segment) is { } middle)
             {
                 await WriteAsync(room, [segment.From(middle)], cancellation).ConfigureAwait(false);
-                await ReplaceAsync(key, JsonOf(segment.Before(middle)), stored!.Version, lifetime: null, cancellation).ConfigureAwait(false);
+                await ReplaceAsync(key, JsonOf(segment.Before(middle)), stored!.Version, cancellation).ConfigureAwait(false);
             }
             else if (number <= segment.Last)
             {
@@ -197,9 +183,9 @@ internal sealed class SegmentStore(RoomRuntime runtime)
         return null;
     }
 
-    private async Task ReplaceAsync(RoomKey key, byte[] json, string? version, TimeSpan? lifetime, CancellationToken cancellation)
+    private async Task ReplaceAsync(RoomKey key, byte[] json, string? version, CancellationToken cancellation)
     {
-        if (await Store.TryWriteAsync(key, json, version, lifetime, cancellation).ConfigureAwait(false) is null)
+        if (await Store.TryWriteAsync(key, json, version, lifetime: null, cancellation).ConfigureAwait(false) is null)
             throw new InvalidOperationException(Contended);
     }
 
@@ -207,7 +193,7 @@ internal sealed class SegmentStore(RoomRuntime runtime)
     {
         try
         {
-            using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
+            using var timeout = context.Clock.NewTimeout(context.Options.CurrentCallTimeout);
             return ItemsOf(await Store.ReadAsync(read.Key, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false));
         }
         finally

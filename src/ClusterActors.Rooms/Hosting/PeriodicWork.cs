@@ -1,6 +1,6 @@
 using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Time;
 
@@ -32,14 +32,15 @@ internal static class PeriodicWork
 
         // Each worker also keeps the scanners alive out of turn, in case the one whose turn it is cannot.
         var keepScanners = new PeriodicTask("keep the alarm scanners alive", Second, _ => KeepScannersAlive(runtime));
-        yield return keepScanners with { OnlyIf = () => runtime.KeepsScanners };
-        yield return keepScanners with { Interval = OutOfTurnInterval, FirstDelay = OutOfTurnInterval, OnlyIf = () => !runtime.KeepsScanners };
+        yield return keepScanners with { OnlyIf = () => runtime.Context.KeepsScanners };
+        yield return keepScanners with { Interval = OutOfTurnInterval, FirstDelay = OutOfTurnInterval, OnlyIf = () => !runtime.Context.KeepsScanners };
 
-        yield return Delayed("stop idle rooms", runtime.Options.IdleTimeout / 4, () => SubscribedRooms.StopIdleAsync(runtime));
-        yield return Delayed("count set-aside work", SetAsideCensus.Interval, runtime.SetAside.RefreshAsync) with { OnlyIf = () => runtime.KeepsScanners };
-        if (runtime.Types.Any(type => type.IsStartedBySubscribers))
-            yield return Delayed("start subscribed rooms", SubscribedRooms.StartInterval, () => SubscribedRooms.StartAllAsync(runtime));
-        if (runtime.Types.Any(type => type.KnowsSubscribers))
+        yield return Delayed("stop idle rooms", runtime.Options.IdleTimeout / 4, () => SubscribedRooms.StopIdleAsync(runtime.Context));
+        var census = Delayed("count set-aside work", SetAsideCensus.Interval, runtime.Operations.SetAside.RefreshAsync);
+        yield return census with { OnlyIf = () => runtime.Context.KeepsScanners };
+        if (runtime.Types.All.Any(type => type.IsStartedBySubscribers))
+            yield return Delayed("start subscribed rooms", SubscribedRooms.StartInterval, () => SubscribedRooms.StartAllAsync(runtime.Context));
+        if (runtime.Types.All.Any(type => type.KnowsSubscribers))
             yield return Delayed("find disconnected subscribers", DisconnectedInterval, () => FindDisconnected(runtime));
     }
 

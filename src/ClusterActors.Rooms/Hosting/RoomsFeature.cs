@@ -14,12 +14,13 @@ using ClusterActors.Protocol.Activity;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Dispatch;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Sharding;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
-using ClusterActors.Rooms.Turns;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -58,7 +59,7 @@ internal sealed class RoomsFeature : INodeFeature
     }
 
     /// <summary>Returns what describes the hubs and rooms of a worker whose handler has been created.</summary>
-    public static ActivityReports ActivityOf(NodeContext node) => new(node.Settings.Node, node.Metrics.Hubs, Find(node));
+    public static ActivityReports ActivityOf(NodeContext node) => new(node.Settings.Node, node.Metrics.Hubs, Find(node)?.Features);
 
     public void Start(StartStage stage, NodeContext node)
     {
@@ -72,7 +73,7 @@ internal sealed class RoomsFeature : INodeFeature
         membership?.SystemCreated += system =>
         {
             if (node.Settings.RunsWorker)
-                system.ActorOf(RoomReportActor.Props(runtime, activity, node.Settings.Node), RoomReportActor.Name);
+                system.ActorOf(RoomReportActor.Props(runtime?.Operations, activity, node.Settings.Node), RoomReportActor.Name);
             _surveys = system.ActorOf(RoomSurveysActor.Props(), "room-surveys");
             system.RegisterOnTermination(() => _surveys = null);
         };
@@ -116,7 +117,7 @@ internal sealed class RoomsFeature : INodeFeature
         node.System.RegisterOnTermination(periodic.Dispose);
         if (membership is null)
             ReportReadiness(node.System, runtime);
-        new ThreadPoolGuard(runtime).Start(host.Stopping);
+        new ThreadPoolGuard(runtime.Context, runtime.Jobs.LeaseBound).Start(host.Stopping);
     }
 
     /// <summary>Keeps the node unready while its store is not accepted. In a fleet, call it once the node has joined.</summary>
@@ -139,20 +140,20 @@ internal sealed class RoomsFeature : INodeFeature
     {
         if (runtime.Node.Store is IBuiltInRoomStore)
         {
-            runtime.Hosting.Change(state => state.Reached(StoreProbe.FleetStore, isAlone));
-            StoreCaches.Of(node.System).Add("the records of its rooms", cancellation => ImportedRooms.StopAsync(runtime, cancellation));
+            runtime.Hosting.Change(state => state.Reached(RoomHosting.FleetStore, isAlone));
+            StoreCaches.Of(node.System).Add("the records of its rooms", cancellation => ImportedRooms.StopAsync(runtime.Context, cancellation));
         }
 
         // The fleet store of a single node is a part of that very node.
-        return runtime.Node.Store is FleetRoomStore && isAlone ? null : new StoreProbe(runtime, isAlone);
+        return runtime.Node.Store is FleetRoomStore && isAlone ? null : new StoreProbe(runtime.Context, isAlone);
     }
 
     private static IRoomStore StoreOf(RoomRuntime runtime, NodeContext node) =>
-        runtime.Services.GetService<IRoomStore>() ?? node.Find<IBuiltInRoomStore>() ?? new FleetRoomStore(node.Get<UseFleetStore>()());
+        runtime.Context.Services.GetService<IRoomStore>() ?? node.Find<IBuiltInRoomStore>() ?? new FleetRoomStore(node.Get<UseFleetStore>()());
 
     private static WorkGate GateOf(RoomRuntime runtime, NodeContext node) => node.Settings.Worker.HoldBackgroundWork
         ? WorkGate.HeldBySetting
-        : WorkGate.UntilStarted(runtime.Services.GetService<IHostApplicationLifetime>()?.ApplicationStarted ?? CancellationToken.None);
+        : WorkGate.UntilStarted(runtime.Context.Services.GetService<IHostApplicationLifetime>()?.ApplicationStarted ?? CancellationToken.None);
 
     private static string? ProblemOf(NodeSettings settings, bool isMember) => settings switch
     {
@@ -170,7 +171,7 @@ internal sealed class RoomsFeature : INodeFeature
 
     private static LocalRoomsActor.Router StartLocalParent(ActorSystem system, RoomRuntime runtime)
     {
-        var parent = system.ActorOf(LocalRoomsActor.Props(runtime), "rooms");
+        var parent = system.ActorOf(LocalRoomsActor.Props(runtime.Features), "rooms");
         system.OnStop(StopStage.AfterClients, "stop-rooms", () =>
         {
             var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -182,7 +183,7 @@ internal sealed class RoomsFeature : INodeFeature
 
     private static ShardedRooms StartShards(NodeContext node, RoomRuntime runtime, FleetMembership membership)
     {
-        var rooms = new ShardedRooms(runtime);
+        var rooms = new ShardedRooms(runtime.Features);
         membership.Host(rooms.Workload, () => ReportReadiness(node.System, runtime));
         node.System.OnStop(StopStage.HandOver, "hand-over-rooms", async () =>
         {

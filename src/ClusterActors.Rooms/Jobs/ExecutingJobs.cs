@@ -1,4 +1,4 @@
-using ClusterActors.Rooms.Sharding;
+using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Jobs;
@@ -36,7 +36,7 @@ internal sealed class ExecutingJobs(RoomClock clock)
     private readonly long[] _drainsUntil = new long[RoomShards.Count];
     private bool _isClosed;
 
-    /// <summary>Raised on any thread when <see cref="BusyShards"/> may have changed.</summary>
+    /// <summary>Raised on any thread when <see cref="Sharding.BusyShards"/> may have changed.</summary>
     public event Action? ShardsChanged;
 
     public int Count

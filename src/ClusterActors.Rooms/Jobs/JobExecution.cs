@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Jobs;

@@ -1,4 +1,4 @@
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Context;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -11,6 +11,6 @@ internal static class JobLogScope
         LoggerMessage.DefineScope<string, string, string>("Room {RoomType}/{RoomId}, job {JobName}");
 
     /// <summary>Marks the rest of the calling asynchronous method.</summary>
-    public static IDisposable? Begin(RoomRuntime runtime, RoomKey room, string name) =>
-        runtime.Services.GetService<ILogger<Room>>() is { } logger ? Scope(logger, room.Type, room.Id, name) : null;
+    public static IDisposable? Begin(RoomContext context, RoomKey room, string name) =>
+        context.Services.GetService<ILogger<Room>>() is { } logger ? Scope(logger, room.Type, room.Id, name) : null;
 }

@@ -1,8 +1,9 @@
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Time;
+using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Jobs;
 
@@ -12,9 +13,9 @@ namespace ClusterActors.Rooms.Jobs;
 /// sweeps when another has gone. That one also patrols the markers slowly, for example for restored rooms. A room that stops on a live worker is
 /// visited by that worker. A room that is running writes nothing for a visit.
 /// </remarks>
-/// <param name="runtime">The worker's rooms.</param>
+/// <param name="context">The worker's rooms.</param>
 /// <param name="clock">Measures the pauses and timeouts.</param>
-internal sealed class JobRecovery(RoomRuntime runtime, RoomClock clock)
+internal sealed class JobRecovery(RoomContext context, RoomClock clock)
 {
     private enum Sweep
     {
@@ -72,7 +73,7 @@ internal sealed class JobRecovery(RoomRuntime runtime, RoomClock clock)
     public async Task RunAsync(CancellationToken stopping)
     {
         var limit = new ParallelOptions { MaxDegreeOfParallelism = 64, CancellationToken = stopping };
-        var isKeeper = runtime.KeepsScanners;
+        var isKeeper = context.KeepsScanners;
         var sweep = TakeSweep(isKeeper);
         try
         {
@@ -86,7 +87,7 @@ internal sealed class JobRecovery(RoomRuntime runtime, RoomClock clock)
         {
             Owe(sweep);
             if (++_failedListings > QuietFailures && !stopping.IsCancellationRequested)
-                runtime.Monitor!.RecoveryFailed("list the rooms that have jobs", failure);
+                context.Monitor!.RecoveryFailed("list the rooms that have jobs", failure);
         }
 
         if (TakeVisits() is { } visits)
@@ -144,13 +145,13 @@ internal sealed class JobRecovery(RoomRuntime runtime, RoomClock clock)
     }
 
     private IAsyncEnumerable<AlarmEntry> List(IndexRange range, AlarmEntry? after, bool mayLag, ParallelOptions limit) =>
-        MarkerListing.ListAsync(runtime.Node.Store, range, after, mayLag, runtime.Options.CurrentCallTimeout, clock, limit.CancellationToken);
+        MarkerListing.ListAsync(context.Node.Store, range, after, mayLag, context.Options.CurrentCallTimeout, clock, limit.CancellationToken);
 
     /// <summary>Visits a room that has nothing to run only if its record does not name the marker.</summary>
     private async ValueTask CheckAsync(AlarmEntry marker, CancellationToken cancel)
     {
         using var timeout = TimeoutOf(cancel);
-        var stored = await runtime.Node.Store.ReadAsync(marker.Room, timeout.Token).ConfigureAwait(false);
+        var stored = await context.Node.Store.ReadAsync(marker.Room, timeout.Token).ConfigureAwait(false);
         if (stored is null || InspectedRoom.Of(marker.Room.Id, stored, type: null).Record.Marker?.Token != marker.Token)
             await VisitAsync(marker, cancel).ConfigureAwait(false);
     }
@@ -164,11 +165,11 @@ internal sealed class JobRecovery(RoomRuntime runtime, RoomClock clock)
             if (await ResumeAsync(visit, cancel).ConfigureAwait(false) || visit.Marker is not { } marker)
                 return;
             using var timeout = TimeoutOf(cancel);
-            await runtime.Node.Store.RemoveAlarmAsync(marker, timeout.Token).ConfigureAwait(false);
+            await context.Node.Store.RemoveAlarmAsync(marker, timeout.Token).ConfigureAwait(false);
         }
         catch (Exception failure) when (!cancel.IsCancellationRequested)
         {
-            runtime.Monitor!.RecoveryFailed("start a room that has jobs", failure);
+            context.Monitor!.RecoveryFailed("start a room that has jobs", failure);
             Revisit(visit.Room, visit.Marker);
         }
     }
@@ -178,15 +179,16 @@ internal sealed class JobRecovery(RoomRuntime runtime, RoomClock clock)
     {
         try
         {
-            return await runtime.AskAsync<int>(visit.Room, new ResumeRequest(visit.Marker?.Token ?? WakeRequest.NoEntry), cancel).ConfigureAwait(false) != 0;
+            var resume = new ResumeRequest(visit.Marker?.Token ?? WakeRequest.NoEntry);
+            return await context.Caller.AskAsync<int>(visit.Room, resume, cancel).ConfigureAwait(false) != 0;
         }
         catch (RoomException failure) when (failure.Error == RoomError.Unknown)
         {
             // The room is on a worker of version 0.9, which keeps it running with ordinary entries once it has written its record.
-            await runtime.SendAsync(visit.Room, new WakeRequest(WakeRequest.NoEntry), cancel).ConfigureAwait(false);
+            await context.Caller.SendAsync(visit.Room, new WakeRequest(WakeRequest.NoEntry), cancel).ConfigureAwait(false);
             return true;
         }
     }
 
-    private ClockTimeout TimeoutOf(CancellationToken cancel) => clock.NewTimeout(runtime.Options.CurrentCallTimeout, cancel);
+    private ClockTimeout TimeoutOf(CancellationToken cancel) => clock.NewTimeout(context.Options.CurrentCallTimeout, cancel);
 }

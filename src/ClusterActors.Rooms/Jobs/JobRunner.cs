@@ -1,12 +1,12 @@
 using System.Collections.Frozen;
 using System.Diagnostics;
-using ClusterActors.Actors.Rooms;
-using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Calls;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Telemetry;
+using ClusterActors.Rooms.Types;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Jobs;
@@ -32,7 +32,8 @@ internal sealed class JobRunner
     private static readonly TimeSpan YieldInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxYield = TimeSpan.FromMinutes(10);
 
-    private readonly RoomRuntime _runtime;
+    private readonly RoomContext _context;
+    private readonly Func<RoomType, string, JobAttempt, IRoomRef> _referenceOf;
     private readonly JobPolicy _defaultPolicy;
     private readonly JobQueue _queue;
     private readonly SuspectGate _suspects = new();
@@ -40,36 +41,42 @@ internal sealed class JobRunner
     private FrozenDictionary<Type, Known> _byInput;
     private int _waiting;
 
-    public JobRunner(RoomRuntime runtime, IEnumerable<JobClass> classes)
+    /// <param name="context">The worker's rooms.</param>
+    /// <param name="classes">The registered jobs.</param>
+    /// <param name="referenceOf">Creates the reference through which an attempt calls its room.</param>
+    public JobRunner(RoomContext context, IEnumerable<JobClass> classes, Func<RoomType, string, JobAttempt, IRoomRef> referenceOf)
     {
-        _runtime = runtime;
-        Executing = new ExecutingJobs(runtime.Clock);
-        _queue = new JobQueue(runtime.Options.MaxRunningJobs);
-        _defaultPolicy = JobPolicy.Of(new JobOptions(), runtime.Options);
+        _referenceOf = referenceOf;
+        _context = context;
+        Executing = new ExecutingJobs(context.Clock);
+        _queue = new JobQueue(context.Options.MaxRunningJobs);
+        _defaultPolicy = JobPolicy.Of(new JobOptions(), context.Options);
         _byName = classes.ToFrozenDictionary(job => job.Name, Describe, StringComparer.Ordinal);
         _byInput = _byName.Values.ToFrozenDictionary(job => job.Class.Input);
 
         Known Describe(JobClass job) => new(
             job,
-            runtime.Json.InputCarrierOf(job.Input),
-            JobPolicy.Of(job.Options, runtime.Options),
-            (runtime.Services as IKeyedServiceProvider)?.GetKeyedService<IJobOptionsByRoom>(job.Type));
+            context.Types.Json.InputCarrierOf(job.Input),
+            JobPolicy.Of(job.Options, context.Options),
+            (context.Services as IKeyedServiceProvider)?.GetKeyedService<IJobOptionsByRoom>(job.Type));
     }
 
     public ExecutingJobs Executing { get; }
+
+    public LeaseBoundWork LeaseBound { get; } = new();
 
     /// <summary>How long a cancelled attempt is waited for. A node sets it to its limit for the hand-over before any job runs.</summary>
     public TimeSpan StopTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Until when a room waits for the report of an attempt that is cancelled now.</summary>
-    public long LeaveDeadline => _runtime.Node.Now + (long)(StopTimeout + ExecutingJobs.ReportTimeout).TotalMilliseconds;
+    public long LeaveDeadline => _context.Node.Now + (long)(StopTimeout + ExecutingJobs.ReportTimeout).TotalMilliseconds;
 
     public int Running => Executing.Count;
 
     /// <summary>The jobs that are due and wait for others.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
 
-    private RoomMonitor Monitor => _runtime.Monitor!;
+    private RoomMonitor Monitor => _context.Monitor!;
 
     /// <summary>Replaces the JSON contracts of the inputs after a hot reload.</summary>
     public void UseJson(RoomJson json)
@@ -81,7 +88,7 @@ internal sealed class JobRunner
 
     /// <summary>Returns the stored name and the JSON of an input.</summary>
     public (string Type, byte[] Json) Serialize(object input) => _byInput.TryGetValue(input.GetType(), out var known)
-        ? (known.Class.Name, known.Carrier.Write(input, _runtime.Options.MaxCallBytes))
+        ? (known.Class.Name, known.Carrier.Write(input, _context.Options.MaxCallBytes))
         : throw new InvalidOperationException(
             $"No registered job takes {input.GetType().Name}. Implement IRoomJob<{input.GetType().Name}>, "
             + "and call services.AddRoomJob for it on every worker.");
@@ -90,7 +97,7 @@ internal sealed class JobRunner
     public JobPolicy PolicyOf(RoomKey room, Job job) => Find(room, job)?.Policy ?? _defaultPolicy;
 
     /// <summary>Returns for how many milliseconds a job can wait for its next attempt. That has no known limit if this worker cannot run the job.</summary>
-    public long LongestPauseOf(RoomKey room, Job job) => Math.Max(Find(room, job)?.Policy.MaxDelay ?? long.MaxValue, LeaveDeadline - _runtime.Node.Now);
+    public long LongestPauseOf(RoomKey room, Job job) => Math.Max(Find(room, job)?.Policy.MaxDelay ?? long.MaxValue, LeaveDeadline - _context.Node.Now);
 
     /// <summary>Whether the last attempt of a job is in this process, and will report its end.</summary>
     public bool IsExecuting(Job job) => Array.Exists(Executing.ToArray(), entry => entry.Execution.Job.Run == job.Run && entry.Execution.Number == job.Attempt);
@@ -111,7 +118,7 @@ internal sealed class JobRunner
         if (Find(execution.Room, job) is not { } known)
         {
             Warn(execution, $"The job {execution.Name} waits, because no job on this worker takes {job.Type}. Call AddRoomJob for it on every worker.");
-            await _runtime.Clock.DelayAsync(UnknownDelay, execution.Token).ConfigureAwait(false);
+            await _context.Clock.DelayAsync(UnknownDelay, execution.Token).ConfigureAwait(false);
             return;
         }
 
@@ -125,7 +132,7 @@ internal sealed class JobRunner
                 return;
             if (!execution.Token.IsCancellationRequested)
             {
-                using var lease = execution.BindTo(_runtime.LeaseBound);
+                using var lease = execution.BindTo(LeaseBound);
                 using var timeout = After(known.Policy.Timeout, () => execution.Cancel(CancelReason.TimedOut));
                 using var probation = suspicion is null ? null : After(TimeSpan.FromMilliseconds(job.Probation), () => _ = ClearAsync(execution, suspicion));
                 code = InvokeAsync(execution, known);
@@ -150,7 +157,7 @@ internal sealed class JobRunner
     public async Task WaitForCodeAsync(Task code, string name, Action<string> warn, CancellationToken cancel)
     {
         await code.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _runtime.Clock.WaitAsync(code, StopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _context.Clock.WaitAsync(code, StopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!code.IsCompleted)
             warn($"The job {name} is still running {StopTimeout.TotalSeconds:0.#} s after its cancellation, and is no longer waited for.");
     }
@@ -164,7 +171,7 @@ internal sealed class JobRunner
     private Known? Find(RoomKey room, Job job) => _byName.GetValueOrDefault(job.Type) switch
     {
         { ByRoom: { } byRoom } known =>
-            byRoom.Find(room.Id) is { } options ? known with { Policy = JobPolicy.Of(options, _runtime.Options) with { IsQueued = false } } : null,
+            byRoom.Find(room.Id) is { } options ? known with { Policy = JobPolicy.Of(options, _context.Options) with { IsQueued = false } } : null,
         var known => known,
     };
 
@@ -190,7 +197,7 @@ internal sealed class JobRunner
 
         // This worker is stopping, so the job waits for its room's move.
         await LeaveAfterAsync(Task.CompletedTask, known).ConfigureAwait(false);
-        await _runtime.Clock.DelayAsync(Timeout.InfiniteTimeSpan, execution.Token).ConfigureAwait(false);
+        await _context.Clock.DelayAsync(Timeout.InfiniteTimeSpan, execution.Token).ConfigureAwait(false);
         throw new UnreachableException();
     }
 
@@ -202,10 +209,10 @@ internal sealed class JobRunner
         if (isSuspect || !ShouldYield())
             return;
         _queue.Leave(type);
-        var started = _runtime.Clock.Timestamp;
+        var started = _context.Clock.Timestamp;
         do
-            await _runtime.Clock.DelayAsync(YieldInterval, execution.Token).ConfigureAwait(false);
-        while (ShouldYield() && _runtime.Clock.Since(started) < MaxYield);
+            await _context.Clock.DelayAsync(YieldInterval, execution.Token).ConfigureAwait(false);
+        while (ShouldYield() && _context.Clock.Since(started) < MaxYield);
         await _queue.EnterAsync(type, maxRunning, isFirst: true, execution.Token).ConfigureAwait(false);
 
         bool ShouldYield() => Executing.IsDraining(execution.Room) && _queue.HasWaiting(type);
@@ -225,14 +232,14 @@ internal sealed class JobRunner
         // The code may block before its first await.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var job = execution.Job;
-        var room = new RoomRef(_runtime, execution.Type, execution.Room.Id) { Attempt = new JobAttempt(job.Run, execution.Number) };
+        var room = _referenceOf(execution.Type, execution.Room.Id, new JobAttempt(job.Run, execution.Number));
         var context = new RoomJobContext(room, execution.Name, execution.Number);
         using var asServer = JobScope.Enter();
-        using var logScope = JobLogScope.Begin(_runtime, execution.Room, execution.Name);
+        using var logScope = JobLogScope.Begin(_context, execution.Room, execution.Name);
         using var activity = RoomTraces.StartJob(execution.Room, execution.Name, execution.Number, job.Trace);
         try
         {
-            var scope = _runtime.Services.CreateAsyncScope();
+            var scope = _context.Services.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))
                 await known.Class.RunAsync(scope.ServiceProvider, known.Carrier.Read(job.Input, out _), context, execution.Token).ConfigureAwait(false);
             if (execution.Reason == CancelReason.TimedOut)
@@ -251,7 +258,7 @@ internal sealed class JobRunner
     }
 
     private ITimer? After(TimeSpan delay, Action action) =>
-        delay == Timeout.InfiniteTimeSpan ? null : _runtime.Node.Clock.CreateTimer(_ => action(), null, delay, Timeout.InfiniteTimeSpan);
+        delay == Timeout.InfiniteTimeSpan ? null : _context.Node.Clock.CreateTimer(_ => action(), null, delay, Timeout.InfiniteTimeSpan);
 
     /// <summary>Ends the probation of a suspect. Others enter only when that is durable, because they may kill the process.</summary>
     private async Task ClearAsync(JobExecution execution, IDisposable suspicion)
@@ -293,7 +300,7 @@ internal sealed class JobRunner
         {
             try
             {
-                return await _runtime.AskAsync<TReply>(execution.Room, body, execution.Job.Trace, cancel).ConfigureAwait(false);
+                return await _context.Caller.AskAsync<TReply>(execution.Room, body, execution.Job.Trace, cancel).ConfigureAwait(false);
             }
             catch (RoomException failure) when (failure.Code == Job.EndedCode || execution.IsOrphaned)
             {
@@ -304,7 +311,7 @@ internal sealed class JobRunner
                 Warn(execution, $"{failure.Message} It is tried again.");
             }
 
-            await _runtime.Clock.DelayAsync(TimeSpan.FromMilliseconds(RoomRecord.RetryDelay(failures)), cancel).ConfigureAwait(false);
+            await _context.Clock.DelayAsync(TimeSpan.FromMilliseconds(RoomRecord.RetryDelay(failures)), cancel).ConfigureAwait(false);
         }
     }
 }

@@ -1,13 +1,13 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Records;
 
 namespace ClusterActors.Rooms.Jobs;
 
-/// <summary>Keeps the attempts that run beside a room in line with its durable jobs. It belongs to one <see cref="RoomActor"/>.</summary>
+/// <summary>Keeps the attempts that run beside a room in line with its durable jobs. It belongs to one <see cref="Lifecycle.RoomActor"/>.</summary>
 /// <remarks>The time of a retry is in the record, and the alarm index wakes the room for it.</remarks>
-internal sealed class RunningJobs(RoomRuntime runtime, RoomInstance instance, IActorRef actor)
+internal sealed class RunningJobs(RoomContext context, JobRunner runner, IRoomInstance instance, IActorRef actor)
 {
     /// <summary>Tells the room's actor that an execution has ended.</summary>
     public sealed record Ended(JobExecution Execution) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -33,13 +33,13 @@ internal sealed class RunningJobs(RoomRuntime runtime, RoomInstance instance, IA
             // A job that is running without an execution has lost the reply with which its attempt began.
             if (_executions.ContainsKey(job.Run)
                 || instance.Jobs.GetValueOrDefault(name) != job
-                || job.PhaseAt(runtime.Node.Now) is not (JobPhase.Waiting or JobPhase.Running or JobPhase.GivenUp))
+                || job.PhaseAt(context.Node.Now) is not (JobPhase.Waiting or JobPhase.Running or JobPhase.GivenUp))
             {
                 continue;
             }
 
             var execution = _executions[job.Run] = new JobExecution(instance.Type, instance.Key, name, job);
-            var task = job.IsGivenUp ? runtime.Jobs.AnnounceAsync(execution) : runtime.Jobs.RunAsync(execution);
+            var task = job.IsGivenUp ? runner.AnnounceAsync(execution) : runner.RunAsync(execution);
             task.PipeTo(actor, success: () => new Ended(execution), failure: _ => new Ended(execution));
         }
     }

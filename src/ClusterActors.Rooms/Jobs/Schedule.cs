@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Protocol;
+using ClusterActors.Rooms.Primitives;
 using Cronos;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -17,10 +17,10 @@ internal sealed record Schedule(string Name, Type? Type, string Cron, TimeZoneIn
     private readonly CronExpression _times = Parse(Cron, Name);
 
     /// <exception cref="ArgumentException">The name or the expression is invalid.</exception>
-    public static Schedule Of(string name, Type type, string cron, TimeZoneInfo zone) => RoomRef.IsId(name)
+    public static Schedule Of(string name, Type type, string cron, TimeZoneInfo zone) => RoomNames.IsId(name)
         ? new(name, type, string.Join(' ', cron.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)), zone)
         : throw new ArgumentException(
-            $"The name {Wording.Quote(name)} of a schedule must have 1-{RoomRef.MaxIdBytes} bytes of UTF-8 without control characters.", nameof(name));
+            $"The name {Wording.Quote(name)} of a schedule must have 1-{RoomNames.MaxIdBytes} bytes of UTF-8 without control characters.", nameof(name));
 
     public DateTimeOffset? NextAfter(DateTimeOffset time) => _times.GetNextOccurrence(time, Zone);
 

@@ -1,18 +1,18 @@
-using ClusterActors.Rooms.Access;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Telemetry;
 using ClusterActors.Rooms.Time;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Jobs;
 
 /// <summary>Runs a schedule of this worker for a room whose own worker lacks it. <see cref="ScheduleGuests"/> lists the steps.</summary>
-internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
+internal sealed class ScheduleGuest(RoomContext context, JobRunner runner, Schedules schedules, Schedule schedule, IRoomRef room)
 {
     private const int MaxErrorLength = 1000;
 
-    private readonly IRoomRef _room = runtime.Get<ScheduleRoom>(schedule.Name);
-    private readonly ScheduleTiming _timing = runtime.Schedules.Timing;
+    private readonly ScheduleTiming _timing = schedules.Timing;
 
     /// <summary>Claims runs until the room needs no guest or cannot be reached, or this worker stops. It never throws.</summary>
     public async Task ServeAsync(CancellationToken stop)
@@ -20,17 +20,17 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
-            while (!runtime.Node.Gate.IsOpen)
-                await runtime.Clock.DelayAsync(_timing.Renewal, stop).ConfigureAwait(false);
+            while (!context.Node.Gate.IsOpen)
+                await context.Clock.DelayAsync(_timing.Renewal, stop).ConfigureAwait(false);
             while (!stop.IsCancellationRequested)
             {
                 var claim = RandomId.Next();
-                var askedAt = runtime.Clock.Timestamp;
-                var grant = await _room.CallAsync(new ScheduleRoom.Claim(claim), CancellationToken.None).ConfigureAwait(false);
+                var askedAt = context.Clock.Timestamp;
+                var grant = await room.CallAsync(new ScheduleRoom.Claim(claim), CancellationToken.None).ConfigureAwait(false);
                 if (grant.Due is { } due)
-                    await _room.CallAsync(await RunAsync(claim, due, askedAt, stop).ConfigureAwait(false), CancellationToken.None).ConfigureAwait(false);
+                    await room.CallAsync(await RunAsync(claim, due, askedAt, stop).ConfigureAwait(false), CancellationToken.None).ConfigureAwait(false);
                 else if (grant.Pause is { } pause)
-                    await runtime.Clock.DelayAsync(pause, stop).ConfigureAwait(false);
+                    await context.Clock.DelayAsync(pause, stop).ConfigureAwait(false);
                 else
                     return;
             }
@@ -43,17 +43,17 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
 
     private async Task<ScheduleRoom.Release> RunAsync(string claim, DateTimeOffset due, long askedAt, CancellationToken stop)
     {
-        var limit = runtime.Schedules.Options.Find(schedule.Name).Timeout ?? Timeout.InfiniteTimeSpan;
-        using var timeout = new CancellationTokenSource(limit, runtime.Node.Clock);
+        var limit = schedules.Options.Find(schedule.Name).Timeout ?? Timeout.InfiniteTimeSpan;
+        using var timeout = new CancellationTokenSource(limit, context.Node.Clock);
         using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
-        using var cancel = runtime.Clock.NewTimeout(Timeout.InfiniteTimeSpan, interrupted.Token);
+        using var cancel = context.Clock.NewTimeout(Timeout.InfiniteTimeSpan, interrupted.Token);
         using var ended = new CancellationTokenSource();
-        using var bound = runtime.LeaseBound.Add(cancel);
+        using var bound = runner.LeaseBound.Add(cancel);
         var renewing = RenewAsync(claim, askedAt, cancel, ended.Token);
         try
         {
             var code = InvokeAsync(due, cancel.Token, stop);
-            await runtime.Jobs.WaitForCodeAsync(code, ScheduleRoom.RunName, Warn, cancel.Token).ConfigureAwait(false);
+            await runner.WaitForCodeAsync(code, ScheduleRoom.RunName, Warn, cancel.Token).ConfigureAwait(false);
             var failure = code.IsCompleted ? await code.ConfigureAwait(false) : null;
             if (timeout.IsCancellationRequested)
                 return Failed(claim, JobFailures.TimedOut(limit, failure));
@@ -76,13 +76,13 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
         // The code may block before its first await.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         using var asServer = JobScope.Enter();
-        var room = new RoomKey(ScheduleRoom.TypeName, schedule.Name);
-        using var logScope = JobLogScope.Begin(runtime, room, ScheduleRoom.RunName);
-        using var activity = RoomTraces.StartJob(room, ScheduleRoom.RunName, attempt: null, origin: null);
+        var key = new RoomKey(ScheduleRoom.TypeName, schedule.Name);
+        using var logScope = JobLogScope.Begin(context, key, ScheduleRoom.RunName);
+        using var activity = RoomTraces.StartJob(key, ScheduleRoom.RunName, attempt: null, origin: null);
         try
         {
             cancel.ThrowIfCancellationRequested();
-            var scope = runtime.Services.CreateAsyncScope();
+            var scope = context.Services.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))
                 await schedule.RunAsync(scope.ServiceProvider, due, cancel).ConfigureAwait(false);
             return null;
@@ -96,7 +96,7 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
         }
     }
 
-    private void Warn(object problem) => runtime.Monitor!.Failed(runtime.TypeOf(typeof(ScheduleRoom)), schedule.Name, "job", problem);
+    private void Warn(object problem) => context.Monitor!.Failed(context.Types.Of(typeof(ScheduleRoom)), schedule.Name, "job", problem);
 
     private ScheduleRoom.Release Failed(string claim, Exception failure)
     {
@@ -111,16 +111,16 @@ internal sealed class ScheduleGuest(RoomRuntime runtime, Schedule schedule)
     {
         for (var isHeld = true; ;)
         {
-            var left = _timing.Trust - runtime.Clock.Since(askedAt);
+            var left = _timing.Trust - context.Clock.Since(askedAt);
             if (isHeld && left > TimeSpan.Zero)
                 run.Restart(left);
             else
                 _ = run.CancelAsync();
-            await runtime.Clock.DelayAsync(_timing.Renewal, ended).ConfigureAwait(false);
+            await context.Clock.DelayAsync(_timing.Renewal, ended).ConfigureAwait(false);
             try
             {
-                var now = runtime.Clock.Timestamp;
-                isHeld = await _room.CallAsync(new ScheduleRoom.Renew(claim), ended).ConfigureAwait(false);
+                var now = context.Clock.Timestamp;
+                isHeld = await room.CallAsync(new ScheduleRoom.Renew(claim), ended).ConfigureAwait(false);
                 askedAt = now;
             }
             catch (RoomException failure)

@@ -1,6 +1,8 @@
+using ClusterActors.Rooms.Time;
+
 namespace ClusterActors.Rooms.Jobs;
 
-/// <summary>The intervals of schedules, on the <see cref="Time.RoomClock"/>. A test can register shorter ones.</summary>
+/// <summary>The intervals of schedules, on the <see cref="RoomClock"/>. A test can register shorter ones.</summary>
 internal sealed record ScheduleTiming
 {
     /// <summary>How often each worker offers its schedules to their rooms.</summary>

@@ -1,5 +1,4 @@
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Jobs;
 
@@ -9,7 +8,7 @@ namespace ClusterActors.Rooms.Jobs;
 /// Every turn ends with <see cref="Settle"/>, so the offers of the workers also repair a schedule whose job was cancelled or whose clock was wrong.
 /// </remarks>
 [Room(TypeName)]
-internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
+internal sealed class ScheduleRoom(Schedules schedules) : Room<ScheduleState>
 {
     /// <summary>Creates the schedule, or applies a changed expression. Each worker that has it repeats this, which costs no write.</summary>
     /// <param name="Cron">The caller's expression.</param>
@@ -60,7 +59,7 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
     public sealed record Run(DateTimeOffset Due);
 
     /// <summary>Runs the user's job, or waits for the guest that does.</summary>
-    public sealed class RunJob(RoomRuntime runtime, IServiceProvider services) : IRoomJob<Run>
+    public sealed class RunJob(Schedules schedules, IServiceProvider services) : IRoomJob<Run>
     {
         public async Task RunAsync(Run input, RoomJobContext job, CancellationToken cancel)
         {
@@ -72,7 +71,7 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
             if (duty.Kind == DutyKind.GiveUp)
                 throw new PermanentJobException(duty.Error);
             if (duty.Kind == DutyKind.RunHere)
-                await runtime.Schedules.Find(job.Room.Id)!.RunAsync(services, input.Due, cancel).ConfigureAwait(false);
+                await schedules.Find(job.Room.Id)!.RunAsync(services, input.Due, cancel).ConfigureAwait(false);
             await RepeatAsync(FinishAsync, cancel).ConfigureAwait(false);
 
             async Task<bool> FinishAsync()
@@ -97,24 +96,24 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
                     // The call is counted as an error, and the schedule is reported if it gets late.
                 }
 
-                await runtime.Clock.DelayAsync(runtime.Schedules.Timing.Poll, cancel).ConfigureAwait(false);
+                await schedules.Clock.DelayAsync(schedules.Timing.Poll, cancel).ConfigureAwait(false);
             }
         }
     }
 
-    public const string TypeName = "fleet.schedule";
+    public const string TypeName = RoomNames.ScheduleType;
 
     /// <summary>The name of its job and of its alarm.</summary>
     public const string RunName = "run";
 
     private static readonly TimeSpan WarnEvery = TimeSpan.FromMinutes(10);
 
-    private ScheduleGuests _guests = new(runtime.Schedules.Timing, runtime.Clock.Since(0));
+    private ScheduleGuests _guests = new(schedules.Timing, schedules.Clock.Since(0));
     private (string Text, TimeSpan At)? _warned;
 
-    private TimeSpan Elapsed => runtime.Clock.Since(0);
+    private TimeSpan Elapsed => schedules.Clock.Since(0);
 
-    private Schedule? Own => runtime.Schedules.Find(Id);
+    private Schedule? Own => schedules.Find(Id);
 
     private Schedule? Current => Own ?? _guests.Offered(Elapsed);
 
@@ -130,7 +129,7 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
         if (Own is null)
         {
             _guests = _guests.WithOffer(new Schedule(Id, Type: null, offer.Cron, ZoneOf(offer)), Elapsed);
-            runtime.Schedules.Options.Adopt(Id, offer.Retries);
+            schedules.Options.Adopt(Id, offer.Retries);
         }
 
         Settle();
@@ -285,7 +284,7 @@ internal sealed class ScheduleRoom(RoomRuntime runtime) : Room<ScheduleState>
         if (text is null || (_warned is var (last, at) && last == text && Elapsed - at < WarnEvery))
             return;
         _warned = (text, Elapsed);
-        runtime.Schedules.Warn(Id, text);
+        schedules.Warn(Id, text);
     }
 }
 

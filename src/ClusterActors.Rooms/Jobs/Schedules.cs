@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Protocol;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Types;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -12,7 +12,7 @@ namespace ClusterActors.Rooms.Jobs;
 
 /// <summary>Keeps this worker's schedules going, and lets an operator see and control those of the whole fleet. Thread-safe.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and guests use its token until they have ended.")]
-internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> registered)
+internal sealed class Schedules(RoomContext context, JobRunner runner, Func<string, IRoomRef> roomOf, IEnumerable<Schedule> registered)
 {
     private static readonly TimeSpan ReportLateAfter = TimeSpan.FromSeconds(30);
 
@@ -22,9 +22,11 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Task> _guests = [];
 
-    public ScheduleTiming Timing { get; } = runtime.Services.GetService<ScheduleTiming>() ?? new();
+    public RoomClock Clock => context.Clock;
 
-    public ScheduleOptions Options { get; } = runtime.Services.GetRequiredService<ScheduleOptions>();
+    public ScheduleTiming Timing { get; } = context.Services.GetService<ScheduleTiming>() ?? new();
+
+    public ScheduleOptions Options { get; } = context.Services.GetRequiredService<ScheduleOptions>();
 
     /// <summary>The schedules that this worker has registered.</summary>
     public IReadOnlyList<Schedule> Own => _own.Values;
@@ -32,9 +34,9 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
     /// <summary>The schedules of this worker, as of their last refresh.</summary>
     public IReadOnlyList<ScheduleStatus> Registered => [.. _latest.Values.OrderBy(status => status.Name, StringComparer.Ordinal)];
 
-    private RoomType Type => runtime.TypeOf(typeof(ScheduleRoom));
+    private RoomType Type => context.Types.Of(typeof(ScheduleRoom));
 
-    private DateTimeOffset Now => runtime.Node.Clock.GetUtcNow();
+    private DateTimeOffset Now => context.Node.Clock.GetUtcNow();
 
     public Schedule? Find(string name) => _own.GetValueOrDefault(name);
 
@@ -49,7 +51,7 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
             found[schedule.Name] = new ScheduleStatus(schedule.Name, schedule.Cron, schedule.Zone.Id, SchedulePhase.Waiting);
         try
         {
-            await foreach (var (name, stored) in runtime.Node.Store.ListRoomsAsync(ScheduleRoom.TypeName, "", null, cancellation).ConfigureAwait(false))
+            await foreach (var (name, stored) in context.Node.Store.ListRoomsAsync(ScheduleRoom.TypeName, "", null, cancellation).ConfigureAwait(false))
             {
                 if (StatusOf(name, stored) is { } status)
                     found[name] = status;
@@ -80,7 +82,7 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
     /// <summary>Offers one of this worker's schedules to its room. It never throws.</summary>
     public async Task RefreshAsync(Schedule schedule)
     {
-        var room = runtime.Get<ScheduleRoom>(schedule.Name);
+        var room = roomOf(schedule.Name);
         try
         {
             var standing = await room.CallAsync(OfferOf(schedule)).ConfigureAwait(false);
@@ -112,8 +114,8 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
     /// <summary>Counts and logs a problem of a schedule, unless this worker holds its schedules on purpose.</summary>
     public void Warn(string name, string problem)
     {
-        if (runtime.Node.Gate.IsOpen)
-            runtime.Monitor!.Stuck(Type, name, "schedule", problem);
+        if (context.Node.Gate.IsOpen)
+            context.Monitor!.Stuck(Type, name, "schedule", problem);
     }
 
     private ScheduleRoom.Offer OfferOf(Schedule schedule) => new(
@@ -128,17 +130,17 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
         lock (_lock)
         {
             if (_guests.GetValueOrDefault(schedule.Name) is not { IsCompleted: false })
-                _guests[schedule.Name] = new ScheduleGuest(runtime, schedule).ServeAsync(_stop.Token);
+                _guests[schedule.Name] = new ScheduleGuest(context, runner, this, schedule, roomOf(schedule.Name)).ServeAsync(_stop.Token);
         }
     }
 
     private async Task<ScheduleStatus> CommandAsync(string name, IRoomCall<ScheduleStatus> command, CancellationToken cancellation)
     {
-        if (!RoomRef.IsId(name))
+        if (!RoomNames.IsId(name))
             throw new RoomException(RoomError.Refused, $"The fleet has no schedule named {Wording.Quote(name)}.") { Code = "no-schedule" };
         try
         {
-            return Note(await runtime.Get<ScheduleRoom>(name).CallAsync(command, cancellation).ConfigureAwait(false));
+            return Note(await roomOf(name).CallAsync(command, cancellation).ConfigureAwait(false));
         }
         catch (RoomException failure) when (failure.Error == RoomError.Unknown)
         {
@@ -173,12 +175,12 @@ internal sealed class Schedules(RoomRuntime runtime, IEnumerable<Schedule> regis
     /// <summary>Reads a schedule for a refresh, and gives up before the next one is due.</summary>
     private async Task<ScheduleStatus?> ReadAsync(string name)
     {
-        using var timeout = runtime.Clock.NewTimeout(Timing.Refresh);
+        using var timeout = context.Clock.NewTimeout(Timing.Refresh);
         return await ReadAsync(name, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
     }
 
     private async Task<ScheduleStatus?> ReadAsync(string name, CancellationToken cancellation) =>
-        await runtime.Node.Store.ReadAsync(new RoomKey(ScheduleRoom.TypeName, name), cancellation).ConfigureAwait(false) is { } stored
+        await context.Node.Store.ReadAsync(new RoomKey(ScheduleRoom.TypeName, name), cancellation).ConfigureAwait(false) is { } stored
             ? StatusOf(name, stored)
             : null;
 

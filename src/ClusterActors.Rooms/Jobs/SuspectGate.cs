@@ -1,3 +1,5 @@
+using ClusterActors.Rooms.Records;
+
 namespace ClusterActors.Rooms.Jobs;
 
 /// <summary>Keeps apart the jobs that were running when a process ended, so that the next crash shows which of them is to blame. Thread-safe.</summary>

@@ -19,7 +19,7 @@ internal sealed class PublishedJson
     }
 
     /// <summary>Writes a message. If it is declared with an abstract class, it is written as its own class, without that name.</summary>
-    public byte[] Write<T>(T value) => _writer.Write(value, typeof(T) is { IsAbstract: true, IsInterface: false } ? typeof(object) : typeof(T));
+    public byte[] Write(object? value, Type type) => _writer.Write(value, type is { IsAbstract: true, IsInterface: false } ? typeof(object) : type);
 
     public byte[] WriteView<TView>(TView view) => _writer.Write(view, typeof(TView));
 

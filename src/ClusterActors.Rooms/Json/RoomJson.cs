@@ -5,24 +5,13 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using ClusterActors.Actors.Rooms;
-using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Json;
-
-/// <summary>Fails a call or a save for a reason other than an exception in the room's code.</summary>
-/// <param name="status">The status of the reply.</param>
-/// <param name="message">What failed, and the remedy.</param>
-internal sealed class RefusedException(RoomStatus status, string message) : Exception(message)
-{
-    public RoomStatus Status => status;
-}
 
 /// <summary>The serializer of a worker's states, calls and replies. Thread-safe.</summary>
 internal sealed class RoomJson
 {
-    /// <summary>Parses what the serializer has written. Its own limit applies when the nodes are converted.</summary>
-    public static readonly JsonDocumentOptions Deep = new() { MaxDepth = 1024 };
-
     private readonly ConcurrentDictionary<Type, JsonCarrier> _entries = new();
     private readonly ConcurrentDictionary<Type, JsonCarrier> _inputs = new();
 
@@ -66,7 +55,7 @@ internal sealed class RoomJson
     /// <summary>Returns the contracts that find derived types in the assemblies of rooms, and in those of their states and calls.</summary>
     public static RoomContracts ContractsOf(IEnumerable<RoomClass> rooms) => new(AssembliesOf(rooms));
 
-    public static JsonNode? Parse(byte[] json) => JsonNode.Parse(json, documentOptions: Deep);
+    public static JsonNode? Parse(byte[] json) => JsonNode.Parse(json, documentOptions: RawJson.Deep);
 
     /// <summary>Returns the carrier of history entries. It writes a derived class with its name, so that it can be read as any of its bases.</summary>
     public JsonCarrier EntryCarrierOf(Type entry) => _entries.GetOrAdd(entry, static (type, json) => new(json, json.RootOf(type), "history entry"), this);

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
-using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Json;
 

@@ -1,3 +1,7 @@
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
+
 namespace ClusterActors.Rooms.Keys;
 
 /// <summary>What a <see cref="KeyTable"/> knows of a key.</summary>

@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Protocol;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Keys;
 
@@ -11,9 +11,9 @@ internal static class KeyText
     /// <exception cref="ArgumentException">The key is invalid.</exception>
     public static string Checked(string key)
     {
-        if (key is not null && RoomRef.IsId(key))
+        if (key is not null && RoomNames.IsId(key))
             return key;
-        var problem = $"The key {(key is null ? "is null, and" : Wording.Quote(key))} must have 1-{RoomRef.MaxIdBytes} bytes of UTF-8 "
+        var problem = $"The key {(key is null ? "is null, and" : Wording.Quote(key))} must have 1-{RoomNames.MaxIdBytes} bytes of UTF-8 "
             + "without control characters. Use a UUID, or a hash of a longer text.";
         var failure = key is null ? new ArgumentNullException(nameof(key), problem) : new ArgumentException(problem, nameof(key));
         failure.Data[InvalidCode] = problem;

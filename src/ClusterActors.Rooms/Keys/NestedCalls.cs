@@ -3,7 +3,7 @@ using ClusterActors.Rooms.Requests;
 namespace ClusterActors.Rooms.Keys;
 
 /// <summary>The calls that one run of a request makes to rooms. It gives each a key, and knows whether any may have taken effect. Thread-safe.</summary>
-internal sealed class NestedCalls
+internal sealed class NestedCalls : INestedCalls
 {
     private readonly Lock _lock = new();
     private readonly RoomKey _room;
@@ -35,7 +35,6 @@ internal sealed class NestedCalls
 
     public bool MayHaveEffects => Volatile.Read(ref _mayHaveEffects) > 0;
 
-    /// <summary>Whether a target remembers a read, and none of the calls has changed anything. See <see cref="ReadRounds"/>.</summary>
     public bool HaveOnlyRead => _hasRead && !MayHaveEffects;
 
     /// <summary>Makes a request.</summary>
@@ -65,16 +64,12 @@ internal sealed class NestedCalls
         }
     }
 
-    /// <summary>Notes that one of the requests has ended, and has certainly changed nothing.</summary>
     public void NoteNoEffect() => Interlocked.Decrement(ref _mayHaveEffects);
 
-    /// <summary>Notes that a target has replied with <see cref="RoomReply.HasOnlyRead"/>.</summary>
     public void NoteRead() => _hasRead = true;
 
-    /// <summary>Notes that the outer request cannot run again once its turn is durable.</summary>
     public void Settle() => _isSettled = true;
 
-    /// <summary>Lets the targets forget the keys early, if the outer request is settled. Call it when its turn is durable.</summary>
     public void Release()
     {
         lock (_lock)

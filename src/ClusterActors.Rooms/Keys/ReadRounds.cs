@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Keys;
 
@@ -25,20 +24,6 @@ internal static class ReadRounds
     public static ulong Of(KeyTable table, CallKey key, long now) =>
         table.Get(KeyOfRound(key).Id, now) is { Content: { Length: sizeof(ulong) } round } ? BinaryPrimitives.ReadUInt64LittleEndian(round) : 0;
 
-    /// <summary>Stores the round for the next run of a key whose call was refused or has failed. Called in the room's actor.</summary>
-    /// <returns>Whether the record has changed.</returns>
-    public static bool KeepNext(RoomRuntime runtime, RoomInstance room, CallKey key, bool beginsAfresh)
-    {
-        var now = runtime.Node.Now;
-        var stored = room.HasKeys ? room.Keys.Table.Get(KeyOfRound(key).Id, now) : null;
-
-        // A round that goes on is stored again, so that it lasts as long as the reads of this run.
-        if ((beginsAfresh ? BitConverter.GetBytes(Random.Shared.NextInt64()) : stored?.Content) is not { } round)
-            return false;
-        var expires = Math.Max(now + (long)runtime.Options.KeyLifetime.TotalMilliseconds, stored?.Expires + 1 ?? 0);
-        room.Keys.Table.Add(new UsedKey(KeyOfRound(key), expires, isRefusal: false, round));
-        return true;
-    }
-
-    private static CallKey KeyOfRound(CallKey key) => key with { Id = key.Id ^ 2 };
+    /// <summary>Returns the key under which a room stores the round of a key.</summary>
+    public static CallKey KeyOfRound(CallKey key) => key with { Id = key.Id ^ 2 };
 }

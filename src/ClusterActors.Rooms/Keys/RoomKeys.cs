@@ -1,19 +1,18 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using ClusterActors.Rooms.History;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Keys;
 
-/// <summary>Reads, writes and removes the segments of a room's <see cref="KeyTable"/>. It belongs to one <see cref="RoomActor"/>.</summary>
+/// <summary>Reads, writes and removes the segments of a room's <see cref="KeyTable"/>. It belongs to one <see cref="Lifecycle.RoomActor"/>.</summary>
 /// <remarks>
-/// The segments are records of the <see cref="SegmentStore"/>, so backups have them. Each has a random id and expires by itself. One that no
+/// The segments are <see cref="SegmentRecords"/>, so backups have them. Each has a random id and expires by itself. One that no
 /// record names, as after a crash, a restore or the write of a replaced instance, is therefore harmless.
 /// </remarks>
-internal sealed class RoomKeys(RoomRuntime runtime, RoomType type, RoomKey room, KeyTable table)
+internal sealed class RoomKeys(RoomContext context, RoomType type, RoomKey room, KeyTable table)
 {
     /// <summary>The record of a segment. The name of its member is part of the stored format.</summary>
     private sealed record Content(byte[] Keys);
@@ -44,15 +43,15 @@ internal sealed class RoomKeys(RoomRuntime runtime, RoomType type, RoomKey room,
     public Task Written { get; private set; } = Task.CompletedTask;
 
     /// <summary>Reads the keys of a record and of its segments.</summary>
-    public static async Task<RoomKeys> LoadAsync(RoomRuntime runtime, RoomType type, RoomKey room, StoredKeys stored, CancellationToken cancellation)
+    public static async Task<RoomKeys> LoadAsync(RoomContext context, RoomType type, RoomKey room, StoredKeys stored, CancellationToken cancellation)
     {
-        var now = runtime.Node.Now;
+        var now = context.Node.Now;
         var found = new ConcurrentDictionary<long, List<UsedKey>>();
         var versions = new ConcurrentDictionary<long, string>();
         var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = cancellation };
         await Parallel.ForEachAsync(stored.Segments.Where(name => name.Expires > now), options, async (name, token) =>
         {
-            if (await runtime.Node.Store.ReadAsync(SegmentStore.KeyOf(room, Series, name.Id), token).ConfigureAwait(false) is { } record
+            if (await context.Node.Store.ReadAsync(SegmentRecords.KeyOf(room, Series, name.Id), token).ConfigureAwait(false) is { } record
                 && TryRead(record) is { } keys)
             {
                 found[name.Id] = keys;
@@ -60,7 +59,7 @@ internal sealed class RoomKeys(RoomRuntime runtime, RoomType type, RoomKey room,
             }
         }).ConfigureAwait(false);
 
-        var loaded = new RoomKeys(runtime, type, room, KeyTable.Load(stored, found, now));
+        var loaded = new RoomKeys(context, type, room, KeyTable.Load(stored, found, now));
         foreach (var (id, version) in versions)
             loaded._versions[id] = version;
         loaded._named.UnionWith(versions.Keys);
@@ -91,7 +90,7 @@ internal sealed class RoomKeys(RoomRuntime runtime, RoomType type, RoomKey room,
             _transfer = new Transfer(segments, TryWriteAsync(segments));
         }
 
-        return _saved = table.ToStored(runtime.Node.Now);
+        return _saved = table.ToStored(context.Node.Now);
     }
 
     private static List<UsedKey>? TryRead(StoredRoom record)
@@ -133,10 +132,10 @@ internal sealed class RoomKeys(RoomRuntime runtime, RoomType type, RoomKey room,
     {
         var (id, expires) = segment.Name;
         var json = JsonSerializer.SerializeToUtf8Bytes(new Content(UsedKey.WriteAll(segment.Keys)), RoomRelations.Format);
-        var lifetime = TimeSpan.FromMilliseconds(Math.Max(expires - runtime.Node.Now, 0)) + Margin;
-        using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
-        var store = runtime.Node.Store;
-        _versions[id] = await store.TryWriteAsync(SegmentStore.KeyOf(room, Series, id), json, expected: null, lifetime, timeout.Token).ConfigureAwait(false)
+        var lifetime = TimeSpan.FromMilliseconds(Math.Max(expires - context.Node.Now, 0)) + Margin;
+        using var timeout = context.Clock.NewTimeout(context.Options.CurrentCallTimeout);
+        var store = context.Node.Store;
+        _versions[id] = await store.TryWriteAsync(SegmentRecords.KeyOf(room, Series, id), json, expected: null, lifetime, timeout.Token).ConfigureAwait(false)
             ?? throw new InvalidOperationException("The store already has a new segment of the room's keys.");
     }
 
@@ -148,7 +147,7 @@ internal sealed class RoomKeys(RoomRuntime runtime, RoomType type, RoomKey room,
         }
         catch (Exception failure)
         {
-            runtime.Monitor!.Failed(type, room.Id, "keys", $"{failure.Message} No key is lost, and it is tried again with the next save.");
+            context.Monitor!.Failed(type, room.Id, "keys", $"{failure.Message} No key is lost, and it is tried again with the next save.");
         }
     }
 
@@ -156,12 +155,12 @@ internal sealed class RoomKeys(RoomRuntime runtime, RoomType type, RoomKey room,
     {
         try
         {
-            using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
-            await runtime.Segments.RemoveAsync(SegmentStore.KeyOf(room, Series, id), version, timeout.Token).ConfigureAwait(false);
+            using var timeout = context.Clock.NewTimeout(context.Options.CurrentCallTimeout);
+            await SegmentRecords.TryRemoveAsync(context.Node.Store, SegmentRecords.KeyOf(room, Series, id), version, timeout.Token).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
-            runtime.Monitor!.Failed(type, room.Id, "keys", $"{failure.Message} An old copy of some keys stays in the store until it expires.");
+            context.Monitor!.Failed(type, room.Id, "keys", $"{failure.Message} An old copy of some keys stays in the store until it expires.");
         }
     }
 }

@@ -1,13 +1,14 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Rooms.Calls;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Features;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Lifecycle;
 
 /// <summary>The parent of all rooms on a node that is alone. It starts a room for its first request, and stops it when it asks.</summary>
-internal sealed class LocalRoomsActor(RoomRuntime runtime) : UntypedActor
+internal sealed class LocalRoomsActor(RoomFeatures features) : UntypedActor
 {
     /// <summary>Stops all rooms gracefully, and completes the task when they have stopped.</summary>
     /// <param name="Done">The task.</param>
@@ -29,7 +30,7 @@ internal sealed class LocalRoomsActor(RoomRuntime runtime) : UntypedActor
         public object Passivate { get; } = new PassivateMe();
     }
 
-    private readonly Func<string, Props> _props = runtime.EntityProps(new Parent());
+    private readonly Func<string, Props> _props = RoomActor.EntityProps(features, new Parent());
     private readonly Dictionary<RoomKey, IActorRef> _rooms = [];
     private readonly Dictionary<IActorRef, RoomKey> _keys = [];
 
@@ -38,7 +39,7 @@ internal sealed class LocalRoomsActor(RoomRuntime runtime) : UntypedActor
     private readonly List<TaskCompletionSource> _waiting = [];
     private bool _isClosed;
 
-    public static Props Props(RoomRuntime runtime) => Akka.Actor.Props.Create(() => new LocalRoomsActor(runtime));
+    public static Props Props(RoomFeatures features) => Akka.Actor.Props.Create(() => new LocalRoomsActor(features));
 
     /// <summary>A room's actor fails only through a bug. Its callers retry, which starts a new one.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);

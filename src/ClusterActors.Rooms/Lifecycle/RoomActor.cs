@@ -1,13 +1,18 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Rooms.Access;
+using ClusterActors.Rooms.Alarms;
 using ClusterActors.Rooms.Calls;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Dispatch;
+using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Memory;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
-using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Lifecycle;
@@ -22,29 +27,19 @@ namespace ClusterActors.Rooms.Lifecycle;
 /// </remarks>
 internal sealed class RoomActor : UntypedActor, IDisposable
 {
-    /// <summary>Asks the room to stop if it has been idle for some time.</summary>
-    /// <param name="Time">The time.</param>
-    /// <param name="IsEviction">Whether memory is short. Otherwise the time is <see cref="RoomOptions.IdleTimeout"/>.</param>
-    public sealed record StopIfIdle(TimeSpan Time, bool IsEviction) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
     /// <summary>It has no admission if the <see cref="MemoryGuard"/> has refused the load.</summary>
-    private sealed record LoadEnded(RoomActor Owner, MemoryGuard.Admission? Admission, LoadedRoom? Room, Exception? Failure)
+    private sealed record LoadEnded(RoomActor Owner, MemoryGuard.Admission? Admission, LoadedRoom? Room, Exception? Failure, RoomKeys? Keys = null)
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record CheckDue : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-    /// <summary>How many milliseconds the clocks of workers may differ. A request still runs this long after its deadline.</summary>
-    public const long ClockTolerance = 2000;
-
-    /// <summary>In milliseconds: how long a stopping room waits for its turn and its writes, and how long a cancelled turn may take to end.</summary>
-    public const long GracePeriod = 5000;
 
     // How many milliseconds memory stays set aside for a first call. That call may itself wait for rooms that need the memory to start.
     private const long FirstCallTime = 1000;
 
     private static readonly CheckDue Check = new();
 
-    private readonly RoomRuntime _runtime;
+    private readonly RoomContext _context;
+    private readonly RoomFeatures _features;
     private readonly IRoomParent _parent;
     private readonly RoomMailbox _mailbox;
     private readonly CheckTimer _checks;
@@ -57,12 +52,13 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     private long _stopAt = CheckTimer.Never;
     private long _loadedAt;
 
-    public RoomActor(RoomRuntime runtime, IRoomParent parent)
+    public RoomActor(RoomFeatures features, IRoomParent parent)
     {
-        _runtime = runtime;
+        _context = features.Context;
+        _features = features;
         _parent = parent;
-        _mailbox = new RoomMailbox(runtime, parent, OnClosed);
-        _checks = new CheckTimer(runtime.Clock, Self, Check);
+        _mailbox = new RoomMailbox(_context, parent, OnClosed);
+        _checks = new CheckTimer(_context.Clock, Self, Check);
     }
 
     private bool IsStopping => _stopAt != CheckTimer.Never;
@@ -77,10 +73,15 @@ internal sealed class RoomActor : UntypedActor, IDisposable
             ? _loadedAt + RoomVisits.Linger
             : CheckTimer.Never;
 
-    public static Props Props(RoomRuntime runtime, IRoomParent parent) => Akka.Actor.Props.CreateBy(new RoomActorProducer(runtime, parent));
+    public static Props Props(RoomFeatures features, IRoomParent parent) => Akka.Actor.Props.CreateBy(new RoomActorProducer(features, parent));
 
-    /// <summary>Whether a request with this deadline is refused.</summary>
-    public static bool HasExpired(long deadline, long now) => now - ClockTolerance > deadline;
+    /// <summary>Returns the function that gives a parent the <see cref="Akka.Actor.Props"/> for an entity id, <c>type/id</c>: a room or a scanner.</summary>
+    public static Func<string, Props> EntityProps(RoomFeatures features, IRoomParent parent)
+    {
+        var room = Props(features, parent);
+        var scanner = AlarmScannerActor.Props(features.Context, parent, features.Overdue, features.Projections.IsWitness);
+        return entity => entity.StartsWith(AlarmIndex.ScannerType, StringComparison.Ordinal) ? scanner : room;
+    }
 
     public void Dispose()
     {
@@ -103,11 +104,11 @@ internal sealed class RoomActor : UntypedActor, IDisposable
                 EndLoad(load);
                 break;
             case CheckDue:
-                CheckTimes(_runtime.Clock.Now);
+                CheckTimes(_context.Clock.Now);
                 break;
             case StopIfIdle stop when !HasWork && _live!.IdleFor >= stop.Time && _mailbox.Closed is null:
                 if (stop.IsEviction)
-                    _runtime.Monitor!.Evicted(_type!);
+                    _context.Monitor!.Evicted(_type!);
                 _mailbox.Close(RoomStatus.Retry, "The room is stopping because it was idle.");
                 break;
             case ImportedRooms.Recheck when _room is null:
@@ -123,7 +124,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
 
         _room?.Continue();
         _live?.HasWork = HasWork;
-        if (_admission is not null && (_room is not { IsQuiet: false } || _runtime.Clock.Now >= AdmissionEndsAt))
+        if (_admission is not null && (_room is not { IsQuiet: false } || _context.Clock.Now >= AdmissionEndsAt))
         {
             _admission.Dispose();
             _admission = null;
@@ -160,11 +161,11 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     /// <summary>Turns a call away while even running rooms must not grow. Other requests pass, because they let rooms finish their work.</summary>
     private bool HasMemoryFor(RoomRequest request)
     {
-        if (_room is null || request.Body is not (CallRequest or OneWayRequest) || _runtime.Memory.CheckCall() is not { } status)
+        if (_room is null || request.Body is not (CallRequest or OneWayRequest) || _features.Memory.CheckCall() is not { } status)
             return true;
-        var problem = _runtime.Memory.Problem;
+        var problem = _features.Memory.Problem;
         if (status == RoomStatus.Overloaded)
-            _runtime.Monitor!.Failed(_type!, _id, "admit", problem);
+            _context.Monitor!.Failed(_type!, _id, "admit", problem);
         _mailbox.Recent.Refuse(request, status, problem);
         return false;
     }
@@ -172,14 +173,14 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     private void Load(RoomRequest first)
     {
         _id = first.Room.Id;
-        _type = _runtime.FindType(first.Room.Type) ?? (first.Body is CallRequest ? null : new RoomType(first.Room.Type));
+        _type = _context.Types.Find(first.Room.Type) ?? (first.Body is CallRequest ? null : new RoomType(first.Room.Type));
         if (_type is null)
         {
             _mailbox.Close(RoomStatus.Unknown, RoomMailbox.NotRegistered);
         }
         else if (_mailbox.MayAct())
         {
-            _type.Live[_id] = _live = new LiveRoom(Self, _runtime.Clock);
+            _type.Live[_id] = _live = new LiveRoom(Self, _context.Clock);
             _load = LoadAsync(_type, first.Room, first.Body.Kind);
             _load.PipeTo(Self);
         }
@@ -187,19 +188,18 @@ internal sealed class RoomActor : UntypedActor, IDisposable
 
     private async Task<LoadEnded> LoadAsync(RoomType type, RoomKey key, RequestKind first)
     {
-        if (await _runtime.Memory.AdmitAsync().ConfigureAwait(false) is not { } admission)
+        if (await _features.Memory.AdmitAsync().ConfigureAwait(false) is not { } admission)
             return new LoadEnded(this, null, null, null);
         try
         {
-            using var timeout = _runtime.Clock.NewTimeout(_runtime.Options.CurrentCallTimeout);
-            var room = await RoomStorage.LoadAsync(_runtime.Node.Store, key, type.State, first, MayFence, timeout.Token).ConfigureAwait(false);
-            if (room.Record.Keys is { } keys)
-                room = room with { Keys = await RoomKeys.LoadAsync(_runtime, type, key, keys, timeout.Token).ConfigureAwait(false) };
+            using var timeout = _context.Clock.NewTimeout(_context.Options.CurrentCallTimeout);
+            var room = await RoomStorage.LoadAsync(_context.Node.Store, key, type.State, first, MayFence, timeout.Token).ConfigureAwait(false);
+            var keys = room.Record.Keys is { } stored ? await RoomKeys.LoadAsync(_context, type, key, stored, timeout.Token).ConfigureAwait(false) : null;
             if (room is { Problem: null, Record.PublishedAt: not 0 })
-                await LostMessages.ReportAsync(_runtime, key, room.Record.PublishedAt).ConfigureAwait(false);
+                await LostMessages.ReportAsync(_context, key, room.Record.PublishedAt).ConfigureAwait(false);
             if (room.State?.Unknown is { } member)
-                _runtime.Monitor!.KeepsUnknown(key, member);
-            return new LoadEnded(this, admission, room, null);
+                _context.Monitor!.KeepsUnknown(key, member);
+            return new LoadEnded(this, admission, room, null, keys);
         }
         catch (Exception failure)
         {
@@ -216,19 +216,20 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         _admission?.EndLoad();
         if (load.Room is { } room)
         {
-            _loadedAt = _runtime.Clock.Now;
+            _loadedAt = _context.Clock.Now;
             _live!.Storage = room.Storage;
-            _room = new RoomDispatcher(_runtime, new RoomInstance(_runtime, _type!, new RoomKey(_type!.Name, _id), room), _live, _mailbox, _parent);
+            var instance = new RoomInstance(_features, _type!, new RoomKey(_type!.Name, _id), room, load.Keys);
+            _room = new RoomDispatcher(_features, instance, _live, _mailbox, _parent);
         }
         else if (load.Failure is { } failure)
         {
-            _runtime.Monitor!.Failed(_type!, _id, "load", failure.Message);
+            _context.Monitor!.Failed(_type!, _id, "load", failure.Message);
             _mailbox.Close(RoomStatus.Retry, $"The room cannot load its state: {failure.Message}");
         }
         else
         {
-            var problem = _runtime.Memory.Problem;
-            _runtime.Monitor!.Failed(_type!, _id, "admit", problem);
+            var problem = _features.Memory.Problem;
+            _context.Monitor!.Failed(_type!, _id, "admit", problem);
             _mailbox.Close(RoomStatus.Overloaded, problem);
         }
     }
@@ -246,7 +247,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     private void BeginStop()
     {
         // All rooms of a shard wait for this one, and a write to a store that cannot be reached does not end.
-        _stopAt = _runtime.Clock.Now + (_runtime.Hosting.State.Outage is null ? GracePeriod : 0);
+        _stopAt = _context.Clock.Now + (_context.Hosting.State.Outage is null ? Tolerances.GracePeriod : 0);
         if (_mailbox.Closed is null && _parent.MayAct)
             _room?.PrepareMove();
         _mailbox.Close(RoomStatus.Retry, "The room is stopping or moving to another worker.");

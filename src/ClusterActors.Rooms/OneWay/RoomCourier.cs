@@ -1,18 +1,19 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Rooms.Calls;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Keys;
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
-using ClusterActors.Rooms.Turns;
 
 namespace ClusterActors.Rooms.OneWay;
 
-/// <summary>Delivers a room's one-way calls once they are durable, one at a time for each target. It belongs to one <see cref="RoomActor"/>.</summary>
+/// <summary>
+/// Delivers a room's one-way calls once they are durable, one at a time for each target. It belongs to one
+/// <see cref="Lifecycle.RoomActor"/>.
+/// </summary>
 /// <remarks>The time of a retry is in the record, and the alarm index wakes the room for it.</remarks>
-internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IActorRef actor) : IDisposable
+internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, IActorRef actor) : IDisposable
 {
     /// <summary>Tells the room's actor how a delivery that began at a time has ended.</summary>
     public sealed record Ended(RoomCourier Owner, OneWayCall Call, long Began, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -29,7 +30,7 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
     // That instance had the alarm index wake it every few seconds for those calls.
     private readonly long _inheritedAt = instance.Committed.Indexed?.Due ?? 0;
 
-    private bool MaySetAside => runtime.Options.MaxSendAttempts != int.MaxValue;
+    private bool MaySetAside => context.Options.MaxSendAttempts != int.MaxValue;
 
     /// <summary>Starts the deliveries that can start.</summary>
     /// <returns>Whether any call is due or not durable yet.</returns>
@@ -38,12 +39,12 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
         var committed = instance.Committed.Relations.Outgoing;
         if (instance.Relations.Outgoing.IsEmpty)
             return !committed.IsEmpty;
-        var now = runtime.Node.Now;
+        var now = context.Node.Now;
         var due = instance.Relations.Heads.Where(call => call.RetryAt <= now).ToList();
         foreach (var call in due.Where(call => !_sending.Contains(call.Stream)).Intersect(committed))
         {
             _sending.Add(call.Stream);
-            if (call.Failures > 0 && MaySetAside && NestedEffects.WouldRepeat(runtime, call))
+            if (call.Failures > 0 && MaySetAside && NestedEffects.WouldRepeat(context, call))
                 actor.Tell(new TooLate(this, call), ActorRefs.NoSender);
             else
                 SendAsync(call).PipeTo(actor, success: _ => new Ended(this, call, now, null), failure: failure => new Ended(this, call, now, failure));
@@ -61,7 +62,7 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
             return false;
         var isRefused = failure is RoomException { Error: RoomError.Refused };
         if (isRefused)
-            runtime.Monitor!.OneWayRefused(instance.Key, call, failure!.Message);
+            context.Monitor!.OneWayRefused(instance.Key, call, failure!.Message);
         instance.Relations = failure is null || isRefused ? instance.Relations.WithoutOutgoing(call) : AfterFailure(call, began, failure);
         return true;
     }
@@ -72,7 +73,7 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
     {
         if (!TryEndSending(late.Call))
             return false;
-        instance.Relations = SetAside(late.Call, late.Call, $"{late.Call.Problem} {NestedEffects.Problem}".TrimStart());
+        instance.Relations = SetAside(late.Call, late.Call, $"{late.Call.Problem} {OneWayCall.RepeatProblem}".TrimStart());
         return true;
     }
 
@@ -107,35 +108,35 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
     private Task<NoReply> SendAsync(OneWayCall call)
     {
         var isInherited = _inherited.Remove(call);
-        if (isInherited && NestedEffects.MayRepeatAfterOutage(runtime, call, _inheritedAt))
+        if (isInherited && NestedEffects.MayRepeatAfterOutage(context, call, _inheritedAt))
         {
             var problem = $"The one-way call {call.Call} to {call.Target} has waited for longer than KeyLifetime, through an outage or a restore. "
                 + "If its handler had begun before that, its calls to other rooms take effect again.";
-            runtime.Monitor!.Failed(instance.Type, instance.Key.Id, "keys", problem);
+            context.Monitor!.Failed(instance.Type, instance.Key.Id, "keys", problem);
         }
 
-        var now = runtime.Clock.Now;
-        var attempt = new OutgoingCall(call.Target, RequestOf(call), now, runtime.DeadlineAfter(now))
+        var now = context.Clock.Now;
+        var attempt = new OutgoingCall(call.Target, RequestOf(call), now, context.Caller.DeadlineAfter(now))
         {
             IsResend = isInherited,
             Trace = call.Trace,
         };
-        return runtime.Caller.Start<NoReply>(attempt, _stop.Token);
+        return context.Caller.Start<NoReply>(attempt, _stop.Token);
     }
 
     private RoomRelations AfterFailure(OneWayCall call, long began, Exception failure)
     {
-        var now = runtime.Node.Now;
+        var now = context.Node.Now;
         var counts = CountsAsAttempt(failure);
         var failed = call.AfterFailure(now, failure.Message, counts);
-        if (call.EffectsSince == 0 && NestedEffects.MayBeLeftBy(runtime, call, failure))
+        if (call.EffectsSince == 0 && NestedEffects.MayBeLeftBy(context, call, failure))
             failed = failed with { EffectsSince = began };
-        var isFatal = failure is RoomException { ExceptionType: CrashGuard.ErrorType } && MaySetAside;
-        if (!counts || (!isFatal && failed.Failures < runtime.Options.MaxSendAttempts))
+        var isFatal = failure is RoomException { ExceptionType: RoomReply.CrashType } && MaySetAside;
+        if (!counts || (!isFatal && failed.Failures < context.Options.MaxSendAttempts))
         {
             var waiting = instance.Relations.Outgoing.Count(each => each.Stream == call.Stream) - 1;
             var problem = $"{failure.Message} It is tried again in {(failed.RetryAt - now) / 1000} s. Calls that wait for it: {waiting}.";
-            runtime.Monitor!.SendFailed(instance.Type, instance.Key.Id, call, problem);
+            context.Monitor!.SendFailed(instance.Type, instance.Key.Id, call, problem);
             return instance.Relations.WithFailed(call, failed);
         }
 
@@ -146,7 +147,7 @@ internal sealed class RoomCourier(RoomRuntime runtime, RoomInstance instance, IA
     private RoomRelations SetAside(OneWayCall call, OneWayCall failed, string problem)
     {
         var aside = failed.SetAside();
-        runtime.Monitor!.SetAside(instance.Type, instance.Key.Id, aside, problem);
+        context.Monitor!.SetAside(instance.Type, instance.Key.Id, aside, problem);
         return instance.Relations.WithSetAside(call, aside);
     }
 }

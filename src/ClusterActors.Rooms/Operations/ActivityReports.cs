@@ -1,6 +1,6 @@
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol.Activity;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Time;
 
@@ -10,15 +10,16 @@ namespace ClusterActors.Rooms.Operations;
 /// <param name="node">The worker's node id.</param>
 /// <param name="hubs">Its hubs.</param>
 /// <param name="rooms">Its rooms; <see langword="null"/> if none is registered.</param>
-internal sealed class ActivityReports(string node, HubMetrics hubs, RoomRuntime? rooms)
+internal sealed class ActivityReports(string node, HubMetrics hubs, RoomFeatures? rooms)
 {
-    private RoomClock Clock => rooms?.Clock ?? RoomClock.System;
+    private RoomClock Clock => rooms?.Context.Clock ?? RoomClock.System;
 
     public ActivityView Create(ActivityRequest request)
     {
         var now = Clock.Timestamp;
-        var types = rooms?.Types.Where(type => rooms.Schedules.IsShown(type.Counts)).ToList() ?? [];
-        RecentError[] errors = [.. hubs.Errors.Read(now, node, request.WithDetails), .. rooms?.Monitor?.Errors.Read(now, node, request.WithDetails) ?? []];
+        var types = rooms?.Context.Types.All.Where(type => rooms.Schedules.IsShown(type.Counts)).ToList() ?? [];
+        var monitor = rooms?.Context.Monitor;
+        RecentError[] errors = [.. hubs.Errors.Read(now, node, request.WithDetails), .. monitor?.Errors.Read(now, node, request.WithDetails) ?? []];
         return new ActivityView(
             [node],
             Silent: [],
@@ -43,7 +44,7 @@ internal sealed class ActivityReports(string node, HubMetrics hubs, RoomRuntime?
         var now = Clock.Uptime;
         return
         [
-            .. (rooms?.Types ?? [])
+            .. (rooms?.Context.Types.All ?? [])
                 .SelectMany(type => type.Live, (type, room) => (Type: type.Name, Id: room.Key, Rate: room.Value.CallsPerSecond(now)))
                 .Where(room => room.Rate > 0)
                 .OrderByDescending(room => room.Rate)

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using ClusterActors.Protocol.Rooms;
+using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.History;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.OneWay;
+using ClusterActors.Rooms.Records;
 
 namespace ClusterActors.Rooms.Operations;
 
@@ -12,11 +12,12 @@ internal static class HistoryReports
     private const int MaxEntries = 10;
 
     /// <returns><see langword="null"/> if the room has never appended.</returns>
-    public static async Task<RoomHistory?> HistoryOfAsync(RoomRuntime runtime, RoomKey room, HistoryLog log, CancellationToken cancellation)
+    public static async Task<RoomHistory?> HistoryOfAsync(RoomFeatures features, RoomKey room, HistoryLog log, CancellationToken cancellation)
     {
         if (log.Last == 0)
             return null;
-        var newest = await new HistoryReader(runtime, room).ReadAsync<JsonElement>(before: null, MaxEntries, cancellation).ConfigureAwait(false);
+        var reader = new HistoryReader(features.Context, features.Segments, room);
+        var newest = await reader.ReadAsync<JsonElement>(before: null, MaxEntries, cancellation).ConfigureAwait(false);
         var texts = newest.ToDictionary(entry => entry.Number, entry => SetAsideCalls.StartOf(entry.Value.GetRawText()));
         var last = texts.Keys.Append(log.Last).Max();
         var count = (int)Math.Min(last - log.First + 1, MaxEntries);

@@ -1,8 +1,11 @@
+using System.Text.Json;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Dispatch;
 using ClusterActors.Rooms.Jobs;
-using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Operations;
 
@@ -13,26 +16,34 @@ internal static class JobOperations
 
     /// <summary>Lists or changes, and writes the audit line of an order. It never throws.</summary>
     /// <returns>A failure with <see cref="FailureCode.Unreachable"/> only if nothing was changed.</returns>
-    public static async Task<JobsView> RunAsync(RoomRuntime runtime, JobsRequest request)
+    public static async Task<JobsView> RunAsync(RoomOperations operations, JobsRequest request)
     {
-        using var timeout = runtime.Clock.NewTimeout(RoomDeletion.Timeout);
+        using var timeout = operations.Context.Clock.NewTimeout(RoomDeletion.Timeout);
         if (request.Order is not { } order)
-            return await ListAsync(runtime, request, timeout.Token).ConfigureAwait(false);
-        var view = await ObeyAsync(runtime, order, request, timeout.Token).ConfigureAwait(false);
-        runtime.SetAside.Expire();
-        runtime.Monitor?.Ordered(request, view);
+            return await ListAsync(operations, request, timeout.Token).ConfigureAwait(false);
+        var view = await ObeyAsync(operations, order, request, timeout.Token).ConfigureAwait(false);
+        operations.SetAside.Expire();
+        operations.Context.Monitor?.Ordered(request, view);
         return view;
     }
 
-    private static async Task<JobsView> ListAsync(RoomRuntime runtime, JobsRequest request, CancellationToken timeout)
+    /// <summary>Has the room's own actor carry out a decision.</summary>
+    /// <exception cref="RoomException">The room cannot be reached, or its worker has version 0.9.</exception>
+    public static async Task<WorkResult> SendAsync(this WorkDecision decision, RoomCaller caller, RoomKey room, CancellationToken cancellation)
     {
-        if (runtime.Hosting.State.Problem is { } problem)
+        var reply = await caller.AskAsync<RoomReply>(room, new DecideRequest(decision), cancellation).ConfigureAwait(false);
+        return JsonSerializer.Deserialize<WorkResult>(reply.Json, RoomRelations.Format)!;
+    }
+
+    private static async Task<JobsView> ListAsync(RoomOperations operations, JobsRequest request, CancellationToken timeout)
+    {
+        if (operations.Context.Hosting.State.Problem is { } problem)
             return Unlisted(problem);
         try
         {
             var listing = new WorkListing(request.State is { } state ? JobReports.PhaseOf(state) : null, request.Type, request.After, request.Count);
-            var page = request.Count > 0 ? await listing.ReadAsync(runtime, timeout).WaitAsync(timeout).ConfigureAwait(false) : null;
-            var schedules = request.ListsSchedules ? await runtime.Schedules.ListAsync(timeout).WaitAsync(timeout).ConfigureAwait(false) : null;
+            var page = request.Count > 0 ? await listing.ReadAsync(operations.Context, timeout).WaitAsync(timeout).ConfigureAwait(false) : null;
+            var schedules = request.ListsSchedules ? await operations.Features.Schedules.ListAsync(timeout).WaitAsync(timeout).ConfigureAwait(false) : null;
             return new JobsView(page?.Items.Select(JobReports.Describe).ToArray(), page?.Next, schedules?.Select(JobReports.Describe).ToArray());
         }
         catch (FormatException failure) when (request.After is not null)
@@ -47,7 +58,7 @@ internal static class JobOperations
         static JobsView Unlisted(string reason) => JobsView.Failed(FailureCode.Unreachable, $"The jobs cannot be listed: {reason.TrimEnd('.')}.");
     }
 
-    private static async Task<JobsView> ObeyAsync(RoomRuntime runtime, JobsOrder order, JobsRequest request, CancellationToken timeout)
+    private static async Task<JobsView> ObeyAsync(RoomOperations operations, JobsOrder order, JobsRequest request, CancellationToken timeout)
     {
         try
         {
@@ -56,9 +67,9 @@ internal static class JobOperations
                 JobsOrder.Cancel => DecideAsync(WorkAction.Cancel, "is running, waiting or failing"),
                 JobsOrder.Retry => DecideAsync(WorkAction.Retry, "is set aside or failing"),
                 JobsOrder.Drop => DecideAsync(WorkAction.Drop, "is set aside"),
-                JobsOrder.Run => ShowAsync(runtime.Schedules.RunNowAsync(request.Schedule!, timeout)),
-                JobsOrder.Pause => ShowAsync(runtime.Schedules.PauseAsync(request.Schedule!, timeout)),
-                _ => ShowAsync(runtime.Schedules.ResumeAsync(request.Schedule!, timeout)),
+                JobsOrder.Run => ShowAsync(operations.Features.Schedules.RunNowAsync(request.Schedule!, timeout)),
+                JobsOrder.Pause => ShowAsync(operations.Features.Schedules.PauseAsync(request.Schedule!, timeout)),
+                _ => ShowAsync(operations.Features.Schedules.ResumeAsync(request.Schedule!, timeout)),
             }).ConfigureAwait(false);
         }
         catch (RoomException failure) when (!failure.MayHaveHappened)
@@ -83,7 +94,7 @@ internal static class JobOperations
         async Task<JobsView> DecideAsync(WorkAction action, string condition)
         {
             var room = new RoomKey(request.Type!, request.Id!);
-            var result = await new WorkDecision(action, request.Key).SendAsync(runtime, room, timeout).ConfigureAwait(false);
+            var result = await new WorkDecision(action, request.Key).SendAsync(operations.Context.Caller, room, timeout).ConfigureAwait(false);
             var problem = result.Problem ?? (result.Count == 0 && request.Key is { } key ? $"The room {room} has no job {key} that {condition}." : null);
             return new JobsView(Count: result.Count, Failure: problem is null ? null : new JobsFailure(FailureCode.Refused, problem));
         }

@@ -1,8 +1,7 @@
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Jobs;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Records;
 
 namespace ClusterActors.Rooms.Operations;
 
@@ -59,13 +58,13 @@ internal static class JobReports
     ];
 
     /// <summary>Returns the schedules without their errors. If the store cannot list them, it returns those that this worker has registered.</summary>
-    public static async Task<RoomSchedule[]> SchedulesForViewersAsync(RoomRuntime runtime, CancellationToken cancellation)
+    public static async Task<RoomSchedule[]> SchedulesForViewersAsync(Schedules all, CancellationToken cancellation)
     {
-        var listing = runtime.Schedules.ListAsync(cancellation).WaitAsync(cancellation);
+        var listing = all.ListAsync(cancellation).WaitAsync(cancellation);
         await ((Task)listing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // The same reply has the problem of this worker's store.
-        var schedules = listing.IsCompletedSuccessfully ? await listing.ConfigureAwait(false) : runtime.Schedules.Registered;
+        var schedules = listing.IsCompletedSuccessfully ? await listing.ConfigureAwait(false) : all.Registered;
         return [.. schedules.Select(status => Describe(status) with { Problem = null })];
     }
 }

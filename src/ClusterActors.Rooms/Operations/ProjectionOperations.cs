@@ -1,7 +1,7 @@
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Projections;
 
 namespace ClusterActors.Rooms.Operations;
@@ -13,9 +13,9 @@ internal static class ProjectionOperations
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(4);
 
     /// <summary>Reports this worker's projections, or rebuilds them. It never throws.</summary>
-    public static async Task<ProjectionsView> RunAsync(RoomRuntime runtime, ProjectionsRequest request)
+    public static async Task<ProjectionsView> RunAsync(RoomContext context, RoomProjections projections, ProjectionsRequest request)
     {
-        var all = runtime.Projections.All.OrderBy(projection => projection.Name, StringComparer.Ordinal).ToList();
+        var all = projections.All.OrderBy(projection => projection.Name, StringComparer.Ordinal).ToList();
         var selected = all.FindAll(projection => (request.Name ?? projection.Name) == projection.Name);
         if (all.Count == 0)
             return ProjectionsView.None(request);
@@ -26,7 +26,7 @@ internal static class ProjectionOperations
                 $"No projection is named {Wording.Quote(request.Name!)}. The names are {string.Join(", ", all.Select(projection => projection.Name))}.");
         }
 
-        using var timeout = runtime.Clock.NewTimeout(Timeout);
+        using var timeout = context.Clock.NewTimeout(Timeout);
         try
         {
             var statuses = request.Rebuilds ? selected.Select(RebuildAsync) : selected.Select(ShowAsync);
@@ -39,23 +39,23 @@ internal static class ProjectionOperations
 
         async Task<ProjectionStatus> RebuildAsync(Projection projection)
         {
-            if (runtime.Hosting.State.Problem is { } problem)
+            if (context.Hosting.State.Problem is { } problem)
                 throw new InvalidOperationException(problem);
             var pass = await projection.RebuildAsync(timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
-            runtime.Monitor!.Rebuilds(projection.Name, request.By);
-            return Describe(runtime, projection, pass);
+            context.Monitor!.Rebuilds(projection.Name, request.By);
+            return Describe(context, projection, pass);
         }
 
         async Task<ProjectionStatus> ShowAsync(Projection projection)
         {
             try
             {
-                var pass = await ProjectionPass.ReadAsync(runtime.Node.Store, projection.Name, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
-                return Describe(runtime, projection, pass);
+                var pass = await ProjectionPass.ReadAsync(context.Node.Store, projection.Name, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
+                return Describe(context, projection, pass);
             }
             catch (Exception failure)
             {
-                return Describe(runtime, projection, pass: null) with { Problem = ReasonOf(failure) };
+                return Describe(context, projection, pass: null) with { Problem = ReasonOf(failure) };
             }
         }
 
@@ -64,14 +64,14 @@ internal static class ProjectionOperations
             : $"The room store cannot be used: {failure.Message.TrimEnd('.')}.";
     }
 
-    private static ProjectionStatus Describe(RoomRuntime runtime, Projection projection, ProjectionPass? pass)
+    private static ProjectionStatus Describe(RoomContext context, Projection projection, ProjectionPass? pass)
     {
         var backlog = projection.Backlog;
         var rebuild = pass is null
             ? null
             : new ProjectionRebuild(
                 pass.Version, pass.StartedAt, pass.Delivered, pass.Failed, pass.HasOutsiders, pass.After, pass.EndedAt, RemovalOf(projection, pass));
-        var problem = runtime.Node.Gate.WhyHeld is { } reason ? $"A worker holds its deliveries, because {reason}."
+        var problem = context.Node.Gate.WhyHeld is { } reason ? $"A worker holds its deliveries, because {reason}."
             : pass is { EndedAt: null } or { AwaitsFailedRooms: true } ? projection.Keeper.PassProblem
             : null;
         return new ProjectionStatus(projection.Name, backlog.Pending, (long)backlog.Lag.TotalMilliseconds, backlog.Failing, backlog.Examples, rebuild, problem);

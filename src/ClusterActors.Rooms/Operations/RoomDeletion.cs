@@ -1,5 +1,4 @@
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms.Hosting;
 
 namespace ClusterActors.Rooms.Operations;
 
@@ -12,16 +11,16 @@ internal static class RoomDeletion
     private const int PageSize = 100;
 
     /// <summary>Deletes one room, or the next page of the rooms of a type. It never throws.</summary>
-    public static async Task<DeletedRooms> RunAsync(RoomRuntime runtime, RoomsRequest request)
+    public static async Task<DeletedRooms> RunAsync(RoomOperations operations, RoomsRequest request)
     {
-        using var timeout = runtime.Clock.NewTimeout(Timeout);
+        using var timeout = operations.Context.Clock.NewTimeout(Timeout);
         var type = request.Type!;
         var count = 0;
         try
         {
             var ids = request.Id is { } id
                 ? [id]
-                : await runtime.Node.Store.ListRoomsAsync(type, "", request.After, timeout.Token)
+                : await operations.Context.Node.Store.ListRoomsAsync(type, "", request.After, timeout.Token)
                     .Take(PageSize)
                     .Select(room => room.Key)
                     .ToListAsync(timeout.Token).ConfigureAwait(false);
@@ -35,16 +34,16 @@ internal static class RoomDeletion
         }
         finally
         {
-            runtime.Unregistered.Expire();
-            runtime.Monitor!.Deleted(request, count);
+            operations.Unregistered.Expire();
+            operations.Context.Monitor!.Deleted(request, count);
         }
 
         async Task DeleteAsync(string id)
         {
             // A room that has stored nothing may still be running.
             var room = new RoomKey(type, id);
-            var hasStored = await runtime.InspectAsync(room, timeout.Token).ConfigureAwait(false) is not null;
-            await runtime.DeleteNowAsync(room, timeout.Token).ConfigureAwait(false);
+            var hasStored = await operations.InspectAsync(room, timeout.Token).ConfigureAwait(false) is not null;
+            await operations.Context.Caller.DeleteNowAsync(room, timeout.Token).ConfigureAwait(false);
             if (hasStored)
                 Interlocked.Increment(ref count);
         }

@@ -1,37 +1,10 @@
 using System.Runtime.CompilerServices;
-using System.Text.Json;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Protocol;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Operations;
-
-/// <summary>A stored room as the running code would load it.</summary>
-/// <param name="Id">The room's id.</param>
-/// <param name="Record">Its record, which is empty if it cannot be read.</param>
-/// <param name="State">The migrated state; <see langword="null"/> if there is none, or the type is not registered.</param>
-/// <param name="Problem">Why the record or the state cannot be read.</param>
-internal sealed record InspectedRoom(string Id, RoomRecord Record, object? State, string? Problem)
-{
-    /// <summary>Whether the room was deleted or has never saved anything, and has no one-way calls.</summary>
-    public bool IsEmpty => Record.IsEmpty && Problem is null && Record.Relations.Outgoing.TrueForAll(call => call.IsEnd);
-
-    public static InspectedRoom Of(string id, StoredRoom stored, RoomType? type)
-    {
-        var record = RoomRecord.Empty;
-        try
-        {
-            record = RoomRecordJson.Read(stored.Json, out _);
-            return new(id, record, type?.State!.Read(record)?.Value, Problem: null);
-        }
-        catch (Exception failure)
-        {
-            return new(id, record, State: null, failure is JsonException ? failure.Message : $"{failure.GetType().Name}: {failure.Message}");
-        }
-    }
-}
 
 /// <summary>Reads one page of the stored rooms of a type. It starts no room and writes nothing.</summary>
 /// <param name="Type">The name of the room type.</param>
@@ -50,32 +23,32 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
 
     /// <inheritdoc cref="IRooms.ListAsync"/>
     public static Task<RoomPage<TState>> ListAsync<TState>(
-        RoomRuntime runtime, RoomType type, string prefix, string? after, int limit, CancellationToken cancellation)
+        RoomContext context, RoomType type, string prefix, string? after, int limit, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(prefix);
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, MaxLimit);
         CheckId(prefix);
         CheckId(after);
-        return new RoomListing(type.Name, prefix, after, limit).ReadStatesAsync<TState>(runtime, type, cancellation);
+        return new RoomListing(type.Name, prefix, after, limit).ReadStatesAsync<TState>(context, type, cancellation);
     }
 
     /// <summary>Reads the page once.</summary>
     /// <returns>The rooms for which <paramref name="isListed"/> holds, and where the next page begins if there is one.</returns>
     public async Task<(List<InspectedRoom> Rooms, string? Next)> ReadAsync(
-        RoomRuntime runtime, Func<InspectedRoom, bool> isListed, CancellationToken cancellation)
+        RoomContext context, Func<InspectedRoom, bool> isListed, CancellationToken cancellation)
     {
-        if (runtime.Hosting.State.Conflict is { } conflict)
+        if (context.Hosting.State.Conflict is { } conflict)
             throw new InvalidOperationException(conflict);
         var rooms = new List<InspectedRoom>();
         var last = After;
         var records = 0;
         var bytes = 0;
-        await foreach (var (id, stored) in runtime.Node.Store.ListRoomsAsync(Type, Prefix, After, cancellation).ConfigureAwait(false))
+        await foreach (var (id, stored) in context.Node.Store.ListRoomsAsync(Type, Prefix, After, cancellation).ConfigureAwait(false))
         {
             if (++records > MaxRecords)
                 return (rooms, last);
-            if (InspectedRoom.Of(id, stored, runtime.FindType(Type)) is var room && isListed(room))
+            if (InspectedRoom.Of(id, stored, context.Types.Find(Type)) is var room && isListed(room))
             {
                 if (rooms.Count == Limit || bytes >= MaxBytes)
                     return (rooms, last);
@@ -91,28 +64,28 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
 
     private static void CheckId(string? text, [CallerArgumentExpression(nameof(text))] string name = "")
     {
-        if (!string.IsNullOrEmpty(text) && !RoomRef.IsId(text))
+        if (!string.IsNullOrEmpty(text) && !RoomNames.IsId(text))
             throw new ArgumentException(
-                $"The value {Wording.Quote(text)} must have at most {RoomRef.MaxIdBytes} bytes of UTF-8 without control characters.", name);
+                $"The value {Wording.Quote(text)} must have at most {RoomNames.MaxIdBytes} bytes of UTF-8 without control characters.", name);
     }
 
     /// <summary>Reads the page, and waits for the node and the store as long as a call would.</summary>
-    private async Task<RoomPage<TState>> ReadStatesAsync<TState>(RoomRuntime runtime, RoomType type, CancellationToken cancellation)
+    private async Task<RoomPage<TState>> ReadStatesAsync<TState>(RoomContext context, RoomType type, CancellationToken cancellation)
     {
         var (rooms, next) = await StoreReads.RetryAsync(
-            runtime,
+            context,
             Type,
             $"list the rooms of the type {Type}",
-            token => ReadAsync(runtime, room => room.State is not null || room.Problem is not null, token),
+            token => ReadAsync(context, room => room.State is not null || room.Problem is not null, token),
             cancellation).ConfigureAwait(false);
-        return PageOf<TState>(runtime, type, rooms, next);
+        return PageOf<TState>(context, type, rooms, next);
     }
 
-    private static RoomPage<TState> PageOf<TState>(RoomRuntime runtime, RoomType type, List<InspectedRoom> rooms, string? next)
+    private static RoomPage<TState> PageOf<TState>(RoomContext context, RoomType type, List<InspectedRoom> rooms, string? next)
     {
         var unreadable = rooms.Where(room => room.Problem is not null).ToDictionary(room => room.Id, room => room.Problem!, StringComparer.Ordinal);
         foreach (var (id, problem) in unreadable)
-            runtime.Monitor!.Failed(type, id, "read", problem);
+            context.Monitor!.Failed(type, id, "read", problem);
         return new()
         {
             Rooms = [.. rooms.Where(room => room.Problem is null).Select(room => new ListedRoom<TState>(room.Id, (TState)room.State!))],

@@ -1,12 +1,11 @@
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.Context;
 
 namespace ClusterActors.Rooms.Operations;
 
 /// <summary>Counts the work that the rooms of the whole fleet have set aside, and keeps the counts for metrics and viewers. Thread-safe.</summary>
 /// <remarks>It reads the store, because a room with such work is usually not in any worker's memory.</remarks>
-internal sealed class SetAsideCensus(RoomRuntime runtime)
+internal sealed class SetAsideCensus(RoomContext context)
 {
     private sealed record Counted(SetAsideFigures[] Figures, long At);
 
@@ -23,16 +22,16 @@ internal sealed class SetAsideCensus(RoomRuntime runtime)
     private volatile Counted? _counted;
 
     /// <summary>The room types that have set work aside, ordered by name; <see langword="null"/> if there is no recent count.</summary>
-    public SetAsideFigures[]? Latest => _counted is { } counted && runtime.Clock.Uptime - counted.At < ValidFor ? counted.Figures : null;
+    public SetAsideFigures[]? Latest => _counted is { } counted && context.Clock.Uptime - counted.At < ValidFor ? counted.Figures : null;
 
     /// <summary>Counts again, unless that has just been done. It never throws.</summary>
     public Task RefreshAsync()
     {
         lock (_lock)
         {
-            if (_counting.IsCompleted && runtime.Clock.Uptime >= _freshUntil)
+            if (_counting.IsCompleted && context.Clock.Uptime >= _freshUntil)
             {
-                _freshUntil = runtime.Clock.Uptime + FreshFor;
+                _freshUntil = context.Clock.Uptime + FreshFor;
                 _counting = CountAsync();
             }
 
@@ -58,16 +57,16 @@ internal sealed class SetAsideCensus(RoomRuntime runtime)
     {
         // The caller holds the lock.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        using var timeout = runtime.Clock.NewTimeout(Interval);
+        using var timeout = context.Clock.NewTimeout(Interval);
         try
         {
-            var counts = await WorkListing.CountSetAsideAsync(runtime, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
+            var counts = await WorkListing.CountSetAsideAsync(context, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
             var figures = counts.Select(type => new SetAsideFigures(type.Key, type.Value.Jobs, type.Value.Calls, type.Value.Alarms));
-            _counted = new Counted([.. figures.OrderBy(type => type.Type, StringComparer.Ordinal)], runtime.Clock.Uptime);
+            _counted = new Counted([.. figures.OrderBy(type => type.Type, StringComparer.Ordinal)], context.Clock.Uptime);
         }
         catch (Exception failure)
         {
-            runtime.Monitor?.CensusFailed(failure);
+            context.Monitor?.CensusFailed(failure);
         }
     }
 }

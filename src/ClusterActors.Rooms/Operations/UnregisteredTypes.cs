@@ -1,10 +1,11 @@
-using ClusterActors.Actors.Rooms;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Operations;
 
 /// <summary>Finds the types of stored rooms that this worker has no class for, as after a rename. All viewers share one search. Thread-safe.</summary>
-internal sealed class UnregisteredTypes(RoomRuntime runtime)
+internal sealed class UnregisteredTypes(RoomContext context)
 {
     private const int MaxTypes = 50;
 
@@ -33,9 +34,9 @@ internal sealed class UnregisteredTypes(RoomRuntime runtime)
     {
         lock (_lock)
         {
-            if (_searching.IsCompleted && runtime.Clock.Uptime >= _freshUntil)
+            if (_searching.IsCompleted && context.Clock.Uptime >= _freshUntil)
             {
-                _freshUntil = runtime.Clock.Uptime + (long)FreshFor.TotalMilliseconds;
+                _freshUntil = context.Clock.Uptime + (long)FreshFor.TotalMilliseconds;
                 _searching = Task.Run(SearchAsync);
             }
 
@@ -45,11 +46,11 @@ internal sealed class UnregisteredTypes(RoomRuntime runtime)
 
     private async Task SearchAsync()
     {
-        using var timeout = runtime.Clock.NewTimeout(FreshFor);
+        using var timeout = context.Clock.NewTimeout(FreshFor);
         try
         {
-            _found = await runtime.Node.Store.ListTypesAsync(timeout.Token)
-                .Where(type => RoomClass.IsName(type) && runtime.FindType(type) is null)
+            _found = await context.Node.Store.ListTypesAsync(timeout.Token)
+                .Where(type => RoomNames.IsName(type) && context.Types.Find(type) is null)
                 .Where(HasRoomsAsync)
                 .Take(MaxTypes)
                 .ToArrayAsync(timeout.Token)
@@ -57,13 +58,13 @@ internal sealed class UnregisteredTypes(RoomRuntime runtime)
         }
         catch (Exception failure)
         {
-            runtime.Monitor?.TypeSearchFailed(failure);
+            context.Monitor?.TypeSearchFailed(failure);
         }
     }
 
     // A deleted room leaves an empty record for a while.
     private async ValueTask<bool> HasRoomsAsync(string type, CancellationToken cancellation) =>
-        await runtime.Node.Store.ListRoomsAsync(type, "", after: null, cancellation)
+        await context.Node.Store.ListRoomsAsync(type, "", after: null, cancellation)
             .AnyAsync(room => !InspectedRoom.Of(room.Key, room.Value, type: null).IsEmpty, cancellation)
             .ConfigureAwait(false);
 }

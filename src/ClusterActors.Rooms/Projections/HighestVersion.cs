@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Records;
 
 namespace ClusterActors.Rooms.Projections;
 

@@ -1,11 +1,12 @@
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Projections;
 
 /// <summary>Begins and continues the <see cref="ProjectionPass"/> of one projection on the leading worker. It holds one page of rooms at a time.</summary>
 /// <remarks>It reads the rooms from the store. It starts none, and writes only its progress, and a marker for each room that fails.</remarks>
-internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
+internal sealed class PassRunner(RoomContext context, Projection projection)
 {
     /// <param name="Rooms">What is to be delivered.</param>
     /// <param name="After">The id of the last record that was read.</param>
@@ -28,7 +29,7 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
     /// <summary>Why its last run has failed.</summary>
     public string? Problem { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
-    private IRoomStore Store => runtime.Node.Store;
+    private IRoomStore Store => context.Node.Store;
 
     /// <summary>Begins a pass if one is needed, and runs the stored one until it has ended or is replaced. Calls must not overlap.</summary>
     public async Task RunAsync(ProjectionPeers peers, bool checksWitness)
@@ -66,18 +67,18 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
         return pass;
 
         ProjectionPass Needed(ProjectionPass? last) =>
-            ProjectionPass.Needed(last, peers.HasOutsiders, _hasWitness, runtime.IsDevelopment, projection.Highest, runtime.Clock.Now);
+            ProjectionPass.Needed(last, peers.HasOutsiders, _hasWitness, context.IsDevelopment, projection.Highest, context.Clock.Now);
     }
 
     private async Task ContinueAsync(ProjectionPass pass)
     {
-        using var reading = runtime.Clock.NewTimeout(Timeout.InfiniteTimeSpan, projection.Stopped);
+        using var reading = context.Clock.NewTimeout(Timeout.InfiniteTimeSpan, projection.Stopped);
         var rooms = Store.ListRoomsAsync(projection.Class.RoomType, "", pass.After, reading.Token).GetAsyncEnumerator(reading.Token);
         await using (rooms.ConfigureAwait(false))
         {
             for (var isLast = false; !isLast;)
             {
-                reading.Restart(runtime.Options.CurrentCallTimeout);
+                reading.Restart(context.Options.CurrentCallTimeout);
                 var page = await ReadPageAsync(rooms, pass).ConfigureAwait(false);
                 reading.Restart(Timeout.InfiniteTimeSpan);
                 isLast = page.IsLast;
@@ -97,12 +98,23 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
             _ when pass.Failed > 0 || pass.HasOutsiders => RowRemoval.Waiting,
             _ => await RemoveMissingAsync(pass).ConfigureAwait(false),
         };
-        if (!await TrySaveAsync(pass, pass with { EndedAt = runtime.Clock.Now, Removal = removal }).ConfigureAwait(false))
+        if (!await TrySaveAsync(pass, pass with { EndedAt = context.Clock.Now, Removal = removal }).ConfigureAwait(false))
             return;
         if (pass.Delivered + pass.Failed > 0)
-            runtime.Monitor!.Projected(projection.Name, pass.Delivered, pass.Failed);
+            context.Monitor!.Projected(projection.Name, pass.Delivered, pass.Failed);
         if (projection.Class.RemovesMissing && removal is not (RowRemoval.Done or RowRemoval.Forbidden))
-            runtime.Monitor!.KeepsRows(projection.Name, removal);
+            ReportKeptRows(removal);
+    }
+
+    private void ReportKeptRows(RowRemoval removal)
+    {
+        var reason = removal switch
+        {
+            RowRemoval.Skipped => "because its target may belong to another fleet. If it is this fleet's, a rebuild removes them",
+            RowRemoval.EmptyStore => "because this fleet has no rooms. Check its settings, restore its backup, or clear the target yourself",
+            _ => "and does so when all rooms are delivered and all workers have the projection",
+        };
+        context.Monitor!.KeepsRows(projection.Name, reason, isExpected: removal == RowRemoval.Skipped);
     }
 
     private void NoteFailed(ProjectionPass pass, List<RoomCopy> failed)
@@ -122,7 +134,7 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
     {
         if (_failed != (pass.Version, pass.StartedAt, pass.Failed))
         {
-            await TrySaveAsync(pass, pass.Repeated(runtime.Clock.Now)).ConfigureAwait(false);
+            await TrySaveAsync(pass, pass.Repeated(context.Clock.Now)).ConfigureAwait(false);
             return;
         }
 
@@ -141,7 +153,7 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
 
         // The line comes first, because an attempt that fails may have taken effect.
         if (_announcedRemoval != pass.Version)
-            runtime.Monitor!.RemovesRows(projection.Name, pass.Version, pass.Delivered + pass.Failed);
+            context.Monitor!.RemovesRows(projection.Name, pass.Version, pass.Delivered + pass.Failed);
         _announcedRemoval = pass.Version;
         await projection.RunAsync((scope, cancel) => projection.Class.RemoveMissingAsync(scope, pass.Version, cancel)).ConfigureAwait(false);
         return RowRemoval.Done;
@@ -150,7 +162,7 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
     // Every fleet creates its schedules by itself.
     private async Task<bool> HasAnyRoomAsync()
     {
-        foreach (var type in runtime.Types.Where(type => type.Name != ScheduleRoom.TypeName))
+        foreach (var type in context.Types.All.Where(type => type.Name != RoomNames.ScheduleType))
         {
             using var timeout = projection.NewTimeout();
             var rooms = Store.ListRoomsAsync(type.Name, "", after: null, timeout.Token);
@@ -188,11 +200,11 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
         var deliveredBefore = projection.Delivered;
         var unqueued = page.Rooms.ToList();
         var pending = page.Rooms.ToList();
-        while (runtime.PeersOf(projection.Class) is { IsLeading: true } peers && peers.HasOutsiders == pass.HasOutsiders && projection.Floor <= pass.Version)
+        while (context.PeersOf(projection.Class) is { IsLeading: true } peers && peers.HasOutsiders == pass.HasOutsiders && projection.Floor <= pass.Version)
         {
             var haveAllFailed = projection.With((queue, _) =>
             {
-                unqueued.RemoveAll(copy => queue.TryAdd(copy, runtime.Clock.Uptime));
+                unqueued.RemoveAll(copy => queue.TryAdd(copy, context.Clock.Uptime));
                 if (unqueued.Count == 0)
                     pending.RemoveAll(copy => queue.LaneOf(copy.Id, copy.Version) is null);
                 return unqueued.Count == 0 && pending.TrueForAll(copy => queue.LaneOf(copy.Id) == Lane.Failing);
@@ -205,7 +217,7 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
                 return pending;
             }
 
-            await runtime.Clock.DelayAsync(PollInterval, projection.Stopped).ConfigureAwait(false);
+            await context.Clock.DelayAsync(PollInterval, projection.Stopped).ConfigureAwait(false);
         }
 
         return null;
@@ -214,7 +226,7 @@ internal sealed class PassRunner(RoomRuntime runtime, Projection projection)
     private async Task MarkAsync(RoomCopy copy)
     {
         using var timeout = projection.NewTimeout();
-        var marker = projection.Index.NewMarker(copy.Id, runtime.Clock.Now);
+        var marker = projection.Index.NewMarker(copy.Id, context.Clock.Now);
         await Store.AddAlarmAsync(marker, timeout.Token).ConfigureAwait(false);
         projection.With((queue, ledger) => ledger.Adopt(marker, queue.LaneOf(copy.Id, copy.Version) is null ? 0 : copy.Version));
     }

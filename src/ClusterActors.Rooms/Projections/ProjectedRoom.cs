@@ -1,6 +1,7 @@
 using System.Diagnostics;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Telemetry;
 using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Projections;

@@ -1,7 +1,9 @@
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Classes;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Telemetry;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Types;
 using Microsoft.Extensions.DependencyInjection;
@@ -29,7 +31,7 @@ internal sealed class Projection : IDisposable
 {
     private const int MaxErrorLength = 500;
 
-    private readonly RoomRuntime _runtime;
+    private readonly RoomContext _context;
     private readonly RoomType _type;
     private readonly Lock _lock = new();
     private readonly DeliveryQueue _queue;
@@ -40,20 +42,20 @@ internal sealed class Projection : IDisposable
     private long _delivered;
     private long _lastFailedStart;
 
-    public Projection(RoomRuntime runtime, ProjectionClass projection, ProjectionTiming timing)
+    public Projection(RoomContext context, ProjectionClass projection, ProjectionTiming timing)
     {
-        _runtime = runtime;
-        _type = runtime.FindType(projection.RoomType)!;
+        _context = context;
+        _type = context.Types.Find(projection.RoomType)!;
         _queue = new DeliveryQueue((long)timing.Gather.TotalMilliseconds);
         _ledger = new MarkerLedger((long)timing.MarkerLifetime.TotalMilliseconds);
         Class = projection;
         Name = projection.Name;
         Index = new ProjectionIndex(projection);
-        Keeper = new ProjectionKeeper(runtime, this, timing);
+        Keeper = new ProjectionKeeper(context, this, timing);
 
         // The user's code must not inherit the context of the request that has first used rooms.
         using (ExecutionContext.SuppressFlow())
-            _timer = _runtime.Clock.NewTimer(BeginDeliveries);
+            _timer = _context.Clock.NewTimer(BeginDeliveries);
     }
 
     public ProjectionClass Class { get; }
@@ -89,7 +91,7 @@ internal sealed class Projection : IDisposable
         return new Backlog(queue.Count, TimeSpan.FromMilliseconds(now - (queue.OldestSince ?? now)), queue.Failing.Count(), [.. examples]);
     });
 
-    private long Now => _runtime.Clock.Uptime;
+    private long Now => _context.Clock.Uptime;
 
     /// <summary>Describes a failure for an operator by its innermost cause, because Entity Framework and others wrap the database's message.</summary>
     public static string Describe(Exception failure)
@@ -121,7 +123,7 @@ internal sealed class Projection : IDisposable
     public Marker BeginSave(string id, Marker? last)
     {
         lock (_lock)
-            return last is not null && MarkerLedger.TryBeginSave(last) ? last : _ledger.BeginSave(Index.NewMarker(id, _runtime.Clock.Now), Now);
+            return last is not null && MarkerLedger.TryBeginSave(last) ? last : _ledger.BeginSave(Index.NewMarker(id, _context.Clock.Now), Now);
     }
 
     /// <summary>Ends a save.</summary>
@@ -144,16 +146,16 @@ internal sealed class Projection : IDisposable
     {
         var floor = Floor;
         using var timeout = NewTimeout();
-        return RoomCopy.Read(id, await _runtime.Node.Store.ReadAsync(new RoomKey(_type.Name, id), timeout.Token).ConfigureAwait(false), floor);
+        return RoomCopy.Read(id, await _context.Node.Store.ReadAsync(new RoomKey(_type.Name, id), timeout.Token).ConfigureAwait(false), floor);
     }
 
     /// <summary>Reads the <see cref="HighestVersion"/>, and raises it if this worker knows a higher one.</summary>
     public async Task SyncHighestAsync(CancellationToken cancellation)
     {
-        var (stored, expected) = await HighestVersion.ReadAsync(_runtime.Node.Store, Name, cancellation).ConfigureAwait(false);
+        var (stored, expected) = await HighestVersion.ReadAsync(_context.Node.Store, Name, cancellation).ConfigureAwait(false);
         With((_, ledger) => ledger.NoteStored(stored));
         var highest = Highest;
-        if (highest > stored && await HighestVersion.TryWriteAsync(_runtime.Node.Store, Name, highest, expected, cancellation).ConfigureAwait(false))
+        if (highest > stored && await HighestVersion.TryWriteAsync(_context.Node.Store, Name, highest, expected, cancellation).ConfigureAwait(false))
             With((_, ledger) => ledger.NoteStored(highest));
     }
 
@@ -162,7 +164,7 @@ internal sealed class Projection : IDisposable
     {
         await SyncHighestAsync(cancellation).ConfigureAwait(false);
         return await ProjectionPass
-            .ChangeAsync(_runtime.Node.Store, Name, last => ProjectionPass.Restarted(last, Highest, _runtime.Clock.Now), cancellation)
+            .ChangeAsync(_context.Node.Store, Name, last => ProjectionPass.Restarted(last, Highest, _context.Clock.Now), cancellation)
             .ConfigureAwait(false);
     }
 
@@ -170,7 +172,7 @@ internal sealed class Projection : IDisposable
     public async Task RunAsync(Func<IServiceProvider, CancellationToken, Task> code, TimeSpan? limit = null)
     {
         using var timeout = NewTimeout();
-        var isShortened = limit < _runtime.Options.CurrentCallTimeout;
+        var isShortened = limit < _context.Options.CurrentCallTimeout;
         if (isShortened)
             timeout.Restart(limit!.Value);
         var cancel = timeout.Token;
@@ -182,7 +184,7 @@ internal sealed class Projection : IDisposable
         {
             throw new TimeoutException(isShortened
                 ? $"It has not returned within {limit!.Value.TotalSeconds} s, which is the limit while a batch that has failed is split."
-                : $"It has not returned within {_runtime.Options.CallTimeout.TotalSeconds} s (RoomOptions.CallTimeout).");
+                : $"It has not returned within {_context.Options.CallTimeout.TotalSeconds} s (RoomOptions.CallTimeout).");
         }
         catch (Exception thrown) when (ThrownExceptions.Readable(thrown, "The projection") is var substitute && substitute != thrown)
         {
@@ -191,14 +193,14 @@ internal sealed class Projection : IDisposable
 
         async Task RunInScopeAsync()
         {
-            var scope = _runtime.Services.CreateAsyncScope();
+            var scope = _context.Services.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))
                 await code(scope.ServiceProvider, cancel).ConfigureAwait(false);
         }
     }
 
     /// <summary>Returns the limit for one operation of the store or of the user's code.</summary>
-    public ClockTimeout NewTimeout() => _runtime.Clock.NewTimeout(_runtime.Options.CurrentCallTimeout, Stopped);
+    public ClockTimeout NewTimeout() => _context.Clock.NewTimeout(_context.Options.CurrentCallTimeout, Stopped);
 
     /// <summary>Counts and logs a failure, which is tried again.</summary>
     /// <param name="id">A room that it concerns, or <c>*</c>.</param>
@@ -207,7 +209,7 @@ internal sealed class Projection : IDisposable
     public void Report(string id, string purpose, Exception failure)
     {
         if (!Stopped.IsCancellationRequested)
-            _runtime.Monitor!.ProjectionFailed(_type, id, $"The projection {Name} cannot {purpose}, and tries again.", failure);
+            _context.Monitor!.ProjectionFailed(_type, id, $"The projection {Name} cannot {purpose}, and tries again.", failure);
     }
 
     public void Dispose()
@@ -220,7 +222,7 @@ internal sealed class Projection : IDisposable
     private void Schedule()
     {
         var next = _queue.NextAt;
-        if (next >= _timerAt || !_runtime.Node.Gate.IsOpen)
+        if (next >= _timerAt || !_context.Node.Gate.IsOpen)
             return;
         _timerAt = next;
         _timer.Change(TimeSpan.FromMilliseconds(Math.Max(next - Now, 0)), Timeout.InfiniteTimeSpan);
@@ -279,10 +281,12 @@ internal sealed class Projection : IDisposable
     /// <returns>Why it has failed, or <see langword="null"/>.</returns>
     private async Task<string?> TryApplyAsync(Delivery delivery, List<(RoomCopy Copy, object? State)> rooms)
     {
-        using var activity = RoomTraces.StartBatch(Class, delivery.Rooms, isRetry: delivery.Lane != Lane.Fresh);
+        var origins = delivery.Rooms.SelectMany(room => room.Traces);
+        using var activity = RoomTraces.StartBatch(Class, delivery.Rooms.Count, origins, isRetry: delivery.Lane != Lane.Fresh);
         try
         {
-            await RunAsync((scope, cancel) => Class.ApplyAsync(scope, rooms, cancel), delivery.Timeout).ConfigureAwait(false);
+            var states = rooms.Select(room => (room.Copy.Id, room.Copy.Version, room.State));
+            await RunAsync((scope, cancel) => Class.ApplyAsync(scope, states, cancel), delivery.Timeout).ConfigureAwait(false);
             return null;
         }
         catch (Exception failure)

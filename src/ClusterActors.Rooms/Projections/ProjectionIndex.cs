@@ -1,3 +1,5 @@
+using ClusterActors.Rooms.Classes;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Time;
 

@@ -1,19 +1,19 @@
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Projections;
 
 /// <summary>Does the periodic work of one projection on one worker. While nothing changes or the target is down, it only reads.</summary>
-internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projection, ProjectionTiming timing)
+internal sealed class ProjectionKeeper(RoomContext context, Projection projection, ProjectionTiming timing)
 {
     private const int MaxConcurrency = 64;
 
     // The store is often not ready for the first attempts after a start or a failover.
     private const int QuietFailures = 5;
 
-    private readonly PassRunner _passes = new(runtime, projection);
+    private readonly PassRunner _passes = new(context, projection);
 
     // A flush waits for it, because both write the highest version.
     private Task _syncing = Task.CompletedTask;
@@ -29,7 +29,7 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
     /// <inheritdoc cref="PassRunner.Problem"/>
     public string? PassProblem => _passes.Problem;
 
-    private IRoomStore Store => runtime.Node.Store;
+    private IRoomStore Store => context.Node.Store;
 
     private ParallelOptions Limit => new() { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = projection.Stopped };
 
@@ -38,8 +38,8 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
     {
         return
         [
-            Step("store its highest version", () => runtime.Clock.Uptime >= Volatile.Read(ref _nextSync) ? _syncing = SyncAsync() : Task.CompletedTask),
-            Step("remove the markers of delivered rooms", () => SettleAsync(runtime.Clock.Uptime)),
+            Step("store its highest version", () => context.Clock.Uptime >= Volatile.Read(ref _nextSync) ? _syncing = SyncAsync() : Task.CompletedTask),
+            Step("remove the markers of delivered rooms", () => SettleAsync(context.Clock.Uptime)),
             Step("reach a room", VisitAllAsync),
             Step("look for rooms that are not delivered", SweepIfDueAsync),
             Step("deliver the existing rooms", PassIfLeadingAsync),
@@ -52,7 +52,7 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
     public Task FlushAsync() => TryAsync("remove the markers of delivered rooms", async () =>
     {
         while (projection.With((queue, _) => queue.IsFlowing))
-            await runtime.Clock.DelayAsync(PassRunner.PollInterval, projection.Stopped).ConfigureAwait(false);
+            await context.Clock.DelayAsync(PassRunner.PollInterval, projection.Stopped).ConfigureAwait(false);
         await _syncing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await SyncAsync().ConfigureAwait(false);
         await SettleAsync(now: long.MaxValue).ConfigureAwait(false);
@@ -75,7 +75,7 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
     {
         using var timeout = projection.NewTimeout();
         await projection.SyncHighestAsync(timeout.Token).ConfigureAwait(false);
-        Volatile.Write(ref _nextSync, runtime.Clock.Uptime + (long)timing.HighestVersionInterval.TotalMilliseconds);
+        Volatile.Write(ref _nextSync, context.Clock.Uptime + (long)timing.HighestVersionInterval.TotalMilliseconds);
     }
 
     /// <summary>Reads the floor, and removes the markers that are no longer needed. A sweep finds those that it fails to remove.</summary>
@@ -98,14 +98,14 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
         await Store.RemoveAlarmAsync(marker, timeout.Token).ConfigureAwait(false);
     }
 
-    private Task VisitAllAsync() => Parallel.ForEachAsync(projection.With((_, ledger) => ledger.TakeVisits(runtime.Clock.Uptime)), Limit, VisitAsync);
+    private Task VisitAllAsync() => Parallel.ForEachAsync(projection.With((_, ledger) => ledger.TakeVisits(context.Clock.Uptime)), Limit, VisitAsync);
 
     /// <summary>Has a room save again under a marker of its own, unless it holds this one.</summary>
     private async ValueTask VisitAsync(Marker marker, CancellationToken cancel)
     {
         try
         {
-            if (await runtime.AskAsync<int>(marker.Entry.Room, new ProjectRequest(marker.Entry.Token), cancel).ConfigureAwait(false) == 0)
+            if (await context.Caller.AskAsync<int>(marker.Entry.Room, new ProjectRequest(marker.Entry.Token), cancel).ConfigureAwait(false) == 0)
                 await RemoveAsync(marker.Entry).ConfigureAwait(false);
             projection.With((_, ledger) => ledger.Remove(marker));
         }
@@ -119,23 +119,23 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
         }
     }
 
-    private Task PassIfLeadingAsync() => runtime.PeersOf(projection.Class) is { IsLeading: true } peers
+    private Task PassIfLeadingAsync() => context.PeersOf(projection.Class) is { IsLeading: true } peers
         ? _passes.RunAsync(peers, checksWitness: Interlocked.Exchange(ref _mustCheckWitness, false))
         : Task.CompletedTask;
 
     /// <summary>Takes over the markers that their workers have not removed in time, if this worker leads.</summary>
     private async Task SweepIfDueAsync()
     {
-        var peers = runtime.PeersOf(projection.Class);
+        var peers = context.PeersOf(projection.Class);
         var hasLost = peers.IsLeading && (!_peers.IsLeading || _peers.Workers.Except(peers.Workers).Any());
-        var lostUntil = runtime.Clock.Now + RoomActor.ClockTolerance - (long)timing.OrphanAgeAfterLoss.TotalMilliseconds;
+        var lostUntil = context.Clock.Now + Tolerances.ClockSkew - (long)timing.OrphanAgeAfterLoss.TotalMilliseconds;
 
         // It falls when the clock is set back.
         _lostUntil = hasLost ? lostUntil : Math.Min(_lostUntil, lostUntil);
         _peers = peers;
         if (hasLost)
             _nextSweep = 0;
-        var started = runtime.Clock.Uptime;
+        var started = context.Clock.Uptime;
         if (!peers.IsLeading || started < _nextSweep)
             return;
         Volatile.Write(ref _mustCheckWitness, true);
@@ -145,23 +145,23 @@ internal sealed class ProjectionKeeper(RoomRuntime runtime, Projection projectio
 
     private IAsyncEnumerable<AlarmEntry> ListOrphans()
     {
-        var now = runtime.Clock.Now;
+        var now = context.Clock.Now;
         var age = (long)timing.OrphanAge.TotalMilliseconds;
 
         // A marker from the future was created by a clock that was ahead, so its age is unknown.
         return List(0, Math.Max(now - age, _lostUntil))
-            .Concat(List(now + age + RoomActor.ClockTolerance, long.MaxValue))
+            .Concat(List(now + age + Tolerances.ClockSkew, long.MaxValue))
             .TakeWhile(_ => projection.With((queue, _) => queue.HasSpace))
             .Where(marker => !projection.With((_, ledger) => ledger.Contains(marker)));
 
         IAsyncEnumerable<AlarmEntry> List(long from, long until) =>
-            projection.Index.ListMarkersAsync(Store, from, until, runtime.Options.CurrentCallTimeout, runtime.Clock, projection.Stopped);
+            projection.Index.ListMarkersAsync(Store, from, until, context.Options.CurrentCallTimeout, context.Clock, projection.Stopped);
     }
 
     private async ValueTask AdoptAsync(AlarmEntry marker)
     {
         var copy = await projection.ReadAsync(marker.Room.Id).ConfigureAwait(false);
-        var since = runtime.Clock.Uptime - Math.Max(runtime.Clock.Now - ProjectionIndex.TimeOf(marker), 0);
+        var since = context.Clock.Uptime - Math.Max(context.Clock.Now - ProjectionIndex.TimeOf(marker), 0);
         projection.With((queue, ledger) =>
         {
             if (copy is null || queue.TryAdd(copy, since))

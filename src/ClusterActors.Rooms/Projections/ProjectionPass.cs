@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ClusterActors.Rooms.Lifecycle;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Projections;
 
@@ -52,7 +52,7 @@ internal sealed record ProjectionPass(long Version, long StartedAt)
     public static ProjectionPass Restarted(ProjectionPass? last, long highest, long now)
     {
         var used = Math.Max(last?.Version ?? 0, highest);
-        var isAhead = used > (now + RoomActor.ClockTolerance) * TimeSpan.MicrosecondsPerMillisecond;
+        var isAhead = used > (now + Tolerances.ClockSkew) * TimeSpan.MicrosecondsPerMillisecond;
         var version = Math.Max(used + (isAhead ? MarginAheadOfClock : 1), now * TimeSpan.MicrosecondsPerMillisecond);
         return new(version, now) { HasOutsiders = last?.HasOutsiders ?? false };
     }

@@ -1,5 +1,6 @@
 using System.Text.Json;
-using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Projections;

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Classes;
+using ClusterActors.Rooms.Context;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Projections;
@@ -11,25 +11,22 @@ internal sealed class RoomProjections : IDisposable
     // How long a stopping worker waits for its last deliveries. Another worker makes them otherwise.
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly RoomRuntime _runtime;
+    private readonly RoomContext _context;
     private readonly Dictionary<string, Projection[]> _byType;
 
-    public RoomProjections(RoomRuntime runtime)
+    public RoomProjections(RoomContext context)
     {
-        var timing = runtime.Services.GetService<ProjectionTiming>() ?? new();
-        _runtime = runtime;
-        All = [.. runtime.Services.GetServices<ProjectionClass>().Select(projection => new Projection(runtime, projection, timing))];
+        var timing = context.Services.GetService<ProjectionTiming>() ?? new();
+        _context = context;
+        All = [.. context.Services.GetServices<ProjectionClass>().Select(projection => new Projection(context, projection, timing))];
         _byType = All.GroupBy(projection => projection.Class.RoomType).ToDictionary(type => type.Key, type => type.ToArray(), StringComparer.Ordinal);
     }
 
     public IReadOnlyList<Projection> All { get; }
 
-    /// <summary>The Akka.Cluster roles that tell other workers of them.</summary>
-    public IEnumerable<string> Roles => All.Count == 0 ? [] : [ProjectionsSurvey.Role, .. All.Select(projection => ProjectionPeers.RoleOf(projection.Class))];
-
     /// <summary>Returns the link for a new instance of a room; <see langword="null"/> if its type has no projection.</summary>
     public ProjectedRoom? Connect(RoomKey room) =>
-        _byType.TryGetValue(room.Type, out var projections) ? new ProjectedRoom(room.Id, projections, _runtime.Clock) : null;
+        _byType.TryGetValue(room.Type, out var projections) ? new ProjectedRoom(room.Id, projections, _context.Clock) : null;
 
     /// <summary>Whether an entry of the alarm index is the <see cref="ProjectionIndex.Witness"/> of one of them.</summary>
     public bool IsWitness(AlarmEntry entry) => All.Count > 0 && All.Any(projection => projection.Index.Witness == entry);
@@ -37,9 +34,9 @@ internal sealed class RoomProjections : IDisposable
     /// <inheritdoc cref="ProjectionKeeper.FlushAsync"/>
     public async Task FlushAsync()
     {
-        if (_runtime.Node.Gate.IsOpen)
+        if (_context.Node.Gate.IsOpen)
         {
-            await _runtime.Clock.WaitAsync(Task.WhenAll(All.Select(projection => projection.Keeper.FlushAsync())), FlushTimeout)
+            await _context.Clock.WaitAsync(Task.WhenAll(All.Select(projection => projection.Keeper.FlushAsync())), FlushTimeout)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -48,14 +45,14 @@ internal sealed class RoomProjections : IDisposable
     /// <exception cref="InvalidOperationException">The delivery of a room has failed meanwhile.</exception>
     public async Task WaitUntilDeliveredAsync()
     {
-        var started = _runtime.Clock.Uptime;
+        var started = _context.Clock.Uptime;
         foreach (var projection in All)
         {
             while (projection.Backlog is { Pending: > 0 } backlog)
             {
                 if (projection.LastFailedStart > started && backlog.Examples is [var (id, _, error), ..])
                     throw new InvalidOperationException($"The projection {projection.Name} has failed for the room {id}. {error}");
-                await _runtime.Clock.DelayAsync(TimeSpan.FromMilliseconds(1), projection.Stopped).ConfigureAwait(false);
+                await _context.Clock.DelayAsync(TimeSpan.FromMilliseconds(1), projection.Stopped).ConfigureAwait(false);
             }
         }
     }

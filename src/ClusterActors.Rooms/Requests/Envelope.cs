@@ -1,4 +1,4 @@
-using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Requests;
 
@@ -50,14 +50,17 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
     /// <summary>The key of a call that must take effect once.</summary>
     public CallKey? Key { get; init; }
 
-    /// <summary>The ids of earlier keys in the same room that are no longer needed. See <see cref="ReleasedKeys"/>.</summary>
+    /// <summary>The ids of earlier keys in the same room that are no longer needed. See <see cref="Keys.ReleasedKeys"/>.</summary>
     public UInt128[] Released { get; init; } = [];
 
     /// <summary>Whether the sender's version of the room type has access rules, so that a version without them must refuse the request.</summary>
     public bool NeedsRules { get; init; }
 
-    /// <summary>The round of the outer call, if this is a nested one. See <see cref="ReadRounds"/>. Version 0.10 ignores it.</summary>
+    /// <summary>The round of the outer call, if this is a nested one. See <see cref="Keys.ReadRounds"/>. Version 0.10 ignores it.</summary>
     public ulong Round { get; init; }
+
+    /// <summary>Returns the envelope of a request to a room that has access rules.</summary>
+    public static Envelope ForRules(Caller caller) => new(caller, IsRequired: true) { NeedsRules = true };
 
     /// <summary>Reads an envelope. Later versions can add parts at its end.</summary>
     /// <exception cref="FormatException">The bytes are malformed.</exception>

@@ -1,9 +1,6 @@
 using System.Text.Json;
 using ClusterActors.Rooms.Json;
-using ClusterActors.Rooms.Lifecycle;
-using ClusterActors.Rooms.Storage;
-using ClusterActors.Rooms.Turns;
-using ClusterActors.Rooms.Types;
+using ClusterActors.Rooms.Records;
 
 namespace ClusterActors.Rooms.Requests;
 
@@ -26,7 +23,7 @@ internal sealed record WireBody(RequestKind Kind, string Call, byte[] Payload, (
 }
 
 /// <summary>What a <see cref="RoomRequest"/> asks for. It is immutable. <see cref="RequestKinds"/> has all cases.</summary>
-/// <remarks>A case derives from <see cref="RecordRequest"/> if it runs none of the room's code, and otherwise from <see cref="TurnRequest"/>.</remarks>
+/// <remarks>A case derives from <see cref="TurnRequest"/> if it can run the room's code.</remarks>
 internal abstract class RequestBody
 {
     private WireBody? _wire;
@@ -66,34 +63,10 @@ internal abstract class RequestBody
         return copy;
     }
 
-    /// <summary>Whether this worker's version of a room type can handle the request.</summary>
-    public virtual bool IsKnownTo(RoomType type) => true;
-
-    /// <summary>Whether the request is answered ahead of the running and the queued calls.</summary>
-    public virtual bool GoesAhead(RoomInstance room) => false;
-
-    /// <summary>Whether the user's object must start first, although the request runs none of its code.</summary>
-    public virtual bool NeedsObject(RoomInstance room) => false;
-
-    /// <summary>Answers the request if that needs none of the room's code. Called in the room's actor.</summary>
-    public abstract bool TryAnswer(RoomDispatcher room, RoomRequest request);
-
     protected abstract WireBody Encode();
 }
 
-/// <summary>A request that the room answers from its record.</summary>
-internal abstract class RecordRequest : RequestBody
-{
-    public sealed override bool TryAnswer(RoomDispatcher room, RoomRequest request)
-    {
-        Answer(room, request);
-        return true;
-    }
-
-    protected abstract void Answer(RoomDispatcher room, RoomRequest request);
-}
-
-/// <summary>A request that runs the room's code in a turn, unless <see cref="RequestBody.TryAnswer"/> has answered it.</summary>
+/// <summary>A request that runs the room's code in a turn, unless <see cref="Dispatch.RequestAnswers"/> has answered it.</summary>
 internal abstract class TurnRequest : RequestBody
 {
     /// <summary>Whether the room's code may refuse it. Otherwise a refusal has no recipient, and counts as a failure.</summary>
@@ -104,16 +77,6 @@ internal abstract class TurnRequest : RequestBody
 
     /// <summary>Returns the relations after the request has taken effect.</summary>
     public virtual RoomRelations Change(RoomRelations relations) => relations;
-
-    /// <summary>Returns its key for the <see cref="CrashGuard"/> if the fleet repeats it by itself, and an earlier run may have killed a process.</summary>
-    public virtual string? SuspectKey(RoomInstance room, RoomRequest request) => null;
-
-    /// <summary>Answers it without running it, because its runs have killed too many processes.</summary>
-    public virtual void GiveUp(RoomDispatcher room, RoomRequest request) => room.Outbox.Answer(
-        request, RoomReply.Of(request, RoomStatus.Failed, UnfinishedTurn.Problem) with { ErrorType = CrashGuard.ErrorType }, changesRecord: true);
-
-    /// <summary>Runs the room's code. Called outside the room's actor.</summary>
-    public abstract ValueTask<RoomReply> RunAsync(RoomTurn turn, CancellationToken cancel);
 }
 
 /// <summary>A request that runs the handler of a call.</summary>
@@ -122,10 +85,6 @@ internal abstract class HandlerRequest(SerializedCall call) : TurnRequest
     public SerializedCall Call { get; } = call;
 
     public sealed override string Name => Call.Name;
-
-    public sealed override bool IsKnownTo(RoomType type) => type.MethodsByName.ContainsKey(Call.Name);
-
-    public sealed override ValueTask<RoomReply> RunAsync(RoomTurn turn, CancellationToken cancel) => turn.HandleAsync(Call, cancel);
 }
 
 /// <summary>A user's call, as JSON or as an object that a room in this process can use in its place.</summary>

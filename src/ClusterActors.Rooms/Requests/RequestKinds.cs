@@ -1,17 +1,9 @@
 using System.Buffers.Text;
-using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using ClusterActors.Rooms.Access;
-using ClusterActors.Rooms.Jobs;
-using ClusterActors.Rooms.Keys;
-using ClusterActors.Rooms.Lifecycle;
-using ClusterActors.Rooms.OneWay;
-using ClusterActors.Rooms.Storage;
-using ClusterActors.Rooms.Turns;
-using ClusterActors.Rooms.Types;
-using ClusterActors.Rooms.Watching;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
 
 namespace ClusterActors.Rooms.Requests;
 
@@ -50,8 +42,8 @@ internal enum RequestKind : byte
 
 /// <summary>Reads the wire format of all requests to rooms.</summary>
 /// <remarks>
-/// To add a kind, give it a number, a case in <see cref="Read"/> and a class, all in this file. The compiler reports a number without a case,
-/// and a class that lacks its wire format or its answer.
+/// To add a kind, give it a number, a case in <see cref="Read"/> and a class in this file, and an answer in <see cref="Dispatch.RequestAnswers"/>. The compiler
+/// reports a number without a case and a class without a wire format. An architecture test reports a class without an answer.
 /// </remarks>
 internal static class RequestKinds
 {
@@ -123,43 +115,33 @@ internal sealed class CallRequest(SerializedCall call) : HandlerRequest(call)
 {
     public override RequestKind Kind => RequestKind.Call;
 
-    public override bool TryAnswer(RoomDispatcher room, RoomRequest request) => KeyAnswers.TryAnswer(room, request);
-
     protected override WireBody Encode() => new(Kind, Call.Name, Call.Json);
 }
 
 /// <summary>Deletes the room after the calls that are queued.</summary>
 /// <param name="sender">The attempt of the room's job that asks for it, unless that has ended; <see langword="null"/> for any other caller.</param>
-internal sealed class DeleteRequest(JobAttempt? sender) : RecordRequest
+internal sealed class DeleteRequest(JobAttempt? sender) : RequestBody
 {
+    public JobAttempt? Sender => sender;
+
     public bool IsFromJob => sender is not null;
 
     public override RequestKind Kind => RequestKind.Delete;
-
-    protected override void Answer(RoomDispatcher room, RoomRequest request)
-    {
-        if (sender is not { } attempt || !JobAnswers.TryRefuse(room, request, attempt))
-            room.Delete(request, isForced: false);
-    }
 
     protected override WireBody Encode() => new(Kind, "", [], sender?.Numbers ?? default);
 }
 
 /// <summary>Deletes the room for an operator, ahead of the running and the queued calls, and with its undelivered one-way calls.</summary>
-internal sealed class ForcedDeleteRequest : RecordRequest
+internal sealed class ForcedDeleteRequest : RequestBody
 {
     public override RequestKind Kind => RequestKind.Delete;
-
-    public override bool GoesAhead(RoomInstance room) => true;
-
-    protected override void Answer(RoomDispatcher room, RoomRequest request) => room.Delete(request, isForced: true);
 
     protected override WireBody Encode() => WireBody.OfJson(Kind, true);
 }
 
 /// <summary>Runs the alarms that are due, and writes the record.</summary>
 /// <param name="token">The entry of the alarm index that the room must not rely on afterwards, or <see cref="NoEntry"/>.</param>
-internal sealed class WakeRequest(long token) : RecordRequest
+internal sealed class WakeRequest(long token) : RequestBody
 {
     public const long NoEntry = 0;
 
@@ -169,21 +151,11 @@ internal sealed class WakeRequest(long token) : RecordRequest
 
     public override bool IsRepeatable => true;
 
-    public override bool NeedsObject(RoomInstance room) => room.MustStart;
-
-    protected override void Answer(RoomDispatcher room, RoomRequest request)
-    {
-        // The write proves that this is the current instance, so the scanner may remove the entry afterwards.
-        room.Instance.ForgetIndexEntry(token, room.IsBusy);
-        room.Outbox.RequestWrite();
-        room.Acknowledge(request);
-    }
-
     protected override WireBody Encode() => new(Kind, "", Encoding.UTF8.GetBytes(token.ToString(CultureInfo.InvariantCulture)));
 }
 
 /// <summary>Starts an alarm scanner if it is not running. It has no reply, and no room accepts it.</summary>
-internal sealed class KeepAliveRequest : RefusedRequest
+internal sealed class KeepAliveRequest : RequestBody
 {
     public override RequestKind Kind => RequestKind.KeepAlive;
 
@@ -199,53 +171,27 @@ internal sealed class OneWayRequest(SerializedCall call, CallPosition position) 
 
     public override bool GrowsRecord => true;
 
-    private string Key => string.Create(CultureInfo.InvariantCulture, $"call:{position.Stream:x}:{position.Sequence}");
-
     public override RoomRelations Change(RoomRelations relations) => relations.WithReceived(position);
-
-    public override string? SuspectKey(RoomInstance room, RoomRequest request) =>
-        request.IsResend || (!room.Unfinished.IsEmpty && room.Unfinished.ContainsKey(Key)) ? Key : null;
-
-    public override bool TryAnswer(RoomDispatcher room, RoomRequest request)
-    {
-        var hasReceived = room.Instance.Relations.HasReceived(position, request.SentAt);
-        if (hasReceived == false)
-            return false;
-        var reply = hasReceived == true
-            ? RoomReply.Of(request, RoomStatus.Done)
-            : RoomReply.Of(request, RoomStatus.Failed, "The attempt is too old to tell whether it is a repetition.");
-        room.Outbox.Answer(request, reply, changesRecord: false);
-        return true;
-    }
 
     protected override WireBody Encode() => new(Kind, Call.Name, Call.Json, (position.Stream, position.Sequence));
 }
 
 /// <summary>Lets the room forget a stream of one-way calls.</summary>
-internal sealed class EndOfStreamRequest(CallPosition last) : RecordRequest
+internal sealed class EndOfStreamRequest(CallPosition last) : RequestBody
 {
-    public override RequestKind Kind => RequestKind.EndOfStream;
+    public CallPosition Last => last;
 
-    protected override void Answer(RoomDispatcher room, RoomRequest request)
-    {
-        room.Instance.Relations = room.Instance.Relations.WithEnded(last.Stream, request.SentAt);
-        room.Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);
-    }
+    public override RequestKind Kind => RequestKind.EndOfStream;
 
     protected override WireBody Encode() => new(Kind, "", [], (last.Stream, last.Sequence));
 }
 
 /// <summary>Retries or drops one-way calls that are set aside. The reply is their number.</summary>
-internal sealed class ResolveRequest(Resolution resolution) : RecordRequest
+internal sealed class ResolveRequest(Resolution resolution) : RequestBody
 {
-    public override RequestKind Kind => RequestKind.Resolve;
+    public Resolution Resolution => resolution;
 
-    protected override void Answer(RoomDispatcher room, RoomRequest request)
-    {
-        var (relations, count) = room.Instance.Relations.Resolved(resolution, call => NestedEffects.WouldRepeat(room.Runtime, call));
-        room.Instance.Relations = relations;
-        room.Outbox.Answer(request, RoomReply.WithNumber(request, count), changesRecord: count > 0);
-    }
+    public override RequestKind Kind => RequestKind.Resolve;
 
     protected override WireBody Encode() => WireBody.OfJson(Kind, resolution);
 }
@@ -253,28 +199,13 @@ internal sealed class ResolveRequest(Resolution resolution) : RecordRequest
 /// <summary>Begins a subscription.</summary>
 internal sealed class SubscribeRequest(Subscription subscription) : TurnRequest
 {
+    public Subscription Subscription => subscription;
+
     public override RequestKind Kind => RequestKind.Subscribe;
 
     public override bool GrowsRecord => true;
 
     public override RoomRelations Change(RoomRelations relations) => relations.With(subscription);
-
-    public override bool TryAnswer(RoomDispatcher room, RoomRequest request)
-    {
-        if (room.Instance.Relations.FindSubscription(subscription.ConnectionId) is not { } existing)
-            return false;
-        if (existing.Ticket >= subscription.Ticket)
-        {
-            room.Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: false);
-            return true;
-        }
-
-        _ = room.Runtime.Subscriptions.EndAsync(request.Room, existing);
-        room.Refuse(request, RoomStatus.Retry, "The client's previous subscription has not ended yet.");
-        return true;
-    }
-
-    public override ValueTask<RoomReply> RunAsync(RoomTurn turn, CancellationToken cancel) => turn.ChangeSubscriptionAsync(subscription, begins: true, cancel);
 
     protected override WireBody Encode() => WireBody.OfJson(Kind, subscription);
 }
@@ -282,75 +213,56 @@ internal sealed class SubscribeRequest(Subscription subscription) : TurnRequest
 /// <summary>Ends a subscription.</summary>
 internal sealed class UnsubscribeRequest(Subscription subscription) : TurnRequest
 {
+    public Subscription Subscription => subscription;
+
     public override RequestKind Kind => RequestKind.Unsubscribe;
 
     public override bool CanBeRefused => false;
 
     public override RoomRelations Change(RoomRelations relations) => relations.Without(subscription);
 
-    public override bool TryAnswer(RoomDispatcher room, RoomRequest request)
-    {
-        if (room.Instance.Relations.Subscriptions.Contains(subscription))
-            return false;
-        room.Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: false);
-        return true;
-    }
-
-    public override ValueTask<RoomReply> RunAsync(RoomTurn turn, CancellationToken cancel) => turn.ChangeSubscriptionAsync(subscription, begins: false, cancel);
-
     protected override WireBody Encode() => WireBody.OfJson(Kind, subscription);
 }
 
 /// <summary>Starts the user's object for its subscribers.</summary>
-internal sealed class StartRequest : RecordRequest
+internal sealed class StartRequest : RequestBody
 {
     public override RequestKind Kind => RequestKind.Start;
 
     public override bool IsRepeatable => true;
 
-    public override bool GoesAhead(RoomInstance room) => !NeedsObject(room);
-
-    public override bool NeedsObject(RoomInstance room) => room is { IsStarted: false, IsDeleted: false };
-
-    protected override void Answer(RoomDispatcher room, RoomRequest request) => room.Acknowledge(request);
-
     protected override WireBody Encode() => new(Kind, "", []);
 }
 
 /// <summary>Waits for changes of what a worker watches.</summary>
-internal sealed class WatchRequest(WatchPoll poll) : RecordRequest
+internal sealed class WatchRequest(WatchPoll poll) : RequestBody
 {
+    public WatchPoll Poll => poll;
+
     public override RequestKind Kind => RequestKind.Watch;
 
     public override bool IsRepeatable => true;
-
-    public override bool GoesAhead(RoomInstance room) => true;
-
-    protected override void Answer(RoomDispatcher room, RoomRequest request) => room.Watchers.Accept(request, poll);
 
     protected override WireBody Encode() => WireBody.OfJson(Kind, poll);
 }
 
 /// <summary>Begins the next attempt of a job. The reply is its number.</summary>
 /// <param name="run">The <see cref="Job.Run"/>.</param>
-internal sealed class BeginJobRequest(long run) : RecordRequest
+internal sealed class BeginJobRequest(long run) : RequestBody
 {
+    public long Run => run;
+
     public override RequestKind Kind => RequestKind.BeginJob;
-
-    // A job is useless if the object cannot start.
-    public override bool NeedsObject(RoomInstance room) => room is { IsStarted: false, IsDeleted: false };
-
-    protected override void Answer(RoomDispatcher room, RoomRequest request) => JobAnswers.Begin(room, request, run);
 
     protected override WireBody Encode() => new(Kind, "", [], (run, 0));
 }
 
 /// <summary>Ends a job whose attempt has returned.</summary>
-internal sealed class CompleteJobRequest(JobAttempt attempt) : RecordRequest
+internal sealed class CompleteJobRequest(JobAttempt attempt) : RequestBody
 {
-    public override RequestKind Kind => RequestKind.EndJob;
+    public JobAttempt Attempt => attempt;
 
-    protected override void Answer(RoomDispatcher room, RoomRequest request) => JobAnswers.Complete(room, request, attempt);
+    public override RequestKind Kind => RequestKind.EndJob;
 
     protected override WireBody Encode() => new(Kind, "", [], attempt.Numbers);
 }
@@ -358,11 +270,13 @@ internal sealed class CompleteJobRequest(JobAttempt attempt) : RecordRequest
 /// <summary>Ends an attempt that has thrown or timed out.</summary>
 /// <param name="attempt">The attempt.</param>
 /// <param name="error">Why it has failed. It is not empty.</param>
-internal sealed class FailJobRequest(JobAttempt attempt, string error) : RecordRequest
+internal sealed class FailJobRequest(JobAttempt attempt, string error) : RequestBody
 {
-    public override RequestKind Kind => RequestKind.EndJob;
+    public JobAttempt Attempt => attempt;
 
-    protected override void Answer(RoomDispatcher room, RoomRequest request) => JobAnswers.Fail(room, request, attempt, error, isPermanent: false);
+    public string Error => error;
+
+    public override RequestKind Kind => RequestKind.EndJob;
 
     protected override WireBody Encode() => new(Kind, "", Encoding.UTF8.GetBytes(error), attempt.Numbers);
 }
@@ -370,42 +284,32 @@ internal sealed class FailJobRequest(JobAttempt attempt, string error) : RecordR
 /// <summary>Runs the handler of a call that a job makes, unless its attempt has ended.</summary>
 internal sealed class JobCallRequest(SerializedCall call, JobAttempt attempt) : HandlerRequest(call)
 {
-    public override RequestKind Kind => RequestKind.JobCall;
+    public JobAttempt Attempt => attempt;
 
-    public override bool TryAnswer(RoomDispatcher room, RoomRequest request) =>
-        JobAnswers.TryRefuse(room, request, attempt) || KeyAnswers.TryAnswer(room, request);
+    public override RequestKind Kind => RequestKind.JobCall;
 
     protected override WireBody Encode() => new(Kind, Call.Name, Call.Json, attempt.Numbers);
 }
 
 /// <summary>Starts a room so that its jobs run. The reply is 1 if its record names a <see cref="IndexEntry.WorkMarker"/>, and otherwise 0.</summary>
 /// <param name="token">That marker, or <see cref="WakeRequest.NoEntry"/>.</param>
-internal sealed class ResumeRequest(long token) : RecordRequest
+internal sealed class ResumeRequest(long token) : RequestBody
 {
+    public long Token => token;
+
     public override RequestKind Kind => RequestKind.Resume;
 
     public override bool IsRepeatable => true;
-
-    public override bool GoesAhead(RoomInstance room) => room.Problem is null;
-
-    protected override void Answer(RoomDispatcher room, RoomRequest request)
-    {
-        // The write proves that this is the current instance, so the marker may be removed afterwards.
-        var isNamed = room.Instance.Record.Marker?.Token == token;
-        if (!isNamed && token != WakeRequest.NoEntry)
-            room.Outbox.RequestWrite();
-        room.Outbox.Hold(new HeldReply(request, RoomReply.WithNumber(request, isNamed ? 1 : 0) with { IsRecorded = true }));
-    }
 
     protected override WireBody Encode() => WireBody.OfJson(Kind, token);
 }
 
 /// <summary>Tells the room something about an attempt that <see cref="RequestKind.EndJob"/> cannot express.</summary>
-internal sealed class AttemptRequest(AttemptReport report) : RecordRequest
+internal sealed class AttemptRequest(AttemptReport report) : RequestBody
 {
-    public override RequestKind Kind => RequestKind.Attempt;
+    public AttemptReport Report => report;
 
-    protected override void Answer(RoomDispatcher room, RoomRequest request) => JobAnswers.Note(room, request, report);
+    public override RequestKind Kind => RequestKind.Attempt;
 
     protected override WireBody Encode() => WireBody.OfJson(Kind, report);
 }
@@ -414,34 +318,21 @@ internal sealed class AttemptRequest(AttemptReport report) : RecordRequest
 /// <param name="run">The <see cref="Job.Run"/>.</param>
 internal sealed class JobGivenUpRequest(long run) : TurnRequest
 {
+    public long Run => run;
+
     public override RequestKind Kind => RequestKind.JobGivenUp;
 
     public override bool CanBeRefused => false;
-
-    public override string SuspectKey(RoomInstance room, RoomRequest request) => string.Create(CultureInfo.InvariantCulture, $"job:{run:x}");
-
-    public override void GiveUp(RoomDispatcher room, RoomRequest request) => JobAnswers.SetAside(room, request, run);
-
-    public override bool TryAnswer(RoomDispatcher room, RoomRequest request) => JobAnswers.TryRefuseUnlessGivenUp(room, request, run);
-
-    public override ValueTask<RoomReply> RunAsync(RoomTurn turn, CancellationToken cancel) => turn.SetJobAsideAsync(run, cancel);
 
     protected override WireBody Encode() => WireBody.OfJson(Kind, run);
 }
 
 /// <summary>Cancels, retries or drops work for an operator. The reply is a <see cref="WorkResult"/>.</summary>
-internal sealed class DecideRequest(WorkDecision decision) : RecordRequest
+internal sealed class DecideRequest(WorkDecision decision) : RequestBody
 {
-    public override RequestKind Kind => RequestKind.Decide;
+    public WorkDecision Decision => decision;
 
-    protected override void Answer(RoomDispatcher room, RoomRequest request)
-    {
-        var (record, result) = decision.ApplyTo(room.Instance.Record, room.Runtime.Node.Now, call => NestedEffects.WouldRepeat(room.Runtime, call));
-        if (result.Count > 0)
-            room.Change(record);
-        var json = JsonSerializer.SerializeToUtf8Bytes(result, RoomRelations.Format);
-        room.Outbox.Answer(request, new RoomReply(request.Id, RoomStatus.Done, json), changesRecord: result.Count > 0);
-    }
+    public override RequestKind Kind => RequestKind.Decide;
 
     protected override WireBody Encode() => WireBody.OfJson(Kind, decision);
 }
@@ -450,17 +341,11 @@ internal sealed class DecideRequest(WorkDecision decision) : RecordRequest
 /// <param name="sender">The attempt of the room's job that asks for it; <see langword="null"/> for any other caller.</param>
 internal sealed class UserDeleteRequest(JobAttempt? sender) : TurnRequest
 {
+    public JobAttempt? Sender => sender;
+
     public override RequestKind Kind => RequestKind.UserDelete;
 
     public override string Name => nameof(RequestKind.Delete);
-
-    public override bool TryAnswer(RoomDispatcher room, RoomRequest request) => sender is { } attempt && JobAnswers.TryRefuse(room, request, attempt);
-
-    public override ValueTask<RoomReply> RunAsync(RoomTurn turn, CancellationToken cancel)
-    {
-        turn.Deletes = true;
-        return new(RoomReply.Of(turn.Request!, RoomStatus.Done));
-    }
 
     protected override WireBody Encode() => new(Kind, "", [], sender?.Numbers ?? default);
 }
@@ -470,58 +355,29 @@ internal sealed class CheckReaderRequest : TurnRequest
 {
     public override RequestKind Kind => RequestKind.CheckReader;
 
+    public static RoomReply Reply(RoomRequest request, HistoryMark mark) =>
+        new(request.Id, RoomStatus.Done, JsonSerializer.SerializeToUtf8Bytes(mark, RoomRelations.Format));
+
     public static HistoryMark Read(RoomReply reply) => JsonSerializer.Deserialize<HistoryMark>(reply.Json, RoomRelations.Format);
-
-    public override bool TryAnswer(RoomDispatcher room, RoomRequest request) => false;
-
-    public override ValueTask<RoomReply> RunAsync(RoomTurn turn, CancellationToken cancel) => new(
-        new RoomReply(turn.Request!.Id, RoomStatus.Done, JsonSerializer.SerializeToUtf8Bytes(HistoryMark.Of(turn.Record.History), RoomRelations.Format)));
 
     protected override WireBody Encode() => new(Kind, "", []);
 }
 
 /// <summary>Has the room delivered to its projections again, unless it holds a marker. The reply is 1 if it does, and otherwise 0.</summary>
 /// <param name="token">The marker.</param>
-internal sealed class ProjectRequest(long token) : RecordRequest
+internal sealed class ProjectRequest(long token) : RequestBody
 {
+    public long Token => token;
+
     public override RequestKind Kind => RequestKind.Project;
 
     public override bool IsRepeatable => true;
 
-    public override bool GoesAhead(RoomInstance room) => room.Problem is null;
-
-    protected override void Answer(RoomDispatcher room, RoomRequest request)
-    {
-        if (room.Instance.Projected is not { } projected)
-        {
-            room.Refuse(request, RoomStatus.Unknown, "The room's worker has no projection for it. Call AddRoomProjection on every worker.");
-            return;
-        }
-
-        // The write proves that this is the current instance, and has a marker of its own. The other one may be removed afterwards.
-        var holds = projected.Holds(token);
-        if (!holds)
-        {
-            projected.DeliverAgain(token);
-            room.Outbox.RequestWrite();
-        }
-
-        room.Outbox.Hold(new HeldReply(request, RoomReply.WithNumber(request, holds ? 1 : 0) with { IsRecorded = true }));
-    }
-
     protected override WireBody Encode() => WireBody.OfJson(Kind, token);
 }
 
-/// <summary>A request that a room refuses as soon as it arrives.</summary>
-internal abstract class RefusedRequest : RecordRequest
-{
-    public sealed override bool IsKnownTo(RoomType type) => false;
-
-    protected sealed override void Answer(RoomDispatcher room, RoomRequest request) => throw new UnreachableException($"The mailbox has admitted {Name}.");
-}
-
 /// <summary>A request of a kind that a later version has added.</summary>
-internal sealed class UnknownRequest(WireBody wire) : RefusedRequest
+internal sealed class UnknownRequest(WireBody wire) : RequestBody
 {
     public override RequestKind Kind => wire.Kind;
 
@@ -529,11 +385,13 @@ internal sealed class UnknownRequest(WireBody wire) : RefusedRequest
 }
 
 /// <summary>A request of a known kind that has arrived incomplete or malformed.</summary>
-internal sealed class UnusableRequest(WireBody wire, RoomStatus status, string problem) : RecordRequest
+internal sealed class UnusableRequest(WireBody wire, RoomStatus status, string problem) : RequestBody
 {
-    public override RequestKind Kind => wire.Kind;
+    public RoomStatus Status => status;
 
-    protected override void Answer(RoomDispatcher room, RoomRequest request) => room.Refuse(request, status, problem);
+    public string Problem => problem;
+
+    public override RequestKind Kind => wire.Kind;
 
     protected override WireBody Encode() => wire;
 }

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using ClusterActors.Rooms.Json;
-using ClusterActors.Rooms.Keys;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Requests;
 
@@ -36,9 +35,9 @@ internal sealed record RoomRequest(RoomKey Room, RequestBody Body, RoomCallId Id
     public IRoomReplyTarget? ReplyTo { get; init; }
 
     /// <summary>The calls that the room's code has made for this request, if any. It is not serialized.</summary>
-    public NestedCalls? Nested { get; set; }
+    public INestedCalls? Nested { get; set; }
 
-    /// <summary>The round that the room has stored for the request's key. See <see cref="ReadRounds"/>. It is not serialized.</summary>
+    /// <summary>The round that the room has stored for the request's key. See <see cref="Keys.ReadRounds"/>. It is not serialized.</summary>
     public ulong OwnRound { get; set; }
 
     /// <summary>Whether it asks for the next change of a watch.</summary>
@@ -46,43 +45,6 @@ internal sealed record RoomRequest(RoomKey Room, RequestBody Body, RoomCallId Id
 
     /// <summary>Returns a reply that tells whether those calls may have taken effect.</summary>
     public RoomReply WithEffects(RoomReply reply) => Nested is { MayHaveEffects: true } ? reply with { MayHaveEffects = true } : reply;
-}
-
-/// <summary>The outcome of one attempt. The numbers are part of the wire format and of the stored record.</summary>
-internal enum RoomStatus : byte
-{
-    /// <summary>The call has completed.</summary>
-    Done = 0,
-
-    /// <summary>The call has thrown and saved nothing.</summary>
-    Failed = 1,
-
-    /// <summary>This attempt did not run. The caller tries again until its deadline.</summary>
-    Retry = 2,
-
-    /// <summary>This attempt ran, and it is unknown whether its save was committed. The caller tries again to find out.</summary>
-    Interrupted = 3,
-
-    /// <summary>This attempt was dropped, because an earlier one is queued or running.</summary>
-    InProgress = 4,
-
-    /// <summary>The room no longer knows whether an earlier attempt ran.</summary>
-    Forgotten = 5,
-
-    /// <summary>The room's mailbox is full.</summary>
-    Overloaded = 6,
-
-    /// <summary>The room's worker does not know the room type, the call or one of its arguments.</summary>
-    Unknown = 7,
-
-    /// <summary>The stored state cannot be read.</summary>
-    Unreadable = 8,
-
-    /// <summary>The call ran and saved nothing, because its reply or the state is too large.</summary>
-    TooLarge = 9,
-
-    /// <summary>This node cannot use rooms, and trying again will not help.</summary>
-    Refused = 10,
 }
 
 /// <summary>The reply to one attempt.</summary>
@@ -96,6 +58,9 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
 
     /// <summary>Begins the <see cref="ErrorType"/> of a refusal, and is followed by its code. Version 0.7 takes that reply for a failure.</summary>
     public const string RefusalType = "refusal:";
+
+    /// <summary>The <see cref="ErrorType"/> with which a room refuses a one-way call for good, so that its sender sets it aside.</summary>
+    public const string CrashType = "crash:";
 
     private const int MaxErrorLength = 2000;
 

@@ -5,7 +5,7 @@ using System.Globalization;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Features;
 using Cluster = Akka.Cluster.Cluster;
 
 namespace ClusterActors.Rooms.Sharding;
@@ -15,7 +15,7 @@ namespace ClusterActors.Rooms.Sharding;
 /// It also has the jobs of a removed worker recovered. It has no children and one behavior, and is silent while no job runs.
 /// </summary>
 /// <remarks>An announcement is an array with one byte for each shard. A string is the number of shards that the coordinator wants to take away.</remarks>
-internal sealed class BusyShardsActor(RoomRuntime runtime, BusyShards busy) : UntypedActor, IWithTimers
+internal sealed class BusyShardsActor(RoomFeatures features, BusyShards busy) : UntypedActor, IWithTimers
 {
     private sealed record Changed : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -36,18 +36,18 @@ internal sealed class BusyShardsActor(RoomRuntime runtime, BusyShards busy) : Un
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(RoomRuntime runtime, BusyShards busy) => Akka.Actor.Props.Create(() => new BusyShardsActor(runtime, busy));
+    public static Props Props(RoomFeatures features, BusyShards busy) => Akka.Actor.Props.Create(() => new BusyShardsActor(features, busy));
 
     protected override void PreStart()
     {
-        runtime.Jobs.Executing.ShardsChanged += OnChanged;
+        features.Jobs.Executing.ShardsChanged += OnChanged;
         busy.SurplusFound += OnSurplus;
         _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberUp), typeof(ClusterEvent.MemberRemoved));
     }
 
     protected override void PostStop()
     {
-        runtime.Jobs.Executing.ShardsChanged -= OnChanged;
+        features.Jobs.Executing.ShardsChanged -= OnChanged;
         busy.SurplusFound -= OnSurplus;
         _cluster.Unsubscribe(Self);
     }
@@ -60,7 +60,7 @@ internal sealed class BusyShardsActor(RoomRuntime runtime, BusyShards busy) : Un
                 Report(surplus);
                 break;
             case string text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count):
-                runtime.Jobs.Executing.Drain(count);
+                features.Jobs.Executing.Drain(count);
                 break;
             case Changed when !Timers.IsTimerActive(nameof(Changed)):
                 Timers.StartSingleTimer(nameof(Changed), new Announce(), MinInterval);
@@ -72,12 +72,12 @@ internal sealed class BusyShardsActor(RoomRuntime runtime, BusyShards busy) : Un
                 busy.Set(Sender.Path.Address, shards);
                 break;
             case ClusterEvent.MemberUp up when up.Member.UniqueAddress == _cluster.SelfUniqueAddress:
-                runtime.Recovery.NoteJoined();
+                features.Recovery.NoteJoined();
                 break;
             case ClusterEvent.MemberRemoved removed when removed.Member.HasRole(ShardedRooms.Role):
                 busy.Remove(removed.Member.Address);
                 _reportedAt.Remove(removed.Member.Address);
-                runtime.Recovery.NoteWorkerGone();
+                features.Recovery.NoteWorkerGone();
                 break;
         }
     }
@@ -88,9 +88,9 @@ internal sealed class BusyShardsActor(RoomRuntime runtime, BusyShards busy) : Un
 
     private void Report(Surplus surplus)
     {
-        if (_reportedAt.TryGetValue(surplus.Worker, out var at) && runtime.Clock.Since(at) < SurplusInterval)
+        if (_reportedAt.TryGetValue(surplus.Worker, out var at) && features.Context.Clock.Since(at) < SurplusInterval)
             return;
-        _reportedAt[surplus.Worker] = runtime.Clock.Timestamp;
+        _reportedAt[surplus.Worker] = features.Context.Clock.Timestamp;
         PeerAt(surplus.Worker).Tell(surplus.Shards.ToString(CultureInfo.InvariantCulture), Self);
     }
 
@@ -98,7 +98,7 @@ internal sealed class BusyShardsActor(RoomRuntime runtime, BusyShards busy) : Un
 
     private void AnnounceShards()
     {
-        var shards = runtime.Jobs.Executing.BusyShards;
+        var shards = features.Jobs.Executing.BusyShards;
         busy.Set(_cluster.SelfAddress, shards);
         foreach (var member in _cluster.State.Members.Where(member => member.HasRole(ShardedRooms.Role) && !member.Address.Equals(_cluster.SelfAddress)))
             PeerAt(member.Address).Tell(shards, Self);

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using Cluster = Akka.Cluster.Cluster;
 
@@ -127,7 +128,7 @@ internal sealed class GuestRoomsActor(GuestRoomsActor.Worker worker) : UntypedAc
         switch (message)
         {
             case GuestMessage.Call call:
-                Deliver(owner, call.Guest, RoomShards.Replyable(call.Request, worker.Link));
+                Deliver(owner, call.Guest, RoomExtractor.Replyable(call.Request, worker.Link));
                 break;
             case GuestMessage.Recall recall:
                 Close(owner, recall.Guest);

@@ -4,8 +4,9 @@ using System.Runtime.Serialization;
 using System.Text;
 using Akka.Actor;
 using Akka.Serialization;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Sharding;
 

@@ -3,6 +3,7 @@ using Akka.Cluster;
 using Akka.Cluster.Sharding;
 using Akka.Event;
 using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using Cluster = Akka.Cluster.Cluster;
 

@@ -4,6 +4,8 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
 using ClusterActors.Core.Logs;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using Cluster = Akka.Cluster.Cluster;
 
@@ -190,7 +192,7 @@ internal sealed class RoomLinkActor : UntypedActor
     private void Deliver(RoutedRequest routed)
     {
         if (_region is null || _isLeaving)
-            Refuse(RoomShards.Replyable(routed, Self), RoomStatus.Retry, "the room's worker is starting or leaving");
+            Refuse(RoomExtractor.Replyable(routed, Self), RoomStatus.Retry, "the room's worker is starting or leaving");
         else
             _region.Tell(routed, ActorRefs.NoSender);
     }
@@ -234,7 +236,7 @@ internal sealed class RoomLinkActor : UntypedActor
                 }
                 else if (item is RoutedRequest routed)
                 {
-                    if (routed.Origin is not null && _tryDeliver(RoomShards.Replyable(routed, Self)))
+                    if (routed.Origin is not null && _tryDeliver(RoomExtractor.Replyable(routed, Self)))
                         peer?.Running += routed.Request.IsPoll ? 0 : 1;
                     else
                         Deliver(routed);
@@ -254,7 +256,7 @@ internal sealed class RoomLinkActor : UntypedActor
     /// <summary>Sharding drops requests during a hand-off and when its buffer is full. Their callers need not wait to resend them.</summary>
     private void Bounce(object message)
     {
-        if ((message is RoutedRequest routed ? RoomShards.Replyable(routed, Self) : message as RoomRequest) is { } request)
+        if ((message is RoutedRequest routed ? RoomExtractor.Replyable(routed, Self) : message as RoomRequest) is { } request)
             Refuse(request, RoomStatus.Retry, "the room is moving, or its worker cannot be reached");
     }
 

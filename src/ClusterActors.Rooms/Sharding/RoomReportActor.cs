@@ -5,7 +5,6 @@ using ClusterActors.Membership.Leases;
 using ClusterActors.Protocol.Activity;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Operations;
 
 namespace ClusterActors.Rooms.Sharding;
@@ -25,19 +24,19 @@ internal sealed class RoomReportActor : UntypedActor
     /// <summary>Fits into a frame of Akka.Remote.</summary>
     public const int PartBytes = 100_000;
 
-    private readonly RoomRuntime? _runtime;
+    private readonly RoomOperations? _operations;
     private readonly ActivityReports _activity;
     private readonly string _node;
 
-    public RoomReportActor(RoomRuntime? runtime, ActivityReports activity, string node)
+    public RoomReportActor(RoomOperations? operations, ActivityReports activity, string node)
     {
-        _runtime = runtime;
+        _operations = operations;
         _activity = activity;
         _node = node;
     }
 
-    public static Props Props(RoomRuntime? runtime, ActivityReports activity, string node) =>
-        Akka.Actor.Props.Create(() => new RoomReportActor(runtime, activity, node));
+    public static Props Props(RoomOperations? operations, ActivityReports activity, string node) =>
+        Akka.Actor.Props.Create(() => new RoomReportActor(operations, activity, node));
 
     /// <summary>Encodes a query.</summary>
     public static byte[] Query(Message request, bool readsStore)
@@ -55,8 +54,8 @@ internal sealed class RoomReportActor : UntypedActor
             case byte[] { Length: > 1 } query when MessageReader.TryRead(query.AsSpan(1), out var read, out _):
                 if (read is ActivityRequest activity)
                     Self.Tell(new Ready(Sender, _activity.Create(activity).ToJson()));
-                else if (_runtime is not null)
-                    Report(_runtime, read, readsStore: query[0] == 1, Sender);
+                else if (_operations is not null)
+                    Report(_operations, read, readsStore: query[0] == 1, Sender);
                 break;
             case Ready ready:
                 var json = Encoding.UTF8.GetBytes(ready.Json);
@@ -69,22 +68,23 @@ internal sealed class RoomReportActor : UntypedActor
         }
     }
 
-    private void Report(RoomRuntime runtime, Message? request, bool readsStore, IActorRef survey)
+    private void Report(RoomOperations operations, Message? request, bool readsStore, IActorRef survey)
     {
         var hasLease = MemberLease.Of(Context.System).IsHeld;
         switch (request)
         {
             case RoomsRequest rooms:
-                RoomReports.OfAsync(runtime, _node, hasLease, rooms, readsStore).PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
+                RoomReports.OfAsync(operations, _node, hasLease, rooms, readsStore).PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
                 break;
             case JobsRequest when !hasLease:
                 Self.Tell(new Ready(survey, JobsView.Failed(FailureCode.Unreachable, $"The worker {_node} has no lease from the leader. Try again.").ToJson()));
                 break;
             case JobsRequest jobs:
-                JobOperations.RunAsync(runtime, jobs).PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
+                JobOperations.RunAsync(operations, jobs).PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
                 break;
             case ProjectionsRequest projections:
-                ProjectionOperations.RunAsync(runtime, projections).PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
+                ProjectionOperations.RunAsync(operations.Context, operations.Features.Projections, projections)
+                    .PipeTo(Self, success: view => new Ready(survey, view.ToJson()));
                 break;
             default:
                 Unhandled(request);

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Event;
+using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Sharding;
@@ -36,45 +37,22 @@ internal sealed class ReturnPath(IActorRef link, Address origin, int shard, bool
     }
 }
 
-/// <summary>Assigns each room to a shard. The hash and the number of shards must never change, because all workers must agree.</summary>
+/// <summary>Tells Akka.Cluster.Sharding the entity and the shard of a request.</summary>
 /// <param name="link">The actor through which replies return to other workers.</param>
-internal sealed class RoomShards(IActorRef link) : IMessageExtractor
+internal sealed class RoomExtractor(IActorRef link) : IMessageExtractor
 {
-    /// <summary>The number of shards. The coordinator moves them one after another, so more would lengthen a failover.</summary>
-    public const int Count = 128;
-
-    private const uint FnvOffset = 2166136261;
-    private const uint FnvPrime = 16777619;
-
-    private static readonly string[] Names = [.. Enumerable.Range(0, Count).Select(shard => FormattableString.Invariant($"{shard}"))];
-
-    /// <summary>Returns the shard of a room: FNV-1a over the UTF-16 code units of <c>type/id</c>, then MurmurHash3's finalizer.</summary>
-    public static int Of(RoomKey room) => Finish(Add(Add(Add(FnvOffset, room.Type), "/"), room.Id));
+    private static readonly string[] Names = [.. Enumerable.Range(0, RoomShards.Count).Select(shard => FormattableString.Invariant($"{shard}"))];
 
     /// <summary>Returns the request with a target for its reply, if its caller expects one.</summary>
     public static RoomRequest Replyable(RoutedRequest routed, IActorRef link) => routed is { Request.ReplyTo: null, Origin: { } origin }
-        ? routed.Request with { ReplyTo = new ReturnPath(link, origin, Of(routed.Request.Room), routed.Request.IsPoll) }
+        ? routed.Request with { ReplyTo = new ReturnPath(link, origin, RoomShards.Of(routed.Request.Room), routed.Request.IsPoll) }
         : routed.Request;
 
     public string? EntityId(object message) => (message as RoutedRequest)?.Request.Room.ToString();
 
     public object? EntityMessage(object message) => message is RoutedRequest routed ? Replyable(routed, link) : message;
 
-    public string? ShardId(object message) => message is RoutedRequest routed ? Names[Of(routed.Request.Room)] : null;
+    public string? ShardId(object message) => message is RoutedRequest routed ? Names[RoomShards.Of(routed.Request.Room)] : null;
 
-    public string ShardId(string entityId, object? messageHint = null) => Names[Finish(Add(FnvOffset, entityId))];
-
-    private static uint Add(uint hash, string text)
-    {
-        foreach (var character in text)
-            hash = (hash ^ character) * FnvPrime;
-        return hash;
-    }
-
-    private static int Finish(uint hash)
-    {
-        hash = (hash ^ (hash >> 16)) * 0x85ebca6b;
-        hash = (hash ^ (hash >> 13)) * 0xc2b2ae35;
-        return (int)((hash ^ (hash >> 16)) % Count);
-    }
+    public string ShardId(string entityId, object? messageHint = null) => Names[RoomShards.OfEntity(entityId)];
 }

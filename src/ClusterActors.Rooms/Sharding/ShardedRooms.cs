@@ -7,11 +7,14 @@ using ClusterActors.Core.Hosting;
 using ClusterActors.Membership;
 using ClusterActors.Membership.Leases;
 using ClusterActors.Rooms.Calls;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Classes;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Operations;
-using ClusterActors.Rooms.Projections;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
 
 namespace ClusterActors.Rooms.Sharding;
@@ -20,7 +23,7 @@ namespace ClusterActors.Rooms.Sharding;
 /// Runs a worker's rooms in one Akka.Cluster.Sharding region. It outlives the membership systems: it starts the region in each
 /// new one, and tells callers to retry while there is none.
 /// </summary>
-internal sealed class ShardedRooms(RoomRuntime runtime) : IRoomRouter
+internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
 {
     private sealed record Running(
         IActorRef Link, MemberLease Lease, IActorRef Region, IActorRef Departure, Func<RoomHosts> Hosts, Akka.Cluster.Cluster Cluster);
@@ -54,11 +57,16 @@ internal sealed class ShardedRooms(RoomRuntime runtime) : IRoomRouter
         use-lease = ""
         """;
 
+    private readonly RoomContext _context = features.Context;
     private Running? _running;
 
     /// <summary>What to run in each membership system.</summary>
     public MemberWorkload Workload => new(
-        [Role, StoreAgreementActor.Role, JobsSurvey.Role, .. runtime.Projections.Roles, .. runtime.Types.Select(type => RoomTypeRoles.Of(type.Name))],
+        [
+            Role, StoreAgreementActor.Role, JobsSurvey.Role,
+            .. ProjectionRoles.Of(features.Projections.All),
+            .. _context.Types.All.Select(type => RoomTypeRoles.Of(type.Name)),
+        ],
         Serializers(),
         StartAsync);
 
@@ -70,8 +78,8 @@ internal sealed class ShardedRooms(RoomRuntime runtime) : IRoomRouter
 
     /// <inheritdoc/>
     public ProjectionPeers PeersOf(ProjectionClass projection) =>
-        Volatile.Read(ref _running) is { Lease.IsHeld: true, Cluster: var cluster } && runtime.Hosting.State.IsAccepted
-            ? ProjectionPeers.Of([.. cluster.State.Members.Where(member => member.HasRole(Role))], cluster.SelfUniqueAddress, projection)
+        Volatile.Read(ref _running) is { Lease.IsHeld: true, Cluster: var cluster } && _context.Hosting.State.IsAccepted
+            ? ProjectionRoles.PeersOf([.. cluster.State.Members.Where(member => member.HasRole(Role))], cluster.SelfUniqueAddress, projection)
             : ProjectionPeers.Unknown;
 
     /// <inheritdoc/>
@@ -109,18 +117,18 @@ internal sealed class ShardedRooms(RoomRuntime runtime) : IRoomRouter
 
     private void OnWorkerLost()
     {
-        runtime.Caller.ResendAll();
-        _ = LostMessages.CheckSubscribedAsync(runtime);
-        foreach (var (_, room) in runtime.Types.Where(type => type.KnowsSubscribers).SelectMany(type => type.Live))
+        _context.Caller.ResendAll();
+        _ = LostMessages.CheckSubscribedAsync(_context);
+        foreach (var (_, room) in _context.Types.All.Where(type => type.KnowsSubscribers).SelectMany(type => type.Live))
             room.Actor.Tell(new SubscriberCheck.Requested(), ActorRefs.NoSender);
     }
 
     /// <summary>Returns the props for each entity id, <c>type/id</c>. A room whose type only other workers have gets a stand-in.</summary>
     private Func<string, Props> EntityProps(Parent parent, IActorRef delegation, Akka.Cluster.Cluster cluster)
     {
-        var own = runtime.EntityProps(parent);
+        var own = RoomActor.EntityProps(features, parent);
         var standIn = StandInActor.Props(delegation);
-        return entity => entity.Split('/', 2)[0] is var type && runtime.FindType(type) is null && RoomTypeRoles.WorkersWith(type, cluster.State).Count > 0
+        return entity => entity.Split('/', 2)[0] is var type && _context.Types.Find(type) is null && RoomTypeRoles.WorkersWith(type, cluster.State).Count > 0
             ? standIn
             : own(entity);
     }
@@ -128,19 +136,19 @@ internal sealed class ShardedRooms(RoomRuntime runtime) : IRoomRouter
     private async Task StartAsync(ActorSystem system)
     {
         var lease = MemberLease.Of(system);
-        var link = system.ActorOf(RoomLinkActor.Props(runtime.Replies, runtime.TryDeliver, OnWorkerLost, runtime.Clock.Provider), RoomLinkActor.Name);
+        var link = system.ActorOf(RoomLinkActor.Props(_context.Caller, _context.Caller.TryDeliver, OnWorkerLost, _context.Clock.Provider), RoomLinkActor.Name);
         var stopping = new StoppingHosts();
         var cluster = Akka.Cluster.Cluster.Get(system);
         var departure = system.ActorOf(RoomDepartureActor.Props(stopping), RoomDepartureActor.Name);
-        system.ActorOf(StoreAgreementActor.Props(runtime.Hosting, stopping).WithDispatcher(SleepingDispatcher.Name), StoreAgreementActor.Name);
+        system.ActorOf(StoreAgreementActor.Props(_context.Hosting, stopping).WithDispatcher(SleepingDispatcher.Name), StoreAgreementActor.Name);
         var hosts = () => stopping.HostsOf(cluster);
         var busy = new BusyShards();
-        system.ActorOf(BusyShardsActor.Props(runtime, busy), BusyShardsActor.Name);
+        system.ActorOf(BusyShardsActor.Props(features, busy), BusyShardsActor.Name);
         var placement = new ShardPlacement(ShardAllocationStrategy.LeastShardAllocationStrategy(ShardPlacement.MaxMoves, relativeLimit: 1), hosts, busy);
-        var parent = new Parent(lease, runtime.Hosting);
+        var parent = new Parent(lease, _context.Hosting);
         var delegation = system.ActorOf(RoomDelegationActor.Props(() => lease.Remaining, hosts), RoomDelegationActor.Name);
         var host = new GuestRoomsActor.Worker(
-            BootClock.Instance, parent, sublease => RoomActor.Props(runtime, sublease), link, type => hosts().MustMove(type, cluster.State));
+            BootClock.Instance, parent, sublease => RoomActor.Props(features, sublease), link, type => hosts().MustMove(type, cluster.State));
         var guests = system.ActorOf(GuestRoomsActor.Props(host), GuestRoomsActor.Name);
         var sharding = ClusterSharding.Get(system);
         var own = ConfigurationFactory.ParseString(Region);
@@ -148,7 +156,7 @@ internal sealed class ShardedRooms(RoomRuntime runtime) : IRoomRouter
         var settings = ClusterShardingSettings.Create(
             own.WithFallback(all.GetConfig("akka.cluster.sharding")), own.WithFallback(all.GetConfig("akka.cluster.singleton")));
         var region = await sharding
-            .StartAsync(TypeName, EntityProps(parent, delegation, cluster), settings, new RoomShards(link), placement, StopRoom.Instance)
+            .StartAsync(TypeName, EntityProps(parent, delegation, cluster), settings, new RoomExtractor(link), placement, StopRoom.Instance)
             .ConfigureAwait(false);
         link.Tell(new RoomLinkActor.UseRegion(region));
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "bypass-the-room-region", () =>

@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
 using ClusterActors.Membership;
-using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Storage;
 using Cluster = Akka.Cluster.Cluster;
 
@@ -105,7 +104,7 @@ internal sealed class StoreAgreementActor(RoomHosting hosting, StoppingHosts sto
 
         // Only an older worker can displace an accepted one, so it is enough to ask those in turn. The fleet store keeps its identity.
         var state = hosting.State;
-        var unsettled = older.FindAll(worker => state.StoreId != StoreProbe.FleetStore || ClaimOf(worker).Claim != state.Claim);
+        var unsettled = older.FindAll(worker => state.StoreId != RoomHosting.FleetStore || ClaimOf(worker).Claim != state.Claim);
         foreach (var worker in state.IsAccepted ? unsettled.Skip(_ticks++ % Math.Max(unsettled.Count, 1)).Take(1) : older.Concat(younger))
             Context.ActorSelection(new RootActorPath(worker.Address) / "user" / Name).Tell(Query, Self);
         if (state.Problem is not null || (!state.IsAccepted && Stopwatch.GetElapsedTime(_upSince.Value) > JoinTolerance))

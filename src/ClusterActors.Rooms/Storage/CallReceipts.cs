@@ -1,3 +1,4 @@
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Storage;

@@ -3,7 +3,6 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using ClusterActors.Actors.Data;
 using ClusterActors.Protocol.Data;
-using ClusterActors.Rooms.History;
 
 namespace ClusterActors.Rooms.Storage;
 
@@ -34,11 +33,11 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
 
     /// <summary>Returns the room whose record has a key; null for any other key.</summary>
     public static RoomKey? RoomOf(string key) => key.Split('/', 4) is ["$rooms", "state", var type, var id]
-        ? new RoomKey(type, type == SegmentStore.Type ? id : Uri.UnescapeDataString(id))
+        ? new RoomKey(type, type == SegmentRecords.Type ? id : Uri.UnescapeDataString(id))
         : null;
 
     /// <summary>Returns the key of a record. Braces in an id are escaped, because as a tag they would put many rooms into one partition.</summary>
-    public static string KeyOf(RoomKey room) => room.Type == SegmentStore.Type
+    public static string KeyOf(RoomKey room) => room.Type == SegmentRecords.Type
         ? $"$rooms/state/{room}"
         : $"$rooms/state/{room.Type}/{room.Id.Replace("%", "%25", StringComparison.Ordinal).Replace("{", "%7B", StringComparison.Ordinal)}";
 
@@ -64,7 +63,7 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
     public async Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation)
     {
         // The write of a segment removes entries, or takes over those that its room's record already has.
-        var target = room.Type == SegmentStore.Type ? StoreUsing(ReserveUse.Full) : store;
+        var target = room.Type == SegmentRecords.Type ? StoreUsing(ReserveUse.Full) : store;
         var version = await target.TryPutAsync(KeyOf(room), json, expected is null ? null : Parse(expected), lifetime, cancellation).ConfigureAwait(false);
         return version?.ToString();
     }

@@ -1,5 +1,6 @@
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Storage;
 
@@ -7,7 +8,7 @@ namespace ClusterActors.Rooms.Storage;
 /// <remarks>
 /// The room refuses requests from before those times, because they may be repetitions. Without a correction, that would be all requests. A request that
 /// really is from before them is one of two kinds: its deadline has passed, or it bears a wrong time too. This instance goes on refusing the latter.
-/// It belongs to one <see cref="RoomActor"/>.
+/// It belongs to one <see cref="Lifecycle.RoomActor"/>.
 /// </remarks>
 internal sealed class ForgottenCalls
 {
@@ -34,7 +35,7 @@ internal sealed class ForgottenCalls
         .Aggregate(relations, (all, stream) => all.WithEnded(stream.Stream, now));
 
     /// <summary>Returns the reply to a request that the room would have refused without the correction, and that bears a wrong time.</summary>
-    public RoomReply? Find(RoomRequest request, long now) => request.SentAt <= _wrongUpTo && request.SentAt > now + RoomActor.ClockTolerance
+    public RoomReply? Find(RoomRequest request, long now) => request.SentAt <= _wrongUpTo && request.SentAt > now + Tolerances.ClockSkew
         ? CallReceipts.TooOld(request)
         : null;
 

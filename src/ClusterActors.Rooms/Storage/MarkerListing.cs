@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Storage;

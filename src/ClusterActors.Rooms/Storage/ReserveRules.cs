@@ -1,4 +1,5 @@
 using ClusterActors.Actors.Data;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Storage;

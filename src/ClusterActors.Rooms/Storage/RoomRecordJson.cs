@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using ClusterActors.Rooms.History;
-using ClusterActors.Rooms.Jobs;
+using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms.Json;
-using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Storage;
@@ -92,7 +92,7 @@ internal static class RoomRecordJson
         var part = "format";
         try
         {
-            using var document = JsonDocument.Parse(bytes, RoomJson.Deep);
+            using var document = JsonDocument.Parse(bytes, RawJson.Deep);
             var root = document.RootElement;
             if (root.GetProperty(part).GetInt32() is (< Format or > KeyedFormat) and var format)
                 throw new JsonException($"The record has format {format}, and this version reads only formats {Format} to {KeyedFormat}.");
@@ -141,7 +141,7 @@ internal static class RoomRecordJson
         record.Keys is { Required: true } ? KeyedFormat
         : record.History is { IsInUse: true, Edits: not null } ? EditedFormat
         : record.History.IsInUse || !record.Jobs.IsEmpty ? LiveFormat
-        : record.StateVersion > StateFormat.FirstVersion || record.Relations.IsInUse ? ExtendedFormat
+        : record.StateVersion > RoomClass.FirstStateVersion || record.Relations.IsInUse ? ExtendedFormat
         : Format;
 
     private static void WriteUnless<T>(Utf8JsonWriter json, string name, T? value, T? none)

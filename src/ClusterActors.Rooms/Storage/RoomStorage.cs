@@ -1,6 +1,5 @@
 using ClusterActors.Actors.Data;
-using ClusterActors.Rooms.Json;
-using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Storage;
@@ -14,9 +13,6 @@ internal sealed record LoadedRoom(RoomStorage Storage, RoomRecord Record, CallRe
 {
     /// <summary>Why the record or its state cannot be read. Nothing was written then, and only a deletion may be.</summary>
     public string? Problem { get; init; }
-
-    /// <summary>The keys of the record with those of its segments; <see langword="null"/> if it has none.</summary>
-    public RoomKeys? Keys { get; init; }
 }
 
 /// <summary>Another instance of a room has started, so that this one must not write any more.</summary>
@@ -108,7 +104,8 @@ internal sealed class RoomStorage
             if (stored is not null)
             {
                 var read = RoomRecordJson.Read(stored.Json, out receipts);
-                read.Keys?.Check();
+                if (read.Keys is { } keys)
+                    UsedKey.Check(keys);
                 record = read;
             }
 

@@ -1,22 +1,22 @@
 using System.Collections.Concurrent;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Worker;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Subscribers;
 
 /// <summary>Subscribes this worker's clients to the rooms that know their subscribers, and tells those rooms who has left. Thread-safe.</summary>
 /// <remarks>The room itself adds the client to its group, in order with its messages. That is why none is missed or repeated.</remarks>
-internal sealed class LocalSubscriptions(RoomRuntime runtime)
+internal sealed class LocalSubscriptions(RoomContext context)
 {
     private sealed record Entry(Subscription Subscription, string Group, TaskCompletionSource Joined);
 
     private readonly ConcurrentDictionary<(RoomKey Room, IClient Client), Entry> _entries = new();
     private long _lastTicket;
 
-    private ISubscriberGroups Groups => runtime.Node.Audience.Groups;
+    private ISubscriberGroups Groups => context.Node.Audience.Groups;
 
     /// <summary>Subscribes a client, unless it is subscribed. The task completes when it is in the room's group.</summary>
     /// <param name="room">The room.</param>
@@ -56,7 +56,7 @@ internal sealed class LocalSubscriptions(RoomRuntime runtime)
 
     /// <summary>Ends a subscription in its room. A failure is only counted, because the room's next <see cref="SubscriberCheck"/> repeats it.</summary>
     public async Task EndAsync(RoomKey room, Subscription subscription) =>
-        await runtime.SendAsync(room, new UnsubscribeRequest(subscription)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await context.Caller.SendAsync(room, new UnsubscribeRequest(subscription)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task RemoveAsync(RoomKey room, IClient client, Entry entry)
     {
@@ -72,7 +72,7 @@ internal sealed class LocalSubscriptions(RoomRuntime runtime)
     {
         try
         {
-            await runtime.SendAsync(room, new SubscribeRequest(entry.Subscription).In(envelope)).ConfigureAwait(false);
+            await context.Caller.SendAsync(room, new SubscribeRequest(entry.Subscription).In(envelope)).ConfigureAwait(false);
             if (!IsInGroup(room, client) && !Groups.IsGone(client) && ReferenceEquals(_entries.GetValueOrDefault((room, client)), entry))
                 throw new RoomException(
                     RoomError.Unavailable, $"The room {room} could not add the client to its group. Subscribe again.")

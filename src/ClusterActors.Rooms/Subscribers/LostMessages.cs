@@ -1,6 +1,7 @@
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Subscribers;
 
@@ -17,45 +18,45 @@ internal static class LostMessages
     private const int MaxChecks = 16;
 
     /// <summary>Starts a room whose instance has failed. If that fails too, it reports the gap itself. It never throws.</summary>
-    public static async Task RestartAsync(RoomRuntime runtime, RoomKey room)
+    public static async Task RestartAsync(RoomContext context, RoomKey room)
     {
-        var failedAt = runtime.Clock.Now;
+        var failedAt = context.Clock.Now;
         try
         {
-            await runtime.WakeAsync(room, token: 0).ConfigureAwait(false);
+            await context.Caller.WakeAsync(room, token: 0).ConfigureAwait(false);
         }
         catch (RoomException)
         {
-            await ReportAsync(runtime, room, failedAt).ConfigureAwait(false);
+            await ReportAsync(context, room, failedAt).ConfigureAwait(false);
         }
     }
 
     /// <summary>Checks the rooms that have subscribers here, after another worker has failed. Nothing else may call them soon.</summary>
     /// <remarks>A room that knows its subscribers starts in any case, because it stays in memory for them.</remarks>
-    public static async Task CheckSubscribedAsync(RoomRuntime runtime) => await Parallel.ForEachAsync(
-        await runtime.Node.Audience.ListSubscribedAsync().ConfigureAwait(false),
+    public static async Task CheckSubscribedAsync(RoomContext context) => await Parallel.ForEachAsync(
+        await context.Node.Audience.ListSubscribedAsync().ConfigureAwait(false),
         new ParallelOptions { MaxDegreeOfParallelism = MaxChecks },
         async (room, _) =>
         {
-            if (runtime.FindType(room.Type) is { KnowsSubscribers: true } || await MayHaveLostAsync(runtime, room).ConfigureAwait(false))
-                await RestartAsync(runtime, room).ConfigureAwait(false);
+            if (context.Types.Find(room.Type) is { KnowsSubscribers: true } || await MayHaveLostAsync(context, room).ConfigureAwait(false))
+                await RestartAsync(context, room).ConfigureAwait(false);
         }).ConfigureAwait(false);
 
     /// <summary>Reports a gap to those who were subscribed at a time, in Unix milliseconds.</summary>
-    public static Task ReportAsync(RoomRuntime runtime, RoomKey room, long publishedAt)
+    public static Task ReportAsync(RoomContext context, RoomKey room, long publishedAt)
     {
-        if (runtime.FindType(room.Type) is { } type)
-            runtime.Monitor!.Failed(type, room.Id, "publish", "Its last messages may be lost, so its subscribers are notified of a gap.");
-        var age = Math.Clamp(runtime.Clock.Now - publishedAt - RoomActor.ClockTolerance, 0, int.MaxValue);
-        return runtime.Node.Audience.ReportGapAsync(room, TimeSpan.FromMilliseconds(age));
+        if (context.Types.Find(room.Type) is { } type)
+            context.Monitor!.Failed(type, room.Id, "publish", "Its last messages may be lost, so its subscribers are notified of a gap.");
+        var age = Math.Clamp(context.Clock.Now - publishedAt - Tolerances.ClockSkew, 0, int.MaxValue);
+        return context.Node.Audience.ReportGapAsync(room, TimeSpan.FromMilliseconds(age));
     }
 
-    private static async Task<bool> MayHaveLostAsync(RoomRuntime runtime, RoomKey room)
+    private static async Task<bool> MayHaveLostAsync(RoomContext context, RoomKey room)
     {
         try
         {
-            using var timeout = runtime.Clock.NewTimeout(runtime.Options.CurrentCallTimeout);
-            return await runtime.Node.Store.ReadAsync(room, timeout.Token).ConfigureAwait(false) is { } stored
+            using var timeout = context.Clock.NewTimeout(context.Options.CurrentCallTimeout);
+            return await context.Node.Store.ReadAsync(room, timeout.Token).ConfigureAwait(false) is { } stored
                 && RoomRecordJson.Read(stored.Json, out _).PublishedAt != 0;
         }
         catch (Exception)

@@ -3,50 +3,10 @@ using System.Text;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Rooms.Storage;
-using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Records;
 
 namespace ClusterActors.Rooms.Subscribers;
-
-/// <summary>Connects rooms with their subscribed clients. Thread-safe.</summary>
-internal interface IRoomAudience
-{
-    /// <summary>The maximum size of a message.</summary>
-    int MaxBytes { get; }
-
-    /// <summary>Sends a message to the subscribers, and waits while other workers lag.</summary>
-    /// <returns>False if the node has stopped.</returns>
-    ValueTask<bool> PublishAsync(RoomKey room, Publication message);
-
-    /// <summary>Adds a client of any worker to a room's group, in order with the messages from this worker.</summary>
-    Task AddAsync(RoomKey room, string connectionId);
-
-    /// <summary>Removes a client of any worker from a room's group, in order with the messages from this worker.</summary>
-    void Remove(RoomKey room, string connectionId);
-
-    /// <summary>Waits until the other workers have the messages that were sent so far.</summary>
-    Task FlushAsync() => Task.CompletedTask;
-
-    /// <summary>Returns the subscriptions whose client is certainly not in the room's group, and whether all their workers have replied.</summary>
-    Task<(IReadOnlyList<Subscription> Gone, bool IsComplete)> FindGoneAsync(RoomKey room, IReadOnlyList<Subscription> subscriptions);
-
-    /// <summary>Counts or lists the subscribers on all workers. The task never fails.</summary>
-    Task<GroupMembers> MembersAsync(RoomKey room, bool isCountOnly) => Task.FromResult(GroupMembers.None);
-
-    /// <summary>Subscribes a client, and waits until the other workers know of it.</summary>
-    Task SubscribeAsync(RoomKey room, IClient client);
-
-    void Unsubscribe(RoomKey room, IClient client);
-
-    /// <summary>The groups of this worker's clients.</summary>
-    ISubscriberGroups Groups { get; }
-
-    /// <summary>Lists the rooms that have subscribers on this worker, except for those whose group has a hashed name.</summary>
-    Task<IReadOnlyList<RoomKey>> ListSubscribedAsync();
-
-    /// <summary>Notifies the subscribers on all workers that they may have missed a message of a certain age.</summary>
-    Task ReportGapAsync(RoomKey room, TimeSpan age);
-}
 
 /// <summary>Keeps the subscribers of each room in a group.</summary>
 /// <param name="host">The worker.</param>

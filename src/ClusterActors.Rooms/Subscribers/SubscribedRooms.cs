@@ -1,5 +1,5 @@
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Types;
 
@@ -20,45 +20,45 @@ internal static class SubscribedRooms
     private static readonly ParallelOptions Limit = new() { MaxDegreeOfParallelism = 64 };
 
     /// <summary>Starts a room's object unless it is running or was deleted. The room itself reports a failure.</summary>
-    public static async Task StartAsync(RoomRuntime runtime, RoomKey room) =>
-        await runtime.SendAsync(room, new StartRequest()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    public static async Task StartAsync(RoomContext context, RoomKey room) =>
+        await context.Caller.SendAsync(room, new StartRequest()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <summary>Starts a room that is moving on its next worker, if it has subscribers.</summary>
-    public static async Task RestartAsync(RoomRuntime runtime, RoomKey room)
+    public static async Task RestartAsync(RoomContext context, RoomKey room)
     {
-        if (await HasSubscribersAsync(runtime, room).ConfigureAwait(false))
-            await StartAsync(runtime, room).ConfigureAwait(false);
+        if (await HasSubscribersAsync(context, room).ConfigureAwait(false))
+            await StartAsync(context, room).ConfigureAwait(false);
     }
 
     /// <summary>Starts the rooms with timers that have subscribers on this worker.</summary>
-    public static async Task StartAllAsync(RoomRuntime runtime)
+    public static async Task StartAllAsync(RoomContext context)
     {
-        var subscribed = await runtime.Node.Audience.ListSubscribedAsync().ConfigureAwait(false);
-        var rooms = subscribed.Where(room => runtime.FindType(room.Type) is { IsStartedBySubscribers: true });
-        await Parallel.ForEachAsync(rooms, Limit, (room, _) => new(StartAsync(runtime, room))).ConfigureAwait(false);
+        var subscribed = await context.Node.Audience.ListSubscribedAsync().ConfigureAwait(false);
+        var rooms = subscribed.Where(room => context.Types.Find(room.Type) is { IsStartedBySubscribers: true });
+        await Parallel.ForEachAsync(rooms, Limit, (room, _) => new(StartAsync(context, room))).ConfigureAwait(false);
     }
 
     /// <summary>Asks this worker's idle rooms to stop, except for those that have subscribers.</summary>
-    public static Task StopIdleAsync(RoomRuntime runtime) =>
-        StopAsync(runtime, IdleFor(runtime, runtime.Options.IdleTimeout), new RoomActor.StopIfIdle(runtime.Options.IdleTimeout, IsEviction: false));
+    public static Task StopIdleAsync(RoomContext context) =>
+        StopAsync(context, IdleFor(context, context.Options.IdleTimeout), new StopIfIdle(context.Options.IdleTimeout, IsEviction: false));
 
     /// <summary>Lists the rooms that have no work, and have not been used for some time. They may have subscribers.</summary>
-    public static IEnumerable<IdleRoom> IdleFor(RoomRuntime runtime, TimeSpan time) => runtime.Types
+    public static IEnumerable<IdleRoom> IdleFor(RoomContext context, TimeSpan time) => context.Types.All
         .SelectMany(type => type.Live, (type, room) => new IdleRoom(type, room.Key, room.Value))
         .Where(room => !room.Live.HasWork && room.Live.IdleFor >= time);
 
     /// <summary>Asks rooms to stop, except for those that have subscribers.</summary>
-    public static Task StopAsync(RoomRuntime runtime, IEnumerable<IdleRoom> rooms, RoomActor.StopIfIdle request) => Parallel.ForEachAsync(
+    public static Task StopAsync(RoomContext context, IEnumerable<IdleRoom> rooms, StopIfIdle request) => Parallel.ForEachAsync(
         rooms,
         Limit,
         async (room, _) =>
         {
-            if (!room.Type.KnowsSubscribers && await HasSubscribersAsync(runtime, new RoomKey(room.Type.Name, room.Id)).ConfigureAwait(false))
+            if (!room.Type.KnowsSubscribers && await HasSubscribersAsync(context, new RoomKey(room.Type.Name, room.Id)).ConfigureAwait(false))
                 room.Live.NoteUse();
             else
                 room.Live.Actor.Tell(request, Akka.Actor.ActorRefs.NoSender);
         });
 
-    private static async Task<bool> HasSubscribersAsync(RoomRuntime runtime, RoomKey room) =>
-        (await runtime.Node.Audience.MembersAsync(room, isCountOnly: true).ConfigureAwait(false)).Count > 0;
+    private static async Task<bool> HasSubscribersAsync(RoomContext context, RoomKey room) =>
+        (await context.Node.Audience.MembersAsync(room, isCountOnly: true).ConfigureAwait(false)).Count > 0;
 }

@@ -1,16 +1,15 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Lifecycle;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Records;
 
 namespace ClusterActors.Rooms.Subscribers;
 
 /// <summary>
 /// Ends the subscriptions whose worker has not done so, because it has died or could not reach the room. It asks the workers for the
-/// members of the room's group. It also ends those that the room has removed. It belongs to one <see cref="RoomActor"/>.
+/// members of the room's group. It also ends those that the room has removed. It belongs to one <see cref="Lifecycle.RoomActor"/>.
 /// </summary>
-internal sealed class SubscriberCheck(RoomRuntime runtime, RoomInstance instance, IActorRef actor)
+internal sealed class SubscriberCheck(RoomContext context, LocalSubscriptions subscriptions, IRoomInstance instance, IActorRef actor)
 {
     /// <summary>Asks a room to check its subscribers.</summary>
     public sealed record Requested : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -34,10 +33,10 @@ internal sealed class SubscriberCheck(RoomRuntime runtime, RoomInstance instance
     {
         // A subscriber is in the group only after the commit of its subscription.
         var relations = instance.Committed.Relations;
-        if (_isRunning || relations.Subscriptions.IsEmpty || runtime.Node.Now < _due)
+        if (_isRunning || relations.Subscriptions.IsEmpty || context.Node.Now < _due)
             return;
         _isRunning = true;
-        _due = runtime.Node.Now + RoomRecord.SubscriberCheckDelay;
+        _due = context.Node.Now + RoomRecord.SubscriberCheckDelay;
         RunAsync(relations).PipeTo(actor, success: isComplete => new Ended(isComplete), failure: _ => new Ended(IsComplete: true));
     }
 
@@ -50,13 +49,13 @@ internal sealed class SubscriberCheck(RoomRuntime runtime, RoomInstance instance
 
     private async Task<bool> RunAsync(RoomRelations relations)
     {
-        var (gone, isComplete) = await runtime.Node.Audience.FindGoneAsync(instance.Key, relations.Subscriptions).ConfigureAwait(false);
+        var (gone, isComplete) = await context.Node.Audience.FindGoneAsync(instance.Key, relations.Subscriptions).ConfigureAwait(false);
         await Parallel.ForEachAsync(
             gone.Union(relations.Subscriptions.Where(relations.IsRemoved)),
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrent },
-            (subscription, _) => new(runtime.Subscriptions.EndAsync(instance.Key, subscription))).ConfigureAwait(false);
+            (subscription, _) => new(subscriptions.EndAsync(instance.Key, subscription))).ConfigureAwait(false);
         if (!isComplete)
-            await runtime.Clock.DelayAsync(RepeatDelay).ConfigureAwait(false);
+            await context.Clock.DelayAsync(RepeatDelay).ConfigureAwait(false);
         return isComplete;
     }
 }

@@ -2,20 +2,19 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
-using ClusterActors.Rooms.Access;
+using ClusterActors.Rooms.Api;
 using ClusterActors.Rooms.Calls;
-using ClusterActors.Rooms.History;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Keys;
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Telemetry;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Types;
 using ClusterActors.Rooms.Watching;
@@ -39,30 +38,18 @@ internal enum TurnKind
 /// <param name="Wait">For how long it was set.</param>
 internal readonly record struct RoomTimer(long Due, long Period, long Wait);
 
-/// <summary>A message for a room's subscribers, or a change of its group that must keep its place among them.</summary>
-/// <param name="Kind">Text or binary.</param>
-/// <param name="Payload">The message.</param>
-/// <param name="Recipient">The connection of the one subscriber that it is for; <see langword="null"/> for all.</param>
-/// <param name="Joins">Whether the recipient joins the group or leaves it; <see langword="null"/> for a message.</param>
-internal readonly record struct Publication(MessageKind Kind, byte[] Payload, string? Recipient = null, bool? Joins = null)
-{
-    /// <summary>The only connections that may receive a message for all; <see langword="null"/> if the room has no access rules.</summary>
-    public IReadOnlyList<string>? Readers { get; init; }
-}
-
 /// <summary>
 /// One run of a room's code. It collects what that code changes. The room's actor applies the changes when the run has
 /// completed, or drops them if it has thrown. The turn is also the message that tells the actor of the completion.
 /// </summary>
 /// <remarks>It runs outside the actor, so that the actor can cancel and abandon code that blocks its thread.</remarks>
-internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, TurnKind kind, string name)
-    : IRoomAlarms, IRoomTimers, IThreadPoolWorkItem, INoSerializationVerificationNeeded, IDeadLetterSuppression
+internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType type, RoomKey key, TurnKind kind, string name)
+    : IRoomTurn, IThreadPoolWorkItem, INoSerializationVerificationNeeded, IDeadLetterSuppression
 {
     private const int MaxNameLength = 64;
     private const int MaxNames = 100;
     private const string KeepTimes = "Keep further times in the state, and use one for the earliest.";
 
-    private static readonly AsyncLocal<RoomTurn?> Running = new();
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
     private static readonly long MaxTicks = MaxTime * TimeSpan.TicksPerMillisecond;
 
@@ -79,7 +66,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     private volatile bool _isAbandoned;
 
     /// <summary>The turn that the calling code belongs to.</summary>
-    public static RoomTurn? Current => Running.Value;
+    public static RoomTurn? Current => (RoomTurn?)IRoomTurn.Running.Value;
 
     public RoomKey Key => key;
 
@@ -101,7 +88,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     public Task EarlierSaves { get; init; } = Task.CompletedTask;
 
     /// <summary>The <see cref="RoomClock.Timestamp"/> of the start.</summary>
-    public long Started { get; } = runtime.Clock.Timestamp;
+    public long Started { get; } = context.Clock.Timestamp;
 
     public required RoomObject Object { get; init; }
 
@@ -128,12 +115,12 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 
     public required ImmutableDictionary<string, Job> Jobs { get; set; }
 
-    public IRoomJobs JobsApi => field ??= new TurnJobs(runtime, this);
+    public IRoomJobs JobsApi => field ??= new TurnJobs(context, runner, this);
 
-    public TurnHistory History => _history ??= new TurnHistory(runtime, this);
+    public IRoomHistory History => _history ??= new TurnHistory(context, this);
 
     /// <summary>Asks the room's access rules; <see langword="null"/> if it has none.</summary>
-    public TurnAccess? Access => field ??= type.HasRules ? new TurnAccess(runtime, type, this) : null;
+    public TurnAccess? Access => field ??= type.HasRules ? new TurnAccess(context, type, this) : null;
 
     /// <summary>The number of entries that the turn has appended.</summary>
     public int Appended => _history?.Count ?? 0;
@@ -144,9 +131,9 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     /// <summary>Their values.</summary>
     public Dictionary<string, TopicValue>? Views { get; private set; }
 
-    public bool Saves { get; set; }
+    public bool Saves { get; private set; }
 
-    public bool Deletes { get; set; }
+    public bool Deletes { get; private set; }
 
     public List<Publication>? Publications { get; private set; }
 
@@ -173,10 +160,11 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 
     public bool IsOver => _isOver;
 
-    /// <summary>The services of a scope that is created on first use, and ends with the turn.</summary>
-    public IServiceProvider Services => LazyInitializer.EnsureInitialized(ref _scope, runtime.Services.CreateScope).ServiceProvider;
+    public IServiceProvider Services => LazyInitializer.EnsureInitialized(ref _scope, context.Services.CreateScope).ServiceProvider;
 
-    public DateTimeOffset Now => runtime.Node.Clock.GetUtcNow();
+    public string? User => Request?.Body.Caller.User;
+
+    public DateTimeOffset Now => context.Node.Clock.GetUtcNow();
 
     private TurnRequest? Body => (TurnRequest?)Request?.Body;
 
@@ -189,7 +177,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         _actor = actor;
         _cancel = cancel;
         Room = Object.Room;
-        runtime.Clock.Queue(this);
+        context.Clock.Queue(this);
     }
 
     /// <summary>Gives the object up while its code is still running.</summary>
@@ -210,9 +198,14 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         ref _calls, static (calls, added) => (!calls.IsEmpty && calls.Peek().Reply.IsCompleted ? calls.Pop() : calls).Push(added), call);
 
     /// <summary>Returns the calls that the turn makes for its request; <see langword="null"/> if it has no request. Thread-safe.</summary>
-    public NestedCalls? BeginNestedCall() => Request is { } request
-        ? request.Nested = Object.LastCalls = LazyInitializer.EnsureInitialized(ref _nested, () => new(request, Object.LastCalls, runtime.Caller.Released))
-        : null;
+    public NestedCalls? BeginNestedCall(ReleasedKeys released)
+    {
+        if (Request is not { } request)
+            return null;
+        var calls = LazyInitializer.EnsureInitialized(ref _nested, () => new(request, Object.LastCalls, released));
+        request.Nested = Object.LastCalls = calls;
+        return calls;
+    }
 
     /// <summary>Tells the calling room in the reply that the turn has changed nothing.</summary>
     public void NoteOnlyRead() => Reply = Reply! with { HasOnlyRead = true };
@@ -251,11 +244,25 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     {
         CheckMayChange();
         ArgumentNullException.ThrowIfNull(name);
-        if (name.Length > MaxNameLength || !RoomRef.IsId(name))
+        if (name.Length > MaxNameLength || !RoomNames.IsId(name))
             throw new ArgumentException($"The name {Wording.Quote(name)} must have 1-{MaxNameLength} characters, and no control characters.", nameof(name));
         return items.Count < MaxNames || items.ContainsKey(name)
             ? items.SetItem(name, item)
             : throw new InvalidOperationException($"A room can have {MaxNames} {whenFull}");
+    }
+
+    public void Save()
+    {
+        CheckMayChange();
+        Saves = true;
+    }
+
+    public void Delete()
+    {
+        if (kind == TurnKind.Start)
+            throw new InvalidOperationException("A room cannot delete itself in OnStartAsync. Set an alarm, and delete it there.");
+        CheckMayChange();
+        Deletes = true;
     }
 
     public void RemoveSubscriber(string connectionId)
@@ -269,15 +276,17 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
     public void Send(Type room, string id, IRoomCall call)
     {
         CheckMayChange();
-        var target = runtime.TypeOf(room);
-        var (callName, json) = new RoomRef(runtime, target, id).Serialize(call);
-        var added = new OneWayCall(target.Name, id, callName, json) { Trace = RoomTraces.Current };
+        var target = context.Types.Of(room);
+        RoomNames.CheckId(id);
+        var writer = new CallWriter(context, target, id);
+        var method = writer.MethodOf(call);
+        var added = new OneWayCall(target.Name, id, method.Name, writer.Write(method, call)) { Trace = RoomTraces.Current };
         if (Record.Relations.WhyFull(Sent ?? [], added) is { } problem)
             throw new RoomException(RoomError.Overloaded, $"The room {key} {problem}");
         (Sent ??= []).Add(added);
     }
 
-    public void PublishValue<T>(T value, string? recipient)
+    public void PublishValue(object? value, Type declared, string? recipient)
     {
         var bytes = value switch
         {
@@ -286,40 +295,16 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
             Memory<byte> memory => memory.ToArray(),
             _ => null,
         };
-        Publish(bytes is null ? MessageKind.Text : MessageKind.Binary, bytes ?? runtime.Published.Write(value), recipient);
+        Publish(bytes is null ? MessageKind.Text : MessageKind.Binary, bytes ?? context.Types.Published.Write(value, declared), recipient);
     }
 
     public void Publish(MessageKind messageKind, byte[] payload, string? recipient = null)
     {
         CheckMayChange();
-        if (payload.Length > runtime.Node.Audience.MaxBytes)
+        if (payload.Length > context.Node.Audience.MaxBytes)
             throw new ArgumentException(
-                $"The message has {payload.Length} bytes; the limit is {runtime.Node.Audience.MaxBytes} (connection.maxMessageBytes less the header).");
+                $"The message has {payload.Length} bytes; the limit is {context.Node.Audience.MaxBytes} (connection.maxMessageBytes less the header).");
         (Publications ??= []).Add(new Publication(messageKind, payload, recipient));
-    }
-
-    /// <summary>Runs the handler of a call.</summary>
-    public ValueTask<RoomReply> HandleAsync(SerializedCall call, CancellationToken cancel) =>
-        type.MethodsByName[call.Name].InvokeAsync(Room!, Request!, call, runtime.Options.MaxCallBytes, cancel);
-
-    /// <summary>Sets a job aside that was given up, and tells the room's code.</summary>
-    public async ValueTask<RoomReply> SetJobAsideAsync(long run, CancellationToken cancel)
-    {
-        var (jobName, job) = Jobs.FindRun(run);
-        Jobs = Jobs.WithSetAside(jobName, runtime.Jobs.PolicyOf(key, job!).MaxSetAside);
-        await Room!.RunJobFailedAsync(jobName, job!.FullProblem ?? job.Problem ?? "", cancel).ConfigureAwait(false);
-        return RoomReply.Of(Request!, RoomStatus.Done);
-    }
-
-    /// <summary>Adds a client to the room's group or removes it, and tells the room's code.</summary>
-    public async ValueTask<RoomReply> ChangeSubscriptionAsync(Subscription subscription, bool begins, CancellationToken cancel)
-    {
-        if (begins && Record.Relations.Subscriptions.Count >= RoomRelations.MaxSubscriptions)
-            throw new RefusedException(
-                RoomStatus.Overloaded, $"The room has {RoomRelations.MaxSubscriptions} subscribers, which is the limit for a room that knows them.");
-        Publications = [new Publication(default, [], subscription.ConnectionId, begins)];
-        await Room!.RunSubscriptionAsync(subscription.Subscriber, begins, cancel).ConfigureAwait(false);
-        return RoomReply.Of(Request!, RoomStatus.Done);
     }
 
     void IRoomAlarms.Set(string name, TimeSpan delay) => SetAlarm(name, RoundUp(After(delay)));
@@ -353,7 +338,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 
     private async Task RunAsync()
     {
-        Running.Value = this;
+        IRoomTurn.Running.Value = this;
         using (Activity = StartActivity())
         {
             try
@@ -362,7 +347,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
                     TakeSnapshot();
                 Access?.CheckCaller();
                 if (Body is { } body)
-                    Reply = await body.RunAsync(this, _cancel).ConfigureAwait(false);
+                    Reply = await RunRequestAsync(body).ConfigureAwait(false);
                 else if (kind == TurnKind.Start)
                     await StartObjectAsync().ConfigureAwait(false);
                 else if (kind == TurnKind.View)
@@ -398,11 +383,57 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
             _actor!.Tell(this, ActorRefs.NoSender);
     }
 
+    /// <summary>Runs the room's code for a request that <see cref="Dispatch.RequestAnswers"/> has left unanswered.</summary>
+    private ValueTask<RoomReply> RunRequestAsync(TurnRequest body)
+    {
+        var request = Request!;
+        switch (body)
+        {
+            case HandlerRequest { Call: var call }:
+                // Only a caller in this process can use the reply's object.
+                int? maxShared = request.ReplyTo is PendingCall ? context.Options.MaxCallBytes : null;
+                return type.MethodsByName[call.Name].InvokeAsync(Room!, request, call, maxShared, _cancel);
+            case SubscribeRequest subscribe:
+                return ChangeSubscriptionAsync(subscribe.Subscription, begins: true, _cancel);
+            case UnsubscribeRequest unsubscribe:
+                return ChangeSubscriptionAsync(unsubscribe.Subscription, begins: false, _cancel);
+            case JobGivenUpRequest givenUp:
+                return SetJobAsideAsync(givenUp.Run, _cancel);
+            case UserDeleteRequest:
+                Deletes = true;
+                return new(RoomReply.Of(request, RoomStatus.Done));
+            case CheckReaderRequest:
+                return new(CheckReaderRequest.Reply(request, HistoryMark.Of(Record.History)));
+            default:
+                throw new UnreachableException($"The request {body.GetType().Name} has no turn.");
+        }
+    }
+
+    /// <summary>Sets a job aside that was given up, and tells the room's code.</summary>
+    private async ValueTask<RoomReply> SetJobAsideAsync(long run, CancellationToken cancel)
+    {
+        var (jobName, job) = Jobs.FindRun(run);
+        Jobs = Jobs.WithSetAside(jobName, runner.PolicyOf(key, job!).MaxSetAside);
+        await Room!.RunJobFailedAsync(jobName, job!.FullProblem ?? job.Problem ?? "", cancel).ConfigureAwait(false);
+        return RoomReply.Of(Request!, RoomStatus.Done);
+    }
+
+    /// <summary>Adds a client to the room's group or removes it, and tells the room's code.</summary>
+    private async ValueTask<RoomReply> ChangeSubscriptionAsync(Subscription subscription, bool begins, CancellationToken cancel)
+    {
+        if (begins && Record.Relations.Subscriptions.Count >= RoomRelations.MaxSubscriptions)
+            throw new RefusedException(
+                RoomStatus.Overloaded, $"The room has {RoomRelations.MaxSubscriptions} subscribers, which is the limit for a room that knows them.");
+        Publications = [new Publication(default, [], subscription.ConnectionId, begins)];
+        await Room!.RunSubscriptionAsync(subscription.Subscriber, begins, cancel).ConfigureAwait(false);
+        return RoomReply.Of(Request!, RoomStatus.Done);
+    }
+
     private Activity? StartActivity() => Request is { } request ? RoomTraces.StartCall(request)
         : kind == TurnKind.Alarm ? RoomTraces.StartAlarm(key, name, Record.Alarms[name])
         : null;
 
-    private TopicValue ComputeTopic(string topic) => Access?.Compute(topic) ?? type.View!.Compute(runtime, type, this, topic);
+    private TopicValue ComputeTopic(string topic) => Access?.Compute(topic) ?? TurnViews.Compute(context, type, this, topic);
 
     private async ValueTask EndScopeAsync(IServiceScope scope)
     {
@@ -412,7 +443,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         }
         catch (Exception failure)
         {
-            runtime.Monitor!.Failed(type, key.Id, "dispose", failure);
+            context.Monitor!.Failed(type, key.Id, "dispose", failure);
         }
     }
 
@@ -426,7 +457,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         await Room.RunStartAsync(_cancel).ConfigureAwait(false);
     }
 
-    private void TakeSnapshot() => _snapshot = runtime.ReportsUnsavedChanges && Room is not null ? type.State?.Snapshot(Room.BoxedState) : null;
+    private void TakeSnapshot() => _snapshot = context.ReportsUnsavedChanges && Room is not null ? type.State?.Snapshot(Room.BoxedState) : null;
 
     private void ReportUnsavedChange()
     {
@@ -434,7 +465,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         {
             var problem = $"{this} has changed {member} without Save, so the change is lost at the next refusal, exception or move. "
                 + "Call Save(State), or keep a temporary value in a field of the room.";
-            runtime.Monitor!.Failed(type, key.Id, StateSnapshot.Operation, problem);
+            context.Monitor!.Failed(type, key.Id, StateSnapshot.Operation, problem);
         }
     }
 
@@ -454,7 +485,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 
     private long After(TimeSpan delay) => delay == Timeout.InfiniteTimeSpan
         ? throw new ArgumentOutOfRangeException(nameof(delay), "The delay must not be infinite. Cancel the alarm or stop the timer instead.")
-        : Math.Min(runtime.Node.NowTicks + Math.Clamp(delay.Ticks, 0, MaxTicks), MaxTicks);
+        : Math.Min(context.Node.NowTicks + Math.Clamp(delay.Ticks, 0, MaxTicks), MaxTicks);
 
     private void SetAlarm(string alarm, long due)
     {
@@ -468,7 +499,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
 
     private void CheckSizes()
     {
-        var options = runtime.Options;
+        var options = context.Options;
         if (State?.Length > options.MaxStateBytes)
             throw new RefusedException(RoomStatus.TooLarge, $"The state has {State.Length} bytes; RoomOptions.MaxStateBytes is {options.MaxStateBytes}.");
         if (Reply is { Shared: null } && Reply.Json.Length > options.MaxCallBytes)

@@ -2,12 +2,12 @@ using System.Collections.Frozen;
 using System.Reflection;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms.Json;
-using ClusterActors.Rooms.Watching;
+using ClusterActors.Rooms.Records;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Types;
 
-/// <summary>Everything that is derived from the code of a room class. It is immutable, and a <see cref="HotReload"/> replaces it as a whole.</summary>
+/// <summary>Everything that is derived from the code of a room class. It is immutable, and a <see cref="Hosting.HotReload"/> replaces it as a whole.</summary>
 internal sealed class RoomCode
 {
     /// <summary>Stands for a class that this worker does not have.</summary>

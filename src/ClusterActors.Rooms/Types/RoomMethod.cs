@@ -1,7 +1,8 @@
 using System.Reflection;
 using System.Text.Json;
-using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Types;
@@ -15,10 +16,10 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
         private readonly Func<Room, object, CancellationToken, ValueTask<TReply>> _handle = handler.Compile<ValueTask<TReply>>();
 
         public override async ValueTask<RoomReply> InvokeAsync(
-            Room room, RoomRequest request, SerializedCall serialized, int maxBytes, CancellationToken cancel)
+            Room room, RoomRequest request, SerializedCall serialized, int? maxShared, CancellationToken cancel)
         {
             object? result = await _handle(room, CallOf(serialized), cancel).ConfigureAwait(false);
-            var shared = request.ReplyTo is PendingCall ? _reply.TryShare(result, maxBytes) : null;
+            var shared = maxShared is { } limit ? _reply.TryShare(result, limit) : null;
             return new RoomReply(request.Id, RoomStatus.Done, shared is null ? _reply.Write(result) : []) { Shared = shared };
         }
     }
@@ -28,7 +29,7 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
         private readonly Func<Room, object, CancellationToken, ValueTask> _handle = handler.Compile<ValueTask>();
 
         public override async ValueTask<RoomReply> InvokeAsync(
-            Room room, RoomRequest request, SerializedCall serialized, int maxBytes, CancellationToken cancel)
+            Room room, RoomRequest request, SerializedCall serialized, int? maxShared, CancellationToken cancel)
         {
             await _handle(room, CallOf(serialized), cancel).ConfigureAwait(false);
             return RoomReply.Of(request, RoomStatus.Done);
@@ -51,8 +52,8 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
         return created;
     }
 
-    /// <summary>Runs the handler and returns its reply. One that may exceed <paramref name="maxBytes"/> is always JSON.</summary>
-    public abstract ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, SerializedCall serialized, int maxBytes, CancellationToken cancel);
+    /// <summary>Runs the handler and returns its reply. It is JSON if it may exceed <paramref name="maxShared"/>, or if that is not given.</summary>
+    public abstract ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, SerializedCall serialized, int? maxShared, CancellationToken cancel);
 
     private object CallOf(SerializedCall serialized) => serialized.Shared?.Value ?? Parse(serialized.Json);
 

@@ -4,12 +4,10 @@ using System.Diagnostics;
 using Akka.Actor;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Core.Telemetry;
-using ClusterActors.Rooms.Json;
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
-using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Time;
-using ClusterActors.Rooms.Watching;
 
 namespace ClusterActors.Rooms.Types;
 
@@ -38,7 +36,7 @@ internal sealed class LiveRoom(IActorRef actor, RoomClock clock)
     /// <summary>The time since the last call or alarm.</summary>
     public TimeSpan IdleFor => TimeSpan.FromMilliseconds(clock.Uptime - Volatile.Read(ref _lastUsed));
 
-    /// <summary>When the next alarm or timer is due, as in <see cref="RoomInstance.NextDue"/>.</summary>
+    /// <summary>When the next alarm or timer is due, as in <see cref="Dispatch.RoomInstance.NextDue"/>.</summary>
     public long NextDue
     {
         get => Volatile.Read(ref _nextDue);
@@ -82,7 +80,7 @@ internal sealed class RoomType
 
     public Type Class { get; } = typeof(Room);
 
-    /// <summary>What is derived from the code of the class. Do not keep its parts, because a <see cref="HotReload"/> replaces them.</summary>
+    /// <summary>What is derived from the code of the class. Do not keep its parts, because a <see cref="Hosting.HotReload"/> replaces them.</summary>
     public RoomCode Code { get; set; } = RoomCode.None;
 
     /// <summary>Reads and writes the states; <see langword="null"/> if the type is not registered.</summary>
@@ -103,7 +101,7 @@ internal sealed class RoomType
     /// <summary>Whether its rooms are told of their subscribers, and save them.</summary>
     public bool KnowsSubscribers => Code.KnowsSubscribers;
 
-    /// <summary>Whether its rooms have timers, and so must run while they have subscribers. See <see cref="SubscribedRooms"/>.</summary>
+    /// <summary>Whether its rooms have timers, and so must run while they have subscribers. See <see cref="Subscribers.SubscribedRooms"/>.</summary>
     public bool IsStartedBySubscribers => Code.IsStartedBySubscribers;
 
     public FrozenDictionary<string, RoomMethod> MethodsByName => Code.MethodsByName;
@@ -118,6 +116,24 @@ internal sealed class RoomType
 
     public RoomTypeCounts Counts =>
         new(Name, Live.Count, Calls.Total(CallResult.Success), Calls.Total(CallResult.Error), TimeSpan.FromTicks(Volatile.Read(ref _ticks)));
+
+    /// <summary>Whether this worker's version of the type can handle a request.</summary>
+    public bool Handles(RequestBody body) =>
+        body is HandlerRequest call ? MethodsByName.ContainsKey(call.Name) : body is not (KeepAliveRequest or UnknownRequest);
+
+    /// <summary>Returns whether access rules decide about a reader.</summary>
+    /// <exception cref="RoomException">The type has rules, and there is no caller.</exception>
+    public bool MustCheck(Caller caller) =>
+        HasRules && (caller.Kind == CallerKind.None ? throw NoCaller() : caller.Kind == CallerKind.User);
+
+    /// <summary>Returns the refusal of a request that names no caller, although the type has access rules.</summary>
+    public RoomException NoCaller() => new(
+        RoomError.Refused,
+        $"The room {Class.Name} has access rules, and the reference names no caller. Add .As(user) to it, or .AsServer() for the application itself.")
+    {
+        Code = RoomException.ForbiddenCode,
+        IsDenial = true,
+    };
 
     public Room Create(IServiceProvider services) => (Room)Code.Factory!(services, null);
 

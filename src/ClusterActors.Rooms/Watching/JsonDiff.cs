@@ -54,7 +54,7 @@ internal sealed class JsonDiff
 
     private static byte[] PatchOf(byte[] before, byte[] after)
     {
-        using JsonDocument first = JsonDocument.Parse(before, RoomJson.Deep), second = JsonDocument.Parse(after, RoomJson.Deep);
+        using JsonDocument first = JsonDocument.Parse(before, RawJson.Deep), second = JsonDocument.Parse(after, RawJson.Deep);
         var diff = new JsonDiff();
         if (!AreEqual(first.RootElement, second.RootElement))
             diff.Change("", first.RootElement, second.RootElement);

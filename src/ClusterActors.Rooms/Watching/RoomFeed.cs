@@ -2,9 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Protocol;
-using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Calls;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Watching;
@@ -15,7 +14,7 @@ namespace ClusterActors.Rooms.Watching;
 /// in the order of their polls, because each builds on the one before.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer.")]
-internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef actor)
+internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef actor)
 {
     /// <summary>Tells the actor that a poll has ended or, with neither a reply nor a failure, that a pause has.</summary>
     public sealed record Ended(RoomFeed Feed, WatchPoll Poll, RoomReply? Reply, Exception? Failure)
@@ -33,7 +32,7 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
     private readonly HashSet<WatchedTopic> _added = [];
     private readonly HashSet<long> _removed = [];
     private readonly Dictionary<long, byte[]> _replies = [];
-    private readonly Requests.Envelope? _envelope = runtime.FindType(room.Type) is { HasRules: true } ? AccessRules.EnvelopeOf(Caller.Server) : null;
+    private readonly Requests.Envelope? _envelope = context.Types.Find(room.Type) is { HasRules: true } ? Requests.Envelope.ForRules(Caller.Server) : null;
     private CancellationTokenSource _cancel = new();
     private long _id = Random.Shared.NextInt64();
     private long _generation = 1;
@@ -92,9 +91,9 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
             };
             _added.ExceptWith(added);
             _removed.ExceptWith(poll.Removed);
-            var now = runtime.Clock.Now;
+            var now = context.Clock.Now;
             var call = new OutgoingCall(room, new WatchRequest(poll).In(_envelope), now, now + WatchPoll.Timeout);
-            runtime.Caller.Start<RoomReply>(call, _cancel.Token)
+            context.Caller.Start<RoomReply>(call, _cancel.Token)
                 .PipeTo(actor, success: reply => new Ended(this, poll, reply, null), failure: failure => new Ended(this, poll, null, failure));
         }
     }
@@ -153,7 +152,7 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
     {
         var waits = failure is not null && EndsByItself(failure);
         if (waits)
-            runtime.Monitor!.Failed(runtime.FindType(room.Type)!, room.Id, "watch", $"{failure!.Message} Its {Watchers} watchers on this worker wait.");
+            context.Monitor!.Failed(context.Types.Find(room.Type)!, room.Id, "watch", $"{failure!.Message} Its {Watchers} watchers on this worker wait.");
         else if (failure is not null)
             Fail(failure);
         _cancel.Cancel();
@@ -169,6 +168,6 @@ internal sealed class RoomFeed(RoomRuntime runtime, RoomKey room, IActorRef acto
         _added.UnionWith(_byName.Values);
         var resumed = new Ended(this, new WatchPoll(_id, 0, [], []), null, null);
         if (waits)
-            runtime.Clock.DelayAsync(Backoff.Pause(FirstPause, LastPause, _failures++)).PipeTo(actor, success: () => resumed);
+            context.Clock.DelayAsync(Backoff.Pause(FirstPause, LastPause, _failures++)).PipeTo(actor, success: () => resumed);
     }
 }

@@ -1,15 +1,13 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
-using ClusterActors.Rooms.Access;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Watching;
 
 /// <summary>Lets code on this worker watch rooms on any worker. Watches wait until the node has started. Thread-safe.</summary>
-internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
+internal sealed class RoomFeeds(RoomContext context) : IDisposable
 {
     /// <summary>A watcher's place in a topic.</summary>
     private sealed record Membership(IActorRef Actor, RoomKey Room, WatchedTopic Topic) : IDisposable
@@ -28,7 +26,7 @@ internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
 
     public static RoomException NotFound(RoomKey room) => new(RoomError.Refused, $"The room {room} does not exist.") { Code = "not-found" };
 
-    public void Attach(ActorSystem system) => _actor.TrySetResult(system.ActorOf(RoomFeedsActor.Props(runtime, this)));
+    public void Attach(ActorSystem system) => _actor.TrySetResult(system.ActorOf(RoomFeedsActor.Props(context, this)));
 
     public void Count(RoomKey room, int watchers)
     {
@@ -43,7 +41,7 @@ internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
         RoomKey room, string? viewer, Caller caller, [EnumeratorCancellation] CancellationToken cancellation)
     {
         await foreach (var version in WatchViewAsync(room, viewer, caller, cancellation).ConfigureAwait(false))
-            yield return runtime.Published.ReadView<TView>(version.Value.Bytes);
+            yield return context.Types.Published.ReadView<TView>(version.Value.Bytes);
     }
 
     /// <inheritdoc cref="IRoomRef.WatchChangesAsync"/>
@@ -65,11 +63,11 @@ internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
     /// <param name="cancellation">Ends the watch.</param>
     public async IAsyncEnumerable<TopicVersion> WatchAsync(RoomKey room, string name, ReadRight? right, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        using var inResponse = ResponseScope.Current is { } response ? new ResponseScope.Watch(response, runtime.Clock) : null;
+        using var inResponse = ResponseScope.Current is { } response ? new ResponseScope.Watch(response, context.Clock) : null;
 
         // The room ends the watches of its view when it is deleted, so those that remain save a read.
-        if (runtime.FindType(room.Type) is { WatchOnlyIfExists: true } && !_watchers.ContainsKey(room)
-            && !await StoreReads.ExistsAsync(runtime, room, cancellation).ConfigureAwait(false))
+        if (context.Types.Find(room.Type) is { WatchOnlyIfExists: true } && !_watchers.ContainsKey(room)
+            && !await StoreReads.ExistsAsync(context, room, cancellation).ConfigureAwait(false))
         {
             throw NotFound(room);
         }
@@ -124,7 +122,7 @@ internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
     private IAsyncEnumerable<TopicVersion> WatchViewAsync(RoomKey room, string? viewer, Caller caller, CancellationToken cancellation)
     {
         viewer ??= caller.User;
-        if (!AccessRules.MustCheck(runtime.FindType(room.Type)!, caller))
+        if (!context.Types.Find(room.Type)!.MustCheck(caller))
             return WatchAsync(room, Topics.OfViewer(viewer), right: null, cancellation);
         return viewer == caller.User
             ? WatchAsync(room, Topics.OfOwnView(viewer), right: null, cancellation)
@@ -133,7 +131,7 @@ internal sealed class RoomFeeds(RoomRuntime runtime) : IDisposable
 
     private async Task<Membership> JoinAsync(RoomKey room, string name, CancellationToken cancellation)
     {
-        await runtime.StartNodeAsync().WaitAsync(cancellation).ConfigureAwait(false);
+        await context.StartNodeAsync().WaitAsync(cancellation).ConfigureAwait(false);
         var actor = await _actor.Task.WaitAsync(cancellation).ConfigureAwait(false);
         var joined = new TaskCompletionSource<WatchedTopic>(TaskCreationOptions.RunContinuationsAsynchronously);
         actor.Tell(new RoomFeedsActor.Join(room, name, joined), ActorRefs.NoSender);

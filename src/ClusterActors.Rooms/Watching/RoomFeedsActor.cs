@@ -1,12 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Context;
 
 namespace ClusterActors.Rooms.Watching;
 
 /// <summary>Has a <see cref="RoomFeed"/> for each room that is watched on this worker. It has no children and one behavior.</summary>
 /// <remarks>Its mailbox has at most one message for each watcher and each feed.</remarks>
-internal sealed class RoomFeedsActor(RoomRuntime runtime, RoomFeeds feeds) : UntypedActor
+internal sealed class RoomFeedsActor(RoomContext context, RoomFeeds feeds) : UntypedActor
 {
     public sealed record Join(RoomKey Room, string Topic, TaskCompletionSource<WatchedTopic> Joined)
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -15,7 +15,7 @@ internal sealed class RoomFeedsActor(RoomRuntime runtime, RoomFeeds feeds) : Unt
 
     private readonly Dictionary<RoomKey, RoomFeed> _byRoom = [];
 
-    public static Props Props(RoomRuntime runtime, RoomFeeds feeds) => Akka.Actor.Props.Create(() => new RoomFeedsActor(runtime, feeds));
+    public static Props Props(RoomContext context, RoomFeeds feeds) => Akka.Actor.Props.Create(() => new RoomFeedsActor(context, feeds));
 
     protected override void OnReceive(object message)
     {
@@ -23,7 +23,7 @@ internal sealed class RoomFeedsActor(RoomRuntime runtime, RoomFeeds feeds) : Unt
         {
             case Join join:
                 if (!_byRoom.TryGetValue(join.Room, out var joined))
-                    _byRoom[join.Room] = joined = new RoomFeed(runtime, join.Room, Self);
+                    _byRoom[join.Room] = joined = new RoomFeed(context, join.Room, Self);
                 join.Joined.SetResult(joined.Join(join.Topic));
                 Continue(joined);
                 break;

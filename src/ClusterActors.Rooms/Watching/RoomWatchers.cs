@@ -1,20 +1,21 @@
-using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Calls;
-using ClusterActors.Rooms.History;
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Time;
-using ClusterActors.Rooms.Turns;
 using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Watching;
 
-/// <summary>The workers that watch a room, and the durable value of each topic. It is not stored, and belongs to one <see cref="RoomActor"/>.</summary>
+/// <summary>
+/// The workers that watch a room, and the durable value of each topic. It is not stored, and belongs to one
+/// <see cref="Lifecycle.RoomActor"/>.
+/// </summary>
 /// <remarks>
 /// A watch takes these steps:
 /// <list type="number">
 /// <item><see cref="RoomFeeds"/> adds the watcher to its worker's <see cref="RoomFeed"/> for the room, which sends a <see cref="WatchPoll"/>.</item>
-/// <item>This class holds the poll. After each turn, it has a turn of the kind <see cref="TurnKind.View"/> compute the views.</item>
+/// <item>This class holds the poll. After each turn, it has a turn of the kind <see cref="Turns.TurnKind.View"/> compute the views.</item>
 /// <item>When the earlier turns are durable, it replies with the topics that have changed, and the feed sends its next poll.</item>
 /// <item>Each watcher takes the newest <see cref="TopicVersion"/> when it is ready for one. <see cref="JsonDiff"/> makes its patch.</item>
 /// </list>

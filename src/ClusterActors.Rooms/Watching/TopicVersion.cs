@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Records;
 
 namespace ClusterActors.Rooms.Watching;
 

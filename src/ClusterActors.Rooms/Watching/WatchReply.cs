@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Watching;
 

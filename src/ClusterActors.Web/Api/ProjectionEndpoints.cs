@@ -27,7 +27,9 @@ internal sealed class ProjectionEndpoints(RoomRequests requests)
         var view = await requests.SendAsync(
             request.WhyNot(),
             client => client.ProjectionsAsync(request, context.RequestAborted),
-            rooms => rooms is null ? Task.FromResult(ProjectionsView.None(request)) : ProjectionOperations.RunAsync(rooms, request),
+            rooms => rooms is null
+                ? Task.FromResult(ProjectionsView.None(request))
+                : ProjectionOperations.RunAsync(rooms.Context, rooms.Features.Projections, request),
             context.RequestAborted);
         return await RoomRequests.RespondAsync(context, view.Failure, () => new ProjectionListJson(view.Projections, view.Silent ?? []));
     }

@@ -2,6 +2,7 @@ using ClusterActors.Actors.Hosting;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Operations;
 using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Http;
 
@@ -26,10 +27,10 @@ internal sealed class RoomRequests(ManagerPool managers, NodeContext? node)
     /// <param name="cancellation">Cancels the request.</param>
     /// <exception cref="ArgumentException">The request is invalid.</exception>
     public Task<TView> SendAsync<TView>(
-        string? whyNot, Func<ManagerClient, Task<TView>> inFleet, Func<RoomRuntime?, Task<TView>> alone, CancellationToken cancellation)
+        string? whyNot, Func<ManagerClient, Task<TView>> inFleet, Func<RoomOperations?, Task<TView>> alone, CancellationToken cancellation)
     {
         if (whyNot is not null)
             throw new ArgumentException($"The request is invalid: {whyNot}.");
-        return node is { Settings.JoinsAkkaCluster: false } ? alone(RoomsFeature.Find(node)) : managers.AskAsync(inFleet, cancellation);
+        return node is { Settings.JoinsAkkaCluster: false } ? alone(RoomsFeature.Find(node)?.Operations) : managers.AskAsync(inFleet, cancellation);
     }
 }

@@ -4,7 +4,7 @@ using System.Text;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.Rooms.Sharding;
+using ClusterActors.Rooms.Operations;
 using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

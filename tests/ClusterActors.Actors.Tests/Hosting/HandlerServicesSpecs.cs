@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Akka.Actor;
-using Akka.Hosting;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;

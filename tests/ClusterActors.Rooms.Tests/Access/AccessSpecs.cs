@@ -1,8 +1,7 @@
 using System.Text.Json;
-using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Watching;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
@@ -169,12 +168,12 @@ public class AccessSpecs
         var change = new Lazy<Task>(() => room.CallAsync(new Say("secret", removed)));
         var bob = new CheckedReader(Caller.Of("bob"), async (request, cancel) =>
         {
-            var reply = await rooms.Runtime.AskAsync<RoomReply>(Key, request.In(AccessRules.EnvelopeOf(Caller.Of("bob"))), cancel);
+            var reply = await rooms.Runtime.Caller.AskAsync<RoomReply>(Key, request.In(Envelope.ForRules(Caller.Of("bob"))), cancel);
             await change.Value;
             return reply;
         });
 
-        var page = new HistoryReader(rooms.Runtime, Key, bob).ReadAsync<string>(before: null, limit: 10, CancellationToken.None);
+        var page = new HistoryReader(rooms.Runtime.Context, rooms.Runtime.Segments, Key, bob).ReadAsync<string>(before: null, limit: 10, CancellationToken.None);
 
         if (removed is null)
             Assert.Equal("secret", Assert.Single(await page).Value);
@@ -229,7 +228,7 @@ public class AccessSpecs
         var room = rooms.Runtime.Get<ClubRoom>(Key.Id).AsServer();
         await room.CallAsync(new Add("ann"));
 
-        await rooms.Runtime.DeleteNowAsync(Key, CancellationToken.None);
+        await rooms.Runtime.Caller.DeleteNowAsync(Key, CancellationToken.None);
 
         Assert.False(await room.ExistsAsync());
     }
@@ -244,7 +243,7 @@ public class AccessSpecs
         foreach (var use in uses)
             await AssertForbiddenAsync(() => UseAsync(rooms.Runtime.Get<ClubRoom>(use).As("eve"), use));
 
-        await Eventually.HoldsAsync(() => rooms.Runtime.LiveRooms.Select(room => room.Id).SequenceEqual(["visited"]), "only the visited room is live");
+        await Eventually.HoldsAsync(() => rooms.Runtime.Types.LiveRooms.Select(room => room.Id).SequenceEqual(["visited"]), "only the visited room is live");
         Assert.True(await rooms.Runtime.Get<ClubRoom>("visited").ExistsAsync());
         foreach (var use in uses)
             Assert.False(await rooms.Runtime.Get<ClubRoom>(use).ExistsAsync());
@@ -266,9 +265,9 @@ public class AccessSpecs
         ];
 
         foreach (var request in requests)
-            await AssertForbiddenAsync(() => rooms.Runtime.SendAsync(Key, request));
+            await AssertForbiddenAsync(() => rooms.Runtime.Caller.SendAsync(Key, request));
 
-        var deletion = await Assert.ThrowsAsync<RoomException>(() => rooms.Runtime.SendAsync(Key, new DeleteRequest(sender: null).In(asAnn)));
+        var deletion = await Assert.ThrowsAsync<RoomException>(() => rooms.Runtime.Caller.SendAsync(Key, new DeleteRequest(sender: null).In(asAnn)));
         Assert.Equal(RoomError.Unknown, deletion.Error);
     }
 
@@ -276,9 +275,9 @@ public class AccessSpecs
     public async Task A_worker_without_the_rules_does_not_serve_a_request_that_relies_on_them()
     {
         await using var rooms = new RoomHarness();
-        var request = RequestBody.Decode(new CheckReaderRequest().In(AccessRules.EnvelopeOf(Caller.Of("ann"))).Wire);
+        var request = RequestBody.Decode(new CheckReaderRequest().In(Envelope.ForRules(Caller.Of("ann"))).Wire);
 
-        var failure = await Assert.ThrowsAsync<RoomException>(() => rooms.Runtime.SendAsync(RoomHarness.Key, request));
+        var failure = await Assert.ThrowsAsync<RoomException>(() => rooms.Runtime.Caller.SendAsync(RoomHarness.Key, request));
 
         Assert.Equal(RoomError.Unknown, failure.Error);
         Assert.Contains("without access rules", failure.Message, StringComparison.Ordinal);

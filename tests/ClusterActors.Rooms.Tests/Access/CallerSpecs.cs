@@ -1,4 +1,5 @@
 using System.Buffers;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
 using ClusterActors.TestSupport;

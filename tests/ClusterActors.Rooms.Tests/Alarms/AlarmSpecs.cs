@@ -128,7 +128,7 @@ public class AlarmSpecs
         await rooms.RunAsync(room => room.Timers.Start("tick", Second, Second));
 
         _clock.Advance(200 * Second);
-        await rooms.Runtime.WakeAsync(RoomHarness.Key, token: 0);
+        await rooms.Runtime.Caller.WakeAsync(RoomHarness.Key, token: 0);
 
         Assert.Equal(1, await rooms.Room.CallAsync(new Count()));
     }
@@ -150,7 +150,7 @@ public class AlarmSpecs
     {
         await using var rooms = Harness();
         var recordsWithAlarms = new List<bool>();
-        rooms.Store.BeforeAddAlarm = async () => recordsWithAlarms.Add(await rooms.Runtime.InspectAsync(RoomHarness.Key, default) is not null);
+        rooms.Store.BeforeAddAlarm = async () => recordsWithAlarms.Add(await rooms.Runtime.Operations.InspectAsync(RoomHarness.Key, default) is not null);
 
         for (var seconds = 10; seconds < 20; seconds++)
             await rooms.RunAsync(room => room.Alarms.Set("close", seconds * Second));
@@ -168,7 +168,7 @@ public class AlarmSpecs
         await current.RunAsync(room => room.Alarms.Set("close", Second));
         await current.StopRoomsAsync();
 
-        await AlarmScannerActor.WakeAsync(old.Runtime, _store.Alarms.Single());
+        await AlarmScannerActor.WakeAsync(old.Runtime.Context, _store.Alarms.Single());
 
         Assert.Single(_store.Alarms);
     }
@@ -202,7 +202,7 @@ public class AlarmSpecs
 
         await using var rooms = Harness().WithKeeper();
 
-        await Eventually.EqualsAsync((1, 1), () => (rooms.Runtime.OverdueAlarms, _store.Alarms.Count), "overdue alarms and index entries");
+        await Eventually.EqualsAsync((1, 1), () => (rooms.Runtime.Overdue.Count, _store.Alarms.Count), "overdue alarms and index entries");
         Assert.Equal("a", _store.Alarms.Single().Room.Id);
     }
 

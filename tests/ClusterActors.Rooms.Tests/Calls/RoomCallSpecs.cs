@@ -118,7 +118,7 @@ public class RoomCallSpecs
 
         await Eventually.HoldsAsync(() => rooms.Script.Events.Last() == "dispose", "the room has stopped");
 
-        Assert.Empty(rooms.Runtime.LiveRooms);
+        Assert.Empty(rooms.Runtime.Types.LiveRooms);
         Assert.Equal(2, await rooms.Room.CallAsync(new Increment()));
     }
 
@@ -132,7 +132,7 @@ public class RoomCallSpecs
 
         await (fromInside ? rooms.RunAsync(room => room.Delete()) : rooms.Room.DeleteAsync());
 
-        Assert.Null(await rooms.Runtime.InspectAsync(RoomHarness.Key, default));
+        Assert.Null(await rooms.Runtime.Operations.InspectAsync(RoomHarness.Key, default));
         Assert.Equal(0, await rooms.Room.CallAsync(new Count()));
         Assert.Equal(["start", "dispose", "start"], rooms.Script.Events);
         await Eventually.HoldsAsync(() => ((Testing.MemoryRoomStore)rooms.Store.Inner).Alarms.Count == 0, "the index is empty");
@@ -239,7 +239,7 @@ public class RoomCallSpecs
         });
         await Eventually.EqualsAsync(1, () => rooms.Script.CountOf("sent"), "the call is made");
         await rooms["c"].CallAsync(new Count());
-        Assert.False(rooms.Runtime.IsLive(new RoomKey("script", "b")));
+        Assert.False(rooms.Runtime.Types.IsLive(new RoomKey("script", "b")));
         gate.SetResult();
 
         Assert.Equal(("True", 1), (await nested, await save));

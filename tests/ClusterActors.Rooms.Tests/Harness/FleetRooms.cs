@@ -13,9 +13,9 @@ internal static class FleetRooms
         var workers = fleet.Workers.Where(worker => worker.IsRunning).ToList();
         while (true)
         {
-            if (workers.Find(worker => ((RoomRuntime)worker.Rooms).IsLive(room)) is { } host)
+            if (workers.Find(worker => ((RoomRuntime)worker.Rooms).Types.IsLive(room)) is { } host)
                 return host;
-            await ((RoomRuntime)workers[0].Rooms).WakeAsync(room, token: 0).WaitAsync(limit.Token);
+            await ((RoomRuntime)workers[0].Rooms).Caller.WakeAsync(room, token: 0).WaitAsync(limit.Token);
         }
     }
 }

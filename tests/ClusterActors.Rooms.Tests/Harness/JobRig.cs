@@ -1,5 +1,7 @@
 using ClusterActors.Rooms.Alarms;
-using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
@@ -48,16 +50,16 @@ internal sealed class JobRig : IAsyncDisposable
     {
         Clock.Advance(time);
         foreach (var entry in Store.Alarms.Where(entry => entry.Due <= Rooms.Runtime.Node.Now))
-            await AlarmScannerActor.WakeAsync(Rooms.Runtime, entry);
+            await AlarmScannerActor.WakeAsync(Rooms.Runtime.Context, entry);
     }
 
-    public async Task<IReadOnlyList<WorkItem>> ListAsync(WorkPhase? phase = null) => (await new WorkListing(phase).ReadAsync(Rooms.Runtime, default)).Items;
+    public async Task<IReadOnlyList<WorkItem>> ListAsync(WorkPhase? phase = null) => (await new WorkListing(phase).ReadAsync(Rooms.Runtime.Context, default)).Items;
 
     /// <summary>Waits until the listing has these names and phases, in any order.</summary>
     public Task ShowsAsync(params string[] items) => UntilAsync(
         async () => (await ListAsync()).Select(item => $"{item.Name} {item.Phase}").Order().SequenceEqual(items.Order()));
 
-    public Task<WorkResult> DecideAsync(WorkAction action, string? key) => new WorkDecision(action, key).SendAsync(Rooms.Runtime, RoomHarness.Key, default);
+    public Task<WorkResult> DecideAsync(WorkAction action, string? key) => new WorkDecision(action, key).SendAsync(Rooms.Runtime.Caller, RoomHarness.Key, default);
 
     public async Task<RoomRecord> ReadAsync() => RoomRecordJson.Read((await Store.ReadAsync(RoomHarness.Key, default))!.Json, out _);
 

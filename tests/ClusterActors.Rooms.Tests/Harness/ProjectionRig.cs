@@ -2,11 +2,12 @@ using System.Collections.Concurrent;
 using System.Text;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Calls;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Classes;
+using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Projections;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
@@ -121,7 +122,7 @@ internal sealed class ProjectionRig : IAsyncDisposable
 
     /// <summary>Waits until the operator's list shows that the pass has ended with this removal.</summary>
     public Task ShowsRemovalAsync(string removal) => JobRig.UntilAsync(async () =>
-        (await ProjectionOperations.RunAsync(Rooms.Runtime, new ProjectionsRequest())).Projections[0].Rebuild is { EndedAt: not null } rebuild
+        (await ProjectionOperations.RunAsync(Rooms.Runtime.Context, Rooms.Runtime.Projections, new ProjectionsRequest())).Projections[0].Rebuild is { EndedAt: not null } rebuild
         && rebuild.Removal == removal);
 
     /// <summary>Lets the record of a room vanish, as that of a deleted room does after 30 minutes.</summary>

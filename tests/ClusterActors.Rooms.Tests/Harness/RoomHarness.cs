@@ -4,12 +4,11 @@ using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Core.Worker;
 using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
-using ClusterActors.Rooms.Subscribers;
-using ClusterActors.Rooms.Turns;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
@@ -110,7 +109,7 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
         System = ActorSystem.Create("rooms", "akka { stdout-loglevel = OFF, loglevel = OFF, loggers = [] }");
         Runtime.Attach(new RoomNode(Store, this, clock ?? TimeProvider.System) { Gate = workGate ?? WorkGate.Open }, System, NodeMetrics.Of(System).Meter);
         Runtime.Monitor!.OnFailure = (_, operation, _) => Failures.Enqueue(operation);
-        _parent = System.ActorOf(LocalRoomsActor.Props(Runtime));
+        _parent = System.ActorOf(LocalRoomsActor.Props(Runtime.Features));
         Router = new LocalRoomsActor.Router(_parent);
         Runtime.Start(route?.Invoke(Router) ?? Router);
     }
@@ -156,7 +155,7 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
 
     /// <summary>Waits until each room has handled its current message. A reply or a write can be seen before that.</summary>
     public Task FinishMessagesAsync() => Task.WhenAll(
-        Runtime.Types.SelectMany(type => type.Live.Values).Select(room => room.Actor.Ask<ActorIdentity>(new Identify(null), Eventually.Limit)));
+        Runtime.Types.All.SelectMany(type => type.Live.Values).Select(room => room.Actor.Ask<ActorIdentity>(new Identify(null), Eventually.Limit)));
 
     public Task StopRoomsAsync()
     {

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
@@ -178,14 +178,14 @@ public partial class HistoryEditSpecs
                     room.History.Erase(20);
                     room.History.Replace(21, "[new]");
                 });
-                await Eventually.HoldsAsync(() => writes > allowed || !crashing.Runtime.IsBusy, "the instance has crashed or is done");
+                await Eventually.HoldsAsync(() => writes > allowed || !crashing.Runtime.Features.IsBusy, "the instance has crashed or is done");
                 isComplete = writes <= allowed;
             }
 
             await using var rooms = new RoomHarness(store, clock: clock);
             clock.Advance(TimeSpan.FromSeconds(30));
             if (store.Alarms.Any(entry => entry.Due <= rooms.Runtime.Node.Now))
-                await rooms.Runtime.WakeAsync(RoomHarness.Key, token: 0);
+                await rooms.Runtime.Caller.WakeAsync(RoomHarness.Key, token: 0);
             await HistorySpecs.SettleAsync(rooms);
 
             Assert.Equal(Texts(11, 19).Concat(Texts(22, 100)).Append("[new]").Order(), await StoredTextsAsync(store));
@@ -320,7 +320,7 @@ public partial class HistoryEditSpecs
             {"format":3,"history":{"id":"0a","origin":1,"first":2,"archived":3,"recent":[{"time":1,"value":"[4]"}],
             "keepCount":3,"keepAge":0,"trimAt":0,"garbage":[]},"calls":[]}
             """);
-        await StoreAsync(new(SegmentStore.Type, "{$rooms/state/script/a}/0a/000000000001"), """
+        await StoreAsync(new(SegmentRecords.Type, "{$rooms/state/script/a}/0a/000000000001"), """
             {"id":"0a","first":1,"items":[{"time":1,"value":"[1]"},{"time":1,"value":"[2]"},{"time":1,"value":"[3]"}]}
             """);
         Assert.Equal(Texts(2, 4).Reverse(), (await rooms.Room.ReadHistoryAsync<string>()).Select(entry => entry.Value));
@@ -382,7 +382,7 @@ public partial class HistoryEditSpecs
     private static IEnumerable<string> Texts(int first, int last) => Enumerable.Sequence(first, last, 1).Select(number => $"[{number}]");
 
     private static async Task<List<string>> SegmentsAsync(IRoomStore store) =>
-        await store.ListRoomsAsync(SegmentStore.Type, "", null, default).Select(each => Encoding.UTF8.GetString(each.Value.Json.Span)).ToListAsync();
+        await store.ListRoomsAsync(SegmentRecords.Type, "", null, default).Select(each => Encoding.UTF8.GetString(each.Value.Json.Span)).ToListAsync();
 
     private static async Task<JsonElement> RecordAsync(RoomHarness rooms) =>
         JsonElement.Parse((await rooms.Store.ReadAsync(RoomHarness.Key, default))!.Json.Span);
@@ -394,7 +394,7 @@ public partial class HistoryEditSpecs
         await rooms.StopRoomsAsync();
         clock.Advance(duration);
         var entry = Assert.Single(((MemoryRoomStore)rooms.Store.Inner).Alarms, each => each.Due <= rooms.Runtime.Node.Now);
-        await rooms.Runtime.WakeAsync(RoomHarness.Key, entry.Token);
+        await rooms.Runtime.Caller.WakeAsync(RoomHarness.Key, entry.Token);
         await HistorySpecs.SettleAsync(rooms);
     }
 

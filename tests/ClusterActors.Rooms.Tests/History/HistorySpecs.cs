@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using ClusterActors.Protocol.Partitions;
-using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
@@ -30,7 +30,7 @@ public class HistorySpecs
         Assert.Equal([2, 1], ValuesOf(await rooms.Room.ReadHistoryAsync<long>(before: 3)));
         Assert.Empty(await rooms.Room.ReadHistoryAsync<long>(before: 1));
         Assert.Equal([300], ValuesOf(await rooms.Room.ReadHistoryAsync<long>(before: 999, limit: 1)));
-        Assert.False(rooms.Runtime.IsLive(RoomHarness.Key));
+        Assert.False(rooms.Runtime.Types.IsLive(RoomHarness.Key));
     }
 
     [Fact]
@@ -295,7 +295,7 @@ public class HistorySpecs
         await earlier.StopRoomsAsync();
         await using var rooms = new RoomHarness(earlier.Store.Inner, services: services => services.AddRoom<MatchRoom>());
 
-        await rooms.Runtime.DeleteNowAsync(RoomHarness.Key, default);
+        await rooms.Runtime.Caller.DeleteNowAsync(RoomHarness.Key, default);
 
         await SettleAsync(rooms);
         Assert.Empty(await SegmentsAsync(rooms));
@@ -357,8 +357,8 @@ public class HistorySpecs
         await rooms[room.Id].CallAsync(rooms.Script.Step(each => Append(each, 200)));
         await SettleAsync(rooms);
 
-        var segments = await rooms.Store.ListRoomsAsync(SegmentStore.Type, "", null, default)
-            .Select(each => new RoomKey(SegmentStore.Type, each.Key))
+        var segments = await rooms.Store.ListRoomsAsync(SegmentRecords.Type, "", null, default)
+            .Select(each => new RoomKey(SegmentRecords.Type, each.Key))
             .ToListAsync();
 
         Assert.Equal(3, segments.Count);
@@ -381,7 +381,7 @@ public class HistorySpecs
     {
         // A room counts as busy with its first entries only after it has replied.
         await rooms.FinishMessagesAsync();
-        await Eventually.HoldsAsync(() => !rooms.Runtime.IsBusy, "the history is stored");
+        await Eventually.HoldsAsync(() => !rooms.Runtime.Features.IsBusy, "the history is stored");
     }
 
     private static IEnumerable<long> Numbers(long first, long last) => Enumerable.Sequence(first, last, 1);
@@ -392,7 +392,7 @@ public class HistorySpecs
         return page.Select(entry => entry.Value);
     }
 
-    private static async Task<List<HistorySegment>> SegmentsAsync(RoomHarness rooms) => await rooms.Store.ListRoomsAsync(SegmentStore.Type, "", null, default)
+    private static async Task<List<HistorySegment>> SegmentsAsync(RoomHarness rooms) => await rooms.Store.ListRoomsAsync(SegmentRecords.Type, "", null, default)
         .Select(each => JsonSerializer.Deserialize<HistorySegment>(each.Value.Json.Span, RoomRelations.Format)!)
         .Where(segment => segment.Items.Count > 0)
         .ToListAsync();

@@ -3,8 +3,9 @@ using Akka.Event;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Alarms;
+using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Sharding;
+using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
@@ -87,7 +88,7 @@ public sealed class HeldWorkSpecs : IDisposable
         await using var other = new RoomHarness(otherStore, clock: _clock).WithKeeper();
         await Eventually.HoldsAsync(() => otherStore.Alarms.Count == 0, "the other scanners have made a pass");
 
-        Assert.Equal((0, 0, ""), (rooms.Store.Writes, rooms.Runtime.OverdueAlarms, Begun));
+        Assert.Equal((0, 0, ""), (rooms.Store.Writes, rooms.Runtime.Overdue.Count, Begun));
         await _started.CancelAsync();
         await WorkRunsAsync();
     }
@@ -98,7 +99,7 @@ public sealed class HeldWorkSpecs : IDisposable
         await using var rooms = Harness(WorkGate.HeldBySetting);
         await rooms.RunAsync(room => room.Alarms.Set("close", TimeSpan.Zero));
 
-        await AlarmScannerActor.WakeAsync(rooms.Runtime, _store.Alarms.Single());
+        await AlarmScannerActor.WakeAsync(rooms.Runtime.Context, _store.Alarms.Single());
 
         Assert.True(_store.Alarms.Single().Due > rooms.Runtime.Node.Now);
         Assert.Equal("", Begun);
@@ -167,7 +168,7 @@ public sealed class HeldWorkSpecs : IDisposable
 
     private static async Task<string?> WhyHeldAsync(IRooms rooms)
     {
-        var view = await RoomReports.OfAsync((RoomRuntime)rooms, "app", hasLease: true, new RoomsRequest(), readsStore: false);
+        var view = await RoomReports.OfAsync(((RoomRuntime)rooms).Operations, "app", hasLease: true, new RoomsRequest(), readsStore: false);
         return RoomsView.Parse(view.ToJson())!.Workers.Single().Held;
     }
 

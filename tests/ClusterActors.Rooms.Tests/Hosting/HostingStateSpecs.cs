@@ -1,4 +1,4 @@
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Tests;
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Rooms.Tests;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Tests;

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Time;
 using ClusterActors.TestSupport;
 
@@ -64,7 +65,7 @@ public class JobRecoverySpecs
     public async Task The_patrol_starts_the_jobs_of_restored_rooms_a_few_at_a_time()
     {
         await using var rig = new JobRig();
-        var recovery = new JobRecovery(rig.Rooms.Runtime, new RoomClock(rig.Clock));
+        var recovery = new JobRecovery(rig.Rooms.Runtime.Context, new RoomClock(rig.Clock));
         rig.Script.OnJob = (_, cancel) => Task.Delay(Timeout.Infinite, cancel);
         await recovery.RunAsync(default);
         await using (var other = rig.NewProcess())
@@ -75,7 +76,7 @@ public class JobRecoverySpecs
 
         rig.Clock.Advance(TimeSpan.FromMinutes(1));
         await recovery.RunAsync(default);
-        Assert.Equal(50, rig.Rooms.Runtime.LiveRooms.Count());
+        Assert.Equal(50, rig.Rooms.Runtime.Types.LiveRooms.Count());
         await recovery.RunAsync(default);
 
         await Eventually.EqualsAsync(60, () => rig.Script.CountOf("job a 1"), "the attempts");

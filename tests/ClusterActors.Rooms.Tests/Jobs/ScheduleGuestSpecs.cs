@@ -1,5 +1,6 @@
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;

@@ -117,8 +117,8 @@ public class ScheduleSpecs
         Assert.Equal("unregistered", (await Assert.ThrowsAsync<RoomException>(() => rooms.Runtime.Schedules.RunNowAsync(Key.Id, default))).Code);
 
         _clock.Advance(TimeSpan.FromDays(2));
-        await rooms.Runtime.WakeAsync(Key, 0);
-        await UntilAsync(async () => await rooms.Runtime.InspectAsync(Key, default) is null);
+        await rooms.Runtime.Caller.WakeAsync(Key, 0);
+        await UntilAsync(async () => await rooms.Runtime.Operations.InspectAsync(Key, default) is null);
     }
 
     [Fact]
@@ -316,7 +316,7 @@ public class ScheduleSpecs
     private async Task AdvanceAsync(RoomHarness rooms, TimeSpan time, int runs, bool waitsForEnd = true)
     {
         _clock.Advance(time);
-        await rooms.Runtime.WakeAsync(Key, 0);
+        await rooms.Runtime.Caller.WakeAsync(Key, 0);
         await Eventually.EqualsAsync(runs, () => _runs.Times.Count, "the runs");
         await UntilAsync(async () => !waitsForEnd || (await StatusAsync(rooms)).RunningSince is null);
     }

@@ -1,5 +1,6 @@
-using ClusterActors.Rooms.Jobs;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Rooms.Tests;
@@ -16,8 +17,8 @@ public class SetAsideJobSpecs
 
         var item = Assert.Single(await rig.ListAsync(WorkPhase.SetAside));
         Assert.Equal((RoomHarness.Key, "a", 1, "PermanentJobException: Down."), (item.Room, item.Name, item.Attempt, item.Problem));
-        Assert.Equal(new SetAsideCounts(1, 0, 0), (await WorkListing.CountSetAsideAsync(rig.Rooms.Runtime, default))["script"]);
-        Assert.Empty(rig.Rooms.Runtime.LiveRooms);
+        Assert.Equal(new SetAsideCounts(1, 0, 0), (await WorkListing.CountSetAsideAsync(rig.Rooms.Runtime.Context, default))["script"]);
+        Assert.Empty(rig.Rooms.Runtime.Types.LiveRooms);
 
         rig.Script.OnJob = (_, _) => Task.CompletedTask;
         Assert.Equal(new WorkResult(1, null), await rig.DecideAsync(WorkAction.Retry, item.Key));
@@ -116,12 +117,12 @@ public class SetAsideJobSpecs
 
         List<WorkPage> pages = [];
         do
-            pages.Add(await new WorkListing(WorkPhase.Waiting, After: pages.LastOrDefault()?.Next, Limit: 10).ReadAsync(rig.Rooms.Runtime, default));
+            pages.Add(await new WorkListing(WorkPhase.Waiting, After: pages.LastOrDefault()?.Next, Limit: 10).ReadAsync(rig.Rooms.Runtime.Context, default));
         while (pages[^1].Next is not null);
 
         Assert.Equal([10, 10, 10, 7], pages.Select(page => page.Items.Count));
         Assert.Equal(37, pages.SelectMany(page => page.Items).DistinctBy(item => item.Room).Count());
-        await Assert.ThrowsAsync<FormatException>(() => new WorkListing(After: "x").ReadAsync(rig.Rooms.Runtime, default));
+        await Assert.ThrowsAsync<FormatException>(() => new WorkListing(After: "x").ReadAsync(rig.Rooms.Runtime.Context, default));
     }
 
     private static async Task GiveUpAsync(JobRig rig)

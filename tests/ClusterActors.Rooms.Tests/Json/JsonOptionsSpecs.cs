@@ -104,7 +104,7 @@ public class JsonOptionsSpecs
         var reply = await runtime.Caller.Start<JsonElement>(call, default);
 
         Assert.Equal(7, reply.GetProperty("high_score").GetInt32());
-        Assert.Equal(new Player(7), older.Runtime.Json.Dialects.Read(Encoding.UTF8.GetBytes(reply.GetRawText()), typeof(Player)).Value);
+        Assert.Equal(new Player(7), older.Runtime.Types.Json.Dialects.Read(Encoding.UTF8.GetBytes(reply.GetRawText()), typeof(Player)).Value);
     }
 
     [Theory]

@@ -6,7 +6,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -220,7 +220,7 @@ public class RoundTripSpecs
     public async Task State_stored_by_the_previous_version_still_loads()
     {
         await using var room = Start(new WithUnreadableProperty());
-        var format = ((RoomRuntime)room.Rooms).FindType("box")!.State!;
+        var format = ((RoomRuntime)room.Rooms).Types.Find("box")!.State!;
         var stored = RoomRecord.Empty with { State = Encoding.UTF8.GetBytes("""{"count":3,"order":{}}""") };
 
         Assert.Equal(3, ((WithUnreadableProperty)format.Read(stored)!.Value).Count);

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
-using ClusterActors.Rooms.History;
-using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
 using ClusterActors.Rooms.Storage;
@@ -184,7 +183,7 @@ public class KeySpecs
             await rooms.Room.CallOnceAsync(large, $"k{number}");
         await rooms.Room.CallAsync(Increment);
 
-        var segments = await rooms.Store.ListRoomsAsync(SegmentStore.Type, "", null, default).CountAsync(each => each.Value.Json.Length > 1000);
+        var segments = await rooms.Store.ListRoomsAsync(SegmentRecords.Type, "", null, default).CountAsync(each => each.Value.Json.Length > 1000);
 
         Assert.Equal((await RecordAsync(rooms)).Keys!.Segments.Length, segments);
     }
@@ -197,8 +196,8 @@ public class KeySpecs
         var large = rooms.Script.Step((room, _) => Task.FromResult($"{room.Add()}{new string('x', 20_000)}"));
         await rooms.Room.CallOnceAsync(large, "k");
         await rooms.StopRoomsAsync();
-        var (id, segment) = await rooms.Store.ListRoomsAsync(SegmentStore.Type, "", null, default).SingleAsync();
-        await rooms.Store.TryWriteAsync(new RoomKey(SegmentStore.Type, id), "{}"u8.ToArray(), segment.Version, null, default);
+        var (id, segment) = await rooms.Store.ListRoomsAsync(SegmentRecords.Type, "", null, default).SingleAsync();
+        await rooms.Store.TryWriteAsync(new RoomKey(SegmentRecords.Type, id), "{}"u8.ToArray(), segment.Version, null, default);
 
         var failure = await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(large, "k"));
 
@@ -216,7 +215,7 @@ public class KeySpecs
         var large = rooms.Script.Step((room, _) => Task.FromResult($"{room.Add()}{new string('x', 20_000)}"));
         await rooms.Room.CallOnceAsync(large, "before");
         var restored = new MemoryRoomStore();
-        foreach (var type in new[] { SegmentStore.Type, "script" })
+        foreach (var type in new[] { SegmentRecords.Type, "script" })
         {
             await foreach (var (id, record) in rooms.Store.ListRoomsAsync(type, "", null, default))
                 await restored.TryWriteAsync(new RoomKey(type, id), record.Json, null, null, default);

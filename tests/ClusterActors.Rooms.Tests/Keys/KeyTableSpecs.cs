@@ -1,6 +1,8 @@
 using System.Text;
 using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Tests;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.Time.Testing;
@@ -115,7 +115,7 @@ public class NestedKeySpecs
         await Eventually.HoldsAsync(() => rooms.Failures.Contains("send"), "the first attempt has failed");
 
         clock.Advance(TimeSpan.FromMinutes(5));
-        await rooms.Runtime.WakeAsync(RoomHarness.Key, token: 0);
+        await rooms.Runtime.Caller.WakeAsync(RoomHarness.Key, token: 0);
 
         await Eventually.EqualsAsync(2, () => replies.Count, "attempts");
         Assert.Equal([1, 1], replies);
@@ -140,7 +140,7 @@ public class NestedKeySpecs
 
         clock.Advance(TimeSpan.FromMinutes(minutes));
         await using var rooms = new RoomHarness(store, clock: clock, script: script);
-        await rooms.Runtime.WakeAsync(RoomHarness.Key, token: 0);
+        await rooms.Runtime.Caller.WakeAsync(RoomHarness.Key, token: 0);
 
         await Eventually.HoldsAsync(() => !rooms.Published.IsEmpty, "the call has arrived");
         Assert.Equal(isReported, rooms.Failures.Contains("keys"));

@@ -1,6 +1,5 @@
 using System.Text;
-using ClusterActors.Rooms.Lifecycle;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
@@ -79,7 +78,7 @@ public class CorrectedClockSpecs
         await rooms.RunAsync(room => room.Alarms.Set("a", DateTimeOffset.FromUnixTimeMilliseconds(due)));
 
         _clock.AdjustTime(_clock.GetUtcNow() - Error);
-        await rooms.Runtime.WakeAsync(RoomHarness.Key, token: 0);
+        await rooms.Runtime.Caller.WakeAsync(RoomHarness.Key, token: 0);
 
         Assert.Equal(due, (await KeySpecs.RecordAsync(rooms)).Alarms["a"].Due);
     }

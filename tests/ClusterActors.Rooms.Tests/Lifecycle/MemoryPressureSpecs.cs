@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ClusterActors.Core.Hosting;
-using ClusterActors.Rooms.Lifecycle;
+using ClusterActors.Rooms.Memory;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Rooms.Tests;
@@ -49,7 +49,7 @@ public sealed class MemoryPressureSpecs : IAsyncLifetime
         _rooms.Runtime.Memory.Start(_memory);
     }
 
-    private IEnumerable<string> Live => _rooms.Runtime.LiveRooms.Select(room => room.Id);
+    private IEnumerable<string> Live => _rooms.Runtime.Types.LiveRooms.Select(room => room.Id);
 
     public Task InitializeAsync() => Task.CompletedTask;
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using Akka.Actor;
 using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;
@@ -227,7 +228,7 @@ public class RoomFailureSpecs
         var queued = rooms.Room.CallAsync(new Increment());
 
         var stopped = rooms.StopRoomsAsync();
-        await Eventually.HoldsAsync(() => !rooms.Runtime.IsLive(RoomHarness.Key), "the room is stopping");
+        await Eventually.HoldsAsync(() => !rooms.Runtime.Types.IsLive(RoomHarness.Key), "the room is stopping");
         gate.SetResult();
 
         await stopped;
@@ -251,7 +252,7 @@ public class RoomFailureSpecs
         foreach (var actor in new[] { live, fresh })
             Assert.Equal(RoomStatus.Retry, (await actor.Ask<RoomReply>(request with { Id = request.Id with { Sequence = 2 } })).Status);
         Assert.Equal(writes, rooms.Store.Writes);
-        Assert.Empty(rooms.Runtime.LiveRooms);
+        Assert.Empty(rooms.Runtime.Types.LiveRooms);
     }
 
     [Theory]
@@ -276,7 +277,7 @@ public class RoomFailureSpecs
         Assert.Contains(hint, failure.Message, StringComparison.Ordinal);
         Assert.Equal(0, rooms.Store.Writes);
         Assert.Contains("read", rooms.Failures);
-        Assert.Contains(hint, (await rooms.Runtime.InspectAsync(RoomHarness.Key, default))!.Problem, StringComparison.Ordinal);
+        Assert.Contains(hint, (await rooms.Runtime.Operations.InspectAsync(RoomHarness.Key, default))!.Problem, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Text;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
@@ -146,7 +147,7 @@ public sealed class OneWaySpecs : IAsyncLifetime
         Assert.Equal("", await TextOfAsync(rooms["b"]));
         gate.SetResult();
         await call;
-        await Eventually.HoldsAsync(() => !rooms.Runtime.IsBusy, "the call is delivered");
+        await Eventually.HoldsAsync(() => !rooms.Runtime.Features.IsBusy, "the call is delivered");
         Assert.Equal("1", await TextOfAsync(rooms["b"]));
     }
 
@@ -161,7 +162,7 @@ public sealed class OneWaySpecs : IAsyncLifetime
 
         await rooms.RunAsync(room => room.Send("b", Append("once")));
 
-        await Eventually.HoldsAsync(() => !rooms.Runtime.IsBusy, "the call is delivered");
+        await Eventually.HoldsAsync(() => !rooms.Runtime.Features.IsBusy, "the call is delivered");
         Assert.Equal("once", await TextOfAsync(rooms["b"]));
         Assert.False(RelationsOf((MemoryRoomStore)rooms.Store.Inner, "b").IsInUse);
     }

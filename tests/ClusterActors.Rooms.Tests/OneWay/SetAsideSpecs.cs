@@ -4,8 +4,10 @@ using System.Text.RegularExpressions;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.OneWay;
+using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
 using ClusterActors.Rooms.Storage;
@@ -104,7 +106,7 @@ public sealed class SetAsideSpecs : IAsyncLifetime
         Assert.Equal([true, false], (await CallsAsync()).SetAside.Select(call => call.RepeatsEffects));
 
         var unconfirmed = await ResolveAsync(RoomsRequest.Retry, key: null);
-        var decided = await new WorkDecision(WorkAction.Retry, Key: null).SendAsync((RoomRuntime)_room.Rooms, RoomHarness.Key, default);
+        var decided = await new WorkDecision(WorkAction.Retry, Key: null).SendAsync(((RoomRuntime)_room.Rooms).Caller, RoomHarness.Key, default);
         await _room.AdvanceAsync(TimeSpan.Zero);
         Assert.Equal((1, 1, 0), (unconfirmed!.Count, unconfirmed.Unconfirmed, decided.Count));
         Assert.All([unconfirmed.Problem, decided.Problem], problem => Assert.Contains("would do so again", problem, StringComparison.Ordinal));
@@ -131,7 +133,7 @@ public sealed class SetAsideSpecs : IAsyncLifetime
 
     [Fact]
     public void A_call_that_version_0_10_has_set_aside_may_repeat_its_inner_calls() =>
-        Assert.True(NestedEffects.WouldRepeat((RoomRuntime)_room.Rooms, new OneWayCall("script", "b", nameof(RunOneWay), [], 7, 1) { IsSetAside = true }));
+        Assert.True(NestedEffects.WouldRepeat(((RoomRuntime)_room.Rooms).Context, new OneWayCall("script", "b", nameof(RunOneWay), [], 7, 1) { IsSetAside = true }));
 
     [Theory]
     [InlineData(999, 1, "1000 one-way calls to it")]
@@ -215,7 +217,7 @@ public sealed class SetAsideSpecs : IAsyncLifetime
         Assert.Equal(["first", "second"], RoomRecordJson.Read(Encoding.UTF8.GetBytes(rewritten), out _).Relations.Heads.Select(call => call.Call));
     }
 
-    private static OneWayCall[] OutgoingOf(RoomHarness rooms) => [.. rooms.Runtime.InspectAsync(RoomHarness.Key, default).Result?.Relations.Outgoing ?? []];
+    private static OneWayCall[] OutgoingOf(RoomHarness rooms) => [.. rooms.Runtime.Operations.InspectAsync(RoomHarness.Key, default).Result?.Relations.Outgoing ?? []];
 
     private Task<string> PoisonAsync(ScriptRoom room, CancellationToken cancel) => _script.RunAsync(_poison.Step, room, cancel);
 
@@ -239,6 +241,6 @@ public sealed class SetAsideSpecs : IAsyncLifetime
     private async Task<RoomsView> AskAsync(RoomsRequest request)
     {
         Assert.True(MessageReader.TryRead(RoomReportActor.Query(request with { Type = "script", Id = "a" }, true).AsSpan(1), out var read, out _));
-        return RoomsView.Parse((await RoomReports.OfAsync((RoomRuntime)_room.Rooms, "node", hasLease: true, (RoomsRequest)read!, readsStore: true)).ToJson())!;
+        return RoomsView.Parse((await RoomReports.OfAsync(((RoomRuntime)_room.Rooms).Operations, "node", hasLease: true, (RoomsRequest)read!, readsStore: true)).ToJson())!;
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using ClusterActors.PostgreSql;
 using Npgsql;
 using static ClusterActors.Rooms.Tests.PostgreSqlServer;
 using static ClusterActors.Rooms.Tests.StoreSql;

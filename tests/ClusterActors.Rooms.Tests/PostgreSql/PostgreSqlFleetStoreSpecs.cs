@@ -1,5 +1,6 @@
 using ClusterActors.FleetStore.Routing;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;

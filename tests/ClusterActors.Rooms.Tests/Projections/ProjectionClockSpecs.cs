@@ -1,4 +1,4 @@
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Time;
 

@@ -56,7 +56,7 @@ public class ProjectionPassSpecs
         await rig.CrashAsync();
         rig.Table.Before = _ => Task.CompletedTask;
         rig.Start();
-        await rig.Rooms.Runtime.DeleteNowAsync(new RoomKey("script", "0005"), default);
+        await rig.Rooms.Runtime.Caller.DeleteNowAsync(new RoomKey("script", "0005"), default);
         await rig.SettlesAsync();
         Assert.Equal((true, 9), (rig.Table.Rows["0005"].IsDeleted, rig.Table.Rows["0009"].State!.Count));
     }

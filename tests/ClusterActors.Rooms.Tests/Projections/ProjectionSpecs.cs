@@ -1,7 +1,8 @@
 using System.Text;
-using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Classes;
+using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Projections;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
@@ -32,7 +33,7 @@ public class ProjectionSpecs
         await rig.Table.ShowsAsync("a=deleted");
         await rig.Rooms.Room.CallAsync(new Increment());
         await rig.Table.ShowsAsync("a=1");
-        await rig.Rooms.Runtime.DeleteNowAsync(RoomHarness.Key, default);
+        await rig.Rooms.Runtime.Caller.DeleteNowAsync(RoomHarness.Key, default);
         await rig.Table.ShowsAsync("a=deleted");
 
         await rig.SettlesAsync();

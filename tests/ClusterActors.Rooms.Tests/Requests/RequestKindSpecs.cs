@@ -1,8 +1,6 @@
 using System.Text;
-using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Storage;
-using ClusterActors.Rooms.Watching;
 
 namespace ClusterActors.Rooms.Tests;
 
@@ -72,7 +70,7 @@ public class RequestKindSpecs
         await using var rooms = new RoomHarness();
         var body = RequestBody.Decode(new WireBody((RequestKind)kind, "", Encoding.UTF8.GetBytes(payload)));
 
-        var failure = await Assert.ThrowsAsync<RoomException>(() => rooms.Runtime.SendAsync(RoomHarness.Key, body));
+        var failure = await Assert.ThrowsAsync<RoomException>(() => rooms.Runtime.Caller.SendAsync(RoomHarness.Key, body));
 
         Assert.Equal(error, failure.Error);
     }

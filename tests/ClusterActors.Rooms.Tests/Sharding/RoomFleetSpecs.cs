@@ -78,7 +78,7 @@ public class RoomFleetSpecs
             1, services => services.AddRoom<AuctionRoom>(), $"worker.handler=\"{handler.FullName}, {handler.Assembly.GetName().Name}\"");
         await fleet.Workers[0].Rooms.Get<AuctionRoom>("a").CallAsync(new Bid("ann", 1m));
 
-        var room = (ActorRefWithCell)((RoomRuntime)fleet.Workers[0].Rooms).TypeOf(typeof(AuctionRoom)).Live["a"].Actor;
+        var room = (ActorRefWithCell)((RoomRuntime)fleet.Workers[0].Rooms).Types.Of(typeof(AuctionRoom)).Live["a"].Actor;
 
         Assert.Equal(handler.Assembly.GetName().Version!.ToString(3), Akka.Cluster.Cluster.Get(room.Underlying.System).SelfMember.AppVersion.Version);
     }
@@ -117,6 +117,6 @@ public class RoomFleetSpecs
         async Task CountAsync(int expected) => Assert.All(
             await Task.WhenAll(Enumerable.Range(0, 20).Select(id => first.Rooms.Get<ScriptRoom>($"{id}").CallAsync(new Increment()))), count => Assert.Equal(expected, count));
 
-        static IEnumerable<RoomKey> LiveOn(TestFleetWorker worker) => ((RoomRuntime)worker.Rooms).LiveRooms;
+        static IEnumerable<RoomKey> LiveOn(TestFleetWorker worker) => ((RoomRuntime)worker.Rooms).Types.LiveRooms;
     }
 }

@@ -1,5 +1,5 @@
 using ClusterActors.Actors.Data;
-using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 

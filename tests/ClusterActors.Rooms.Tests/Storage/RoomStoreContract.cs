@@ -1,7 +1,6 @@
 using System.Text;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Rooms.History;
-using ClusterActors.Rooms.Jobs;
+using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
@@ -28,12 +27,12 @@ public abstract class RoomStoreContract
                 await rooms.Store.TryWriteAsync(new RoomKey(type, id), """{"format":1,"state":1}"""u8.ToArray(), expected: null, lifetime: null, default);
         }
 
-        Assert.Equal(["old", "old.a", "old0"], (await rooms.Runtime.Unregistered.ReadAsync(default))!.Order(StringComparer.Ordinal));
-        await rooms.Runtime.DeleteNowAsync(new RoomKey("old", "a"), default);
-        await rooms.Runtime.DeleteNowAsync(new RoomKey("old", "z/z"), default);
-        rooms.Runtime.Unregistered.Expire();
+        Assert.Equal(["old", "old.a", "old0"], (await rooms.Runtime.Operations.Unregistered.ReadAsync(default))!.Order(StringComparer.Ordinal));
+        await rooms.Runtime.Caller.DeleteNowAsync(new RoomKey("old", "a"), default);
+        await rooms.Runtime.Caller.DeleteNowAsync(new RoomKey("old", "z/z"), default);
+        rooms.Runtime.Operations.Unregistered.Expire();
 
-        Assert.Equal(["old.a", "old0"], (await rooms.Runtime.Unregistered.ReadAsync(default))!.Order(StringComparer.Ordinal));
+        Assert.Equal(["old.a", "old0"], (await rooms.Runtime.Operations.Unregistered.ReadAsync(default))!.Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -48,7 +47,7 @@ public abstract class RoomStoreContract
         await room.DeleteAsync();
 
         using var limit = new CancellationTokenSource(Eventually.Limit);
-        while (await rooms.Store.ListRoomsAsync(SegmentStore.Type, "", null, limit.Token).AnyAsync(limit.Token))
+        while (await rooms.Store.ListRoomsAsync(SegmentRecords.Type, "", null, limit.Token).AnyAsync(limit.Token))
             await Task.Delay(100, limit.Token);
     }
 
@@ -257,7 +256,7 @@ public abstract class RoomStoreContract
         {
             await before["a"].CallAsync(script.Step(room => room.Jobs.Start("good", new Work())));
             await before["b"].CallAsync(script.Step(room => room.Jobs.Start("bad", new Work())));
-            await JobRig.UntilAsync(async () => (await new WorkListing().ReadAsync(before.Runtime, default)).Items
+            await JobRig.UntilAsync(async () => (await new WorkListing().ReadAsync(before.Runtime.Context, default)).Items
                 .Count(item => item is { Name: "good", Phase: WorkPhase.Running } or { Name: "bad", Phase: WorkPhase.SetAside }) == 2);
             before.Store.Outage = new IOException("The worker has died.");
         }
@@ -267,7 +266,7 @@ public abstract class RoomStoreContract
         await Eventually.EqualsAsync(1, () => script.CountOf("job good 2"), "the second attempts");
 
         // If the room has yet to learn of the failure, its marker is replaced now, and one count can miss it.
-        await JobRig.UntilAsync(async () => (await WorkListing.CountSetAsideAsync(after.Runtime, default)).GetValueOrDefault("script").Jobs == 1);
+        await JobRig.UntilAsync(async () => (await WorkListing.CountSetAsideAsync(after.Runtime.Context, default)).GetValueOrDefault("script").Jobs == 1);
     }
 
     protected abstract Task<IRoomStore> CreateAsync();

@@ -77,7 +77,7 @@ public class LostMessageSpecs
         while (RoomRecordJson.Read((await rooms.Store.ReadAsync(RoomHarness.Key, default))!.Json, out _).PublishedAt != 0)
             await Task.Delay(100, limit.Token);
 
-        Assert.True(rooms.Runtime.IsLive(RoomHarness.Key));
+        Assert.True(rooms.Runtime.Types.IsLive(RoomHarness.Key));
     }
 
     [Fact]

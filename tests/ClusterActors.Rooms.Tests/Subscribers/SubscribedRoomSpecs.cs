@@ -49,11 +49,11 @@ public class SubscribedRoomSpecs
         await client.AskAsync("0");
 
         await rooms!.Get<AuctionRoom>("other").CallAsync(new Bid("ann", 0));
-        await Eventually.HoldsAsync(() => !rooms.IsLive(new("auction", "other")), "the room without subscribers has stopped");
-        Assert.True(rooms.IsLive(new("auction", "lot-7")));
+        await Eventually.HoldsAsync(() => !rooms.Types.IsLive(new("auction", "other")), "the room without subscribers has stopped");
+        Assert.True(rooms.Types.IsLive(new("auction", "lot-7")));
 
         await client.AskAsync("leave");
-        await Eventually.HoldsAsync(() => !rooms.IsLive(new("auction", "lot-7")), "the other room has stopped");
+        await Eventually.HoldsAsync(() => !rooms.Types.IsLive(new("auction", "lot-7")), "the other room has stopped");
     }
 
     [Theory]
@@ -74,7 +74,7 @@ public class SubscribedRoomSpecs
         var starts = _script.CountOf("start");
         TestFleetWorker? home = null;
         await Eventually.HoldsAsync(
-            () => (home = fleet.Workers.FirstOrDefault(worker => ((RoomRuntime)worker.Rooms).IsLive(RoomHarness.Key))) is not null, "the room is running");
+            () => (home = fleet.Workers.FirstOrDefault(worker => ((RoomRuntime)worker.Rooms).Types.IsLive(RoomHarness.Key))) is not null, "the room is running");
         var staying = home == fleet.Workers[0] ? other : client;
 
         await (dies ? home!.KillAsync() : home!.StopAsync());

@@ -127,7 +127,7 @@ public class SubscriberSpecs
         await Eventually.HoldsAsync(() => !IsLive("kept"), "the other room has stopped");
         Assert.Equal(["+ 1", "- 0"], (await rooms.Get<MatchRoom>("kept").CallAsync(new Look())).Events);
 
-        bool IsLive(string id) => rooms.IsLive(new RoomKey("match", id));
+        bool IsLive(string id) => rooms.Types.IsLive(new RoomKey("match", id));
     }
 
     [Fact]

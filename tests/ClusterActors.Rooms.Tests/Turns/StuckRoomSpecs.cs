@@ -1,7 +1,7 @@
 using System.Text;
 using ClusterActors.Protocol.Rooms;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Operations;
-using ClusterActors.Rooms.Turns;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.Time.Testing;
@@ -57,7 +57,7 @@ public sealed class StuckRoomSpecs : IDisposable
         await caller.Room.CallAsync(_script.Step(room => room.Alarms.Set("close", TimeSpan.Zero)));
 
         Assert.Equal(0, await caller.Room.CallAsync(new Count()));
-        Assert.Equal(_clock.GetUtcNow() + Second, (await rooms.Runtime.InspectAsync(RoomHarness.Key, default))!.Alarms["close"]);
+        Assert.Equal(_clock.GetUtcNow() + Second, (await rooms.Runtime.Operations.InspectAsync(RoomHarness.Key, default))!.Alarms["close"]);
         _released.Set();
         _clock.Advance(Second);
 
@@ -124,7 +124,7 @@ public sealed class StuckRoomSpecs : IDisposable
         await rooms.RunAsync(room => room.Alarms.Set($"{room.Add()}", TimeSpan.Zero));
         await Eventually.EqualsAsync(1, () => _script.CountOf("alarm 1"), "the alarm blocks");
 
-        Assert.Equal(new DeletedRooms(1), await RoomDeletion.RunAsync(rooms.Runtime, new RoomsRequest { Type = "script", Id = "a" }));
+        Assert.Equal(new DeletedRooms(1), await RoomDeletion.RunAsync(rooms.Runtime.Operations, new RoomsRequest { Type = "script", Id = "a" }));
 
         Assert.Equal(0, await rooms.Room.CallAsync(new Count()));
     }
@@ -145,13 +145,13 @@ public sealed class StuckRoomSpecs : IDisposable
 
         await using var rooms = Harness();
 
-        var first = await RoomDeletion.RunAsync(rooms.Runtime, new RoomsRequest { Type = type });
-        var second = await RoomDeletion.RunAsync(rooms.Runtime, new RoomsRequest { Type = type, After = first.Next });
+        var first = await RoomDeletion.RunAsync(rooms.Runtime.Operations, new RoomsRequest { Type = type });
+        var second = await RoomDeletion.RunAsync(rooms.Runtime.Operations, new RoomsRequest { Type = type, After = first.Next });
 
         Assert.Equal((100, new DeletedRooms(50)), (first.Count, second));
         Assert.Empty(_script.Events);
-        Assert.Null(await rooms.Runtime.InspectAsync(new RoomKey(type, "7"), default));
-        Assert.NotNull(await rooms.Runtime.InspectAsync(kept, default));
+        Assert.Null(await rooms.Runtime.Operations.InspectAsync(new RoomKey(type, "7"), default));
+        Assert.NotNull(await rooms.Runtime.Operations.InspectAsync(kept, default));
         await Eventually.EqualsAsync(0, () => _store.Alarms.Count, "index entries");
     }
 
@@ -173,7 +173,7 @@ public sealed class BlockedPoolSpecs
         await using var rooms = new RoomHarness();
         using var stop = new CancellationTokenSource();
         var blocked = 0;
-        new ThreadPoolGuard(rooms.Runtime).Start(stop.Token);
+        new ThreadPoolGuard(rooms.Runtime.Context, rooms.Runtime.Jobs.LeaseBound).Start(stop.Token);
         var block = rooms.Script.Step(_ =>
         {
             Interlocked.Increment(ref blocked);

@@ -81,7 +81,7 @@ public class HandlerSpecs
         Assert.Equal((RoomError.Refused, "The game is full.", code, false), (refusal.Error, refusal.Message, refusal.Code, refusal.MayHaveHappened));
         Assert.Equal(1, await room.CallAsync(new Play()));
         Assert.Equal(["1"], room.Published);
-        Assert.Equal(0, ((RoomRuntime)room.Rooms).Counts().Single().Failures);
+        Assert.Equal(0, ((RoomRuntime)room.Rooms).Operations.Counts().Single().Failures);
     }
 
     [Fact]

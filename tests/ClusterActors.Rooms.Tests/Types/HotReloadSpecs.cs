@@ -6,7 +6,6 @@ using System.Text.Json.Serialization.Metadata;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Json;
-using ClusterActors.Rooms.Types;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;

@@ -4,7 +4,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Requests;
-using ClusterActors.Rooms.Watching;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 
@@ -198,7 +197,7 @@ public class ViewSpecs
 
         Assert.Equal("not-found", (await Assert.ThrowsAsync<RoomException>(async () => await room.WatchChangesAsync().FirstAsync())).Code);
         Assert.Equal("not-found", (await Assert.ThrowsAsync<RoomException>(async () => await room.WatchHistoryAsync<int>().FirstAsync())).Code);
-        Assert.Empty(rooms.Runtime.LiveRooms);
+        Assert.Empty(rooms.Runtime.Types.LiveRooms);
         Assert.Equal(0, rooms.Store.Writes);
 
         await room.CallAsync(new Open());
@@ -326,12 +325,12 @@ public class ViewSpecs
         await views.NextAsync();
 
         await rooms["other"].CallAsync(new Count());
-        await Eventually.HoldsAsync(() => !rooms.Runtime.IsLive(new RoomKey("script", "other")), "a room that was used later has stopped");
+        await Eventually.HoldsAsync(() => !rooms.Runtime.Types.IsLive(new RoomKey("script", "other")), "a room that was used later has stopped");
 
         Assert.Equal(2, rooms.Script.CountOf("start"));
-        Assert.True(rooms.Runtime.IsLive(RoomHarness.Key));
+        Assert.True(rooms.Runtime.Types.IsLive(RoomHarness.Key));
         await views.DisposeAsync();
-        await Eventually.HoldsAsync(() => !rooms.Runtime.IsLive(RoomHarness.Key), "the room has stopped");
+        await Eventually.HoldsAsync(() => !rooms.Runtime.Types.IsLive(RoomHarness.Key), "the room has stopped");
     }
 
     [Fact]

@@ -1,8 +1,6 @@
 using ClusterActors.Client;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
-using Spectre.Console;
-using Spectre.Console.Rendering;
 
 namespace ClusterActors.Node.Operator.Backups;
 

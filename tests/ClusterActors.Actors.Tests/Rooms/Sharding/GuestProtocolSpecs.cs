@@ -5,9 +5,9 @@ using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
-using ClusterActors.TestSupport;
 using Microsoft.Extensions.Time.Testing;
 using Cluster = Akka.Cluster.Cluster;
 

@@ -2,9 +2,11 @@ using System.Buffers;
 using System.Runtime.Serialization;
 using Akka.Actor;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
-using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Actors.Tests.Rooms.Sharding;
 
@@ -72,7 +74,7 @@ public class RoomCodecSpecs
         var room = new RoomKey(type, id);
 
         Assert.Equal(shard, RoomShards.Of(room));
-        Assert.Equal($"{shard}", new RoomShards(ActorRefs.Nobody).ShardId(room.ToString()));
+        Assert.Equal($"{shard}", new RoomExtractor(ActorRefs.Nobody).ShardId(room.ToString()));
     }
 
     [Fact]

@@ -5,9 +5,10 @@ using Akka.Event;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
-using ClusterActors.Rooms.Watching;
 using Microsoft.Extensions.Time.Testing;
 using Cluster = Akka.Cluster.Cluster;
 
@@ -125,7 +126,7 @@ public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarg
         foreach (var (sequence, status) in new[] { (2, RoomStatus.Done), (3, RoomStatus.InProgress), (4, RoomStatus.Retry) })
         {
             SendFromPeer(batch => RoomCodec.Write(batch, PollOf(sequence), wantsReply: true));
-            var poll = RoomShards.Replyable(await _region.ExpectMsgAsync<RoutedRequest>(), _link);
+            var poll = RoomExtractor.Replyable(await _region.ExpectMsgAsync<RoutedRequest>(), _link);
             poll.ReplyTo!.OnReply(RoomReply.Of(poll, status));
         }
 

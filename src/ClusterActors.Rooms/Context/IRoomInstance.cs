@@ -1,0 +1,28 @@
+using System.Collections.Immutable;
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Types;
+
+namespace ClusterActors.Rooms.Context;
+
+/// <summary>A loaded room, as the features see it that work beside its turns. Use it only in the room's actor.</summary>
+internal interface IRoomInstance
+{
+    RoomKey Key { get; }
+
+    RoomType Type { get; }
+
+    RoomStorage Storage { get; }
+
+    /// <summary>The record of the last write whose messages have been sent.</summary>
+    RoomRecord Committed { get; }
+
+    /// <summary>The one-way calls and subscribers, whether or not they are written yet.</summary>
+    RoomRelations Relations { get; set; }
+
+    /// <summary>The history, whether or not it is written yet.</summary>
+    HistoryLog History { get; set; }
+
+    /// <summary>The jobs, whether or not they are written yet.</summary>
+    ImmutableDictionary<string, Job> Jobs { get; }
+}

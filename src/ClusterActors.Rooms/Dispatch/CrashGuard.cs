@@ -1,0 +1,108 @@
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Requests;
+
+namespace ClusterActors.Rooms.Dispatch;
+
+/// <summary>Holds back the turns that the fleet repeats by itself, if they kill their process. It belongs to one <see cref="Lifecycle.RoomActor"/>.</summary>
+/// <remarks>
+/// A turn that may be a repetition is counted in the record before it runs, and its end removes the count. Only a crash leaves the count behind.
+/// Other turns cost no write for this. A turn that the guard allows must be the next one to run.
+/// </remarks>
+internal sealed class CrashGuard(RoomDispatcher room, RoomMailbox mailbox)
+{
+    private enum Verdict
+    {
+        Run,
+        WaitForWrite,
+        Pause,
+        GiveUp,
+    }
+
+    // An alarm that is this many milliseconds late may have run in a process that has ended.
+    private const long SuspectAfter = 2000;
+
+    private readonly RoomInstance _instance = room.Instance;
+
+    // The turns that this instance has counted, and that have not run yet.
+    private readonly HashSet<string> _counted = [];
+    private Task _written = Task.CompletedTask;
+    private string? _running;
+
+    /// <summary>Whether no turn may begin, because a count is being written.</summary>
+    public bool IsWriting => !_written.IsCompleted;
+
+    /// <summary>Returns whether an alarm may fire now. Otherwise it is being counted, or has been postponed or set aside.</summary>
+    public bool MayFire(string name)
+    {
+        var alarms = _instance.Record.Alarms;
+        var key = UnfinishedTurn.KeyOfAlarm(name);
+        var isSuspect = room.Context.Node.Now - alarms[name].Due > SuspectAfter || _instance.Unfinished.ContainsKey(key);
+        var verdict = isSuspect ? Judge(key, $"The alarm {name}") : Verdict.Run;
+        if (verdict == Verdict.Pause)
+        {
+            room.Change(_instance.Record with { Alarms = alarms.SetItem(name, alarms[name] with { Due = _instance.Unfinished[key].At }) });
+        }
+        else if (verdict == Verdict.GiveUp)
+        {
+            Log("finish", $"The alarm {name} is set aside. {UnfinishedTurn.Problem} Use 'clusteractors jobs' to retry or drop it.");
+            room.Change(_instance.Record with { Alarms = alarms.SetItem(name, Alarm.SetAside), Unfinished = _instance.Unfinished.Remove(key) });
+        }
+
+        return verdict == Verdict.Run;
+    }
+
+    /// <summary>Returns whether the mailbox's next request may run now. Otherwise it is being counted, or has been answered.</summary>
+    /// <param name="request">That request.</param>
+    /// <param name="key">Its <see cref="RequestAnswers.SuspectKey"/>.</param>
+    public bool MayRun(RoomRequest request, string key)
+    {
+        var verdict = Judge(key, $"The call {request.Body.Name}");
+        if (verdict == Verdict.Pause)
+            room.Refuse(mailbox.Dequeue(), RoomStatus.Retry, "The call is held back, because it may kill its process.");
+        else if (verdict == Verdict.GiveUp)
+            RequestAnswers.GiveUp(room, mailbox.Dequeue());
+        return verdict == Verdict.Run;
+    }
+
+    /// <summary>Notes that the running turn has ended in any way, so that its process has survived it.</summary>
+    public void EndTurn()
+    {
+        if (_running is not { } key)
+            return;
+        _running = null;
+        _instance.Unfinished = _instance.Unfinished.Remove(key);
+        room.Outbox.RequestWrite();
+    }
+
+    private Verdict Judge(string key, string description)
+    {
+        var now = room.Context.Node.Now;
+        if (_counted.Remove(key))
+        {
+            _running = key;
+            return Verdict.Run;
+        }
+
+        switch (_instance.Unfinished.GetValueOrDefault(key))
+        {
+            case { Runs: >= UnfinishedTurn.MaxCrashes }:
+                return Verdict.GiveUp;
+            case { IsPaused: false } crashed:
+                Log("crash", $"{description} is held back, because it may kill its process. Runs in a row that did not end: {crashed.Runs}.");
+                _instance.Unfinished = _instance.Unfinished.SetItem(key, crashed.Paused(now, Random.Shared.NextDouble()));
+                room.Outbox.RequestWrite();
+                return Verdict.Pause;
+            case { } paused when now < paused.At:
+                return Verdict.Pause;
+            default:
+                _instance.Unfinished = UnfinishedTurn.Begun(_instance.Unfinished, key, now);
+                _counted.Add(key);
+                room.Outbox.RequestWrite();
+                _written = room.Outbox.Durable;
+                return Verdict.WaitForWrite;
+        }
+    }
+
+    private void Log(string operation, string problem) => room.Context.Monitor!.Stuck(_instance.Type, _instance.Key.Id, operation, problem);
+}

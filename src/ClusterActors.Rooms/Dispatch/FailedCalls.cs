@@ -1,0 +1,74 @@
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Turns;
+
+namespace ClusterActors.Rooms.Dispatch;
+
+/// <summary>What a room reports and remembers of a call that it has refused, or that has thrown. Called in the room's actor.</summary>
+/// <remarks>
+/// Such a call has saved nothing here, but it may have called other rooms, in this run or in an earlier one. A crash leaves no trace of a run.
+/// So the room can prove that nothing has happened only for a handler that cannot await.
+/// </remarks>
+internal static class FailedCalls
+{
+    /// <summary>Returns the reply with the effects that this run and the earlier ones may have had, as far as the room knows of them.</summary>
+    public static RoomReply Describe(RoomContext context, RoomInstance room, RoomRequest request, RoomReply reply)
+    {
+        var hasEarlierEffects = (request.IsResend && CanAwait(room, request)) || StatusOfMark(context, room, request) == KeyStatus.Repeated;
+        return hasEarlierEffects ? reply with { MayHaveEffects = true } : request.WithEffects(reply);
+    }
+
+    /// <summary>Stores what a later call with the same key must know of a turn that has failed.</summary>
+    /// <returns>The reply to send, and whether the record has changed.</returns>
+    public static (RoomReply Reply, bool ChangesRecord) Keep(RoomContext context, RoomInstance room, RoomTurn turn, RoomReply reply)
+    {
+        if (turn.Request is not { Body.Envelope.Key: { IsRequired: true } key } request)
+            return (reply, false);
+        var expires = context.Node.Now + (long)context.Options.KeyLifetime.TotalMilliseconds;
+
+        // A page takes the refusal of its command as final, while a copy of the command may still be on its way through a worker that hangs.
+        if (turn.Refusal is not null && key is { Origin: KeyOrigin.Given, Session: not null })
+        {
+            room.Keys.Table.Add(UsedKey.Of(key, reply, expires));
+            return (WithProof(room, request, reply), true);
+        }
+
+        var hasRound = KeepNextRound(context, room, key, beginsAfresh: !reply.MayHaveEffects && request.Nested is { HaveOnlyRead: true });
+        if (key.Origin != KeyOrigin.Given || !reply.MayHaveEffects || StatusOfMark(context, room, request) != KeyStatus.New)
+            return (reply, hasRound);
+        room.Keys.Table.Add(new UsedKey(MarkOf(key), expires, isRefusal: false, []));
+        return (reply, true);
+    }
+
+    /// <summary>Returns the stored outcome of a key with the proof that nothing has happened, if it is a refusal that allows one.</summary>
+    public static RoomReply WithProof(RoomInstance room, RoomRequest request, RoomReply stored) =>
+        stored is { Status: RoomStatus.Failed, MayHaveEffects: false } && !CanAwait(room, request) ? stored with { ProvesNoEffect = true } : stored;
+
+    /// <summary>Stores the round for the next run of a key whose call was refused or has failed. See <see cref="ReadRounds"/>.</summary>
+    /// <returns>Whether the record has changed.</returns>
+    private static bool KeepNextRound(RoomContext context, RoomInstance room, CallKey key, bool beginsAfresh)
+    {
+        var now = context.Node.Now;
+        var stored = room.HasKeys ? room.Keys.Table.Get(ReadRounds.KeyOfRound(key).Id, now) : null;
+
+        // A round that goes on is stored again, so that it lasts as long as the reads of this run.
+        if ((beginsAfresh ? BitConverter.GetBytes(Random.Shared.NextInt64()) : stored?.Content) is not { } round)
+            return false;
+        var expires = Math.Max(now + (long)context.Options.KeyLifetime.TotalMilliseconds, stored?.Expires + 1 ?? 0);
+        room.Keys.Table.Add(new UsedKey(ReadRounds.KeyOfRound(key), expires, isRefusal: false, round));
+        return true;
+    }
+
+    private static bool CanAwait(RoomInstance room, RoomRequest request) => request.Body is HandlerRequest call && room.Type.MethodsByName[call.Name].CanAwait;
+
+    /// <summary>Returns the entry that shows that a call with a key has failed after it may have had effects. No call has that entry's key.</summary>
+    private static CallKey MarkOf(CallKey key) => new(KeyOrigin.Attempts, ~key.Id, Fingerprint: 0, Session: null);
+
+    private static KeyStatus StatusOfMark(RoomContext context, RoomInstance room, RoomRequest request) =>
+        room.HasKeys && request.Body.Envelope?.Key is { Origin: KeyOrigin.Given } key
+            ? room.Keys.Table.Find(MarkOf(key), context.Node.Now, out _)
+            : KeyStatus.New;
+}

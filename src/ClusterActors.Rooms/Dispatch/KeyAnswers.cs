@@ -1,0 +1,115 @@
+using System.Globalization;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Turns;
+
+namespace ClusterActors.Rooms.Dispatch;
+
+/// <summary>How a room treats the key of a call, before and after its turn. Called in the room's actor.</summary>
+internal static class KeyAnswers
+{
+    public const string ReusedCode = "key-reused";
+    public const string FullCode = "too-many-keys";
+
+    // A key outlives the attempts of its call by this much, which allows for clocks that differ.
+    private const long Margin = 10_000;
+
+    /// <summary>Answers a call that must not run because of its key.</summary>
+    public static bool TryAnswer(RoomDispatcher room, RoomRequest request)
+    {
+        if (request.Body.Envelope is not { Key: { } key } envelope || !room.Instance.HasKeys)
+            return false;
+        var table = room.Instance.Keys.Table;
+        var now = room.Context.Node.Now;
+        foreach (var id in envelope.Released)
+            table.Release(id, EndOfAttempts(room.Context, request));
+        var status = table.Find(key, now, out var first);
+        if (first is null && key.Origin == KeyOrigin.Inherited && (first = table.Get(ReadRounds.KeyOfRead(key, envelope.Round).Id, now)) is not null)
+            status = KeyStatus.Repeated;
+        request.OwnRound = ReadRounds.Of(table, key, now);
+        if (status == KeyStatus.Repeated)
+            room.Outbox.Hold(new HeldReply(request, FailedCalls.WithProof(room.Instance, request, first!.ReplyTo(request.Id))));
+        else if (status == KeyStatus.New || RefusalOf(room, request, key, status) is not { } refusal)
+            return false;
+        else
+            room.Outbox.Answer(request, refusal, changesRecord: false);
+        return true;
+    }
+
+    /// <summary>Stores the key of a turn that has completed.</summary>
+    /// <param name="context">The worker's rooms.</param>
+    /// <param name="room">The room.</param>
+    /// <param name="turn">The turn.</param>
+    /// <param name="changesRecord">Whether the turn has changed the record.</param>
+    /// <returns>Whether the record has changed, by the turn or by its key.</returns>
+    public static bool Use(RoomContext context, RoomInstance room, RoomTurn turn, bool changesRecord)
+    {
+        if (turn.Request is not { } request)
+            return changesRecord;
+
+        // The position of a one-way call shows that it has run. Its key is only for its nested calls.
+        var key = request.Body is OneWayRequest ? null : request.Body.Envelope?.Key;
+        if (key is { Origin: KeyOrigin.Inherited } && !changesRecord && turn.Publications is null && request.Nested is not { MayHaveEffects: true })
+        {
+            key = ReadRounds.KeyOfRead(key, request.Body.Envelope!.Round);
+            turn.NoteOnlyRead();
+        }
+
+        // A plain nested call that only reads is not worth a write, and may as well run again.
+        var isUsed = key is not null && (changesRecord || key.IsRequired) && TryAdd(context, room, request, key, turn.Reply!);
+        if (isUsed || request.Body is OneWayRequest)
+            request.Nested?.Settle();
+        return changesRecord || isUsed;
+    }
+
+    private static bool TryAdd(RoomContext context, RoomInstance room, RoomRequest request, CallKey key, RoomReply reply)
+    {
+        var now = context.Node.Now;
+        if (!key.IsRequired && room.Keys.Table.Find(key, now, out _) == KeyStatus.Full)
+            return false;
+        var expires = key.Origin == KeyOrigin.Attempts ? EndOfAttempts(context, request) : now + (long)context.Options.KeyLifetime.TotalMilliseconds;
+        room.Keys.Table.Add(UsedKey.Of(key, reply, expires));
+        return true;
+    }
+
+    /// <summary>Returns when no attempt can arrive any more of a call that has begun by now.</summary>
+    private static long EndOfAttempts(RoomContext context, RoomRequest request) =>
+        context.Node.Now + Math.Max(request.Deadline - context.Clock.Now, (long)context.Options.CurrentCallTimeout.TotalMilliseconds) + Margin;
+
+    /// <returns><see langword="null"/> if the call runs all the same.</returns>
+    private static RoomReply? RefusalOf(RoomDispatcher room, RoomRequest request, CallKey key, KeyStatus status)
+    {
+        const int mebibytes = KeyTable.MaxBytes >> 20;
+        switch (status)
+        {
+            case KeyStatus.Reused:
+                return Refusal(ReusedCode, "The key has been used for another call or with other arguments. Use a new key for each operation.");
+            case KeyStatus.Superseded:
+                return Unknown(RoomStatus.Failed, "The call has arrived after its sender had stopped waiting for it, and the room no longer has its key.");
+            case KeyStatus.Lost:
+                var until = DateTimeOffset.FromUnixTimeMilliseconds(room.Instance.Keys.Table.LostUntil).ToString("u", CultureInfo.InvariantCulture);
+                return Unknown(RoomStatus.Unreadable, Logged($"The store has lost keys of the room, so it accepts no new key until they expire at {until}."));
+            case KeyStatus.Full when key.Origin == KeyOrigin.Given:
+                return Refusal(FullCode, Logged(
+                    $"The room has {KeyTable.MaxKeys} keys or {mebibytes} MiB of their replies, which is the limit. Try again when some have expired."));
+            case KeyStatus.Full when key.IsRequired:
+                return Refusal(FullCode, Logged($"The room has {mebibytes} MiB of keys and replies of nested calls, which is the limit. Try again later."));
+            default:
+                Logged($"The room has {mebibytes} MiB of keys and replies of nested calls, so such a call runs without its key. Return smaller replies.");
+                return null;
+        }
+
+        RoomReply Refusal(string code, string reason) => RoomReply.Of(request, RoomStatus.Failed, reason) with { ErrorType = RoomReply.RefusalType + code };
+
+        RoomReply Unknown(RoomStatus outcome, string problem) => RoomReply.Of(request, outcome, problem) with { MayHaveEffects = true };
+
+        string Logged(string problem)
+        {
+            room.Context.Monitor!.Failed(room.Instance.Type, room.Instance.Key.Id, "keys", problem);
+            return problem;
+        }
+    }
+}

@@ -1,0 +1,212 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json;
+using ClusterActors.Rooms.OneWay;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Requests;
+
+namespace ClusterActors.Rooms.Dispatch;
+
+/// <summary>How a loaded room treats each kind of request before its code runs. Called in the room's actor.</summary>
+internal static class RequestAnswers
+{
+    /// <summary>Whether a request is answered ahead of the running and the queued calls.</summary>
+    public static bool GoesAhead(RoomInstance room, RequestBody body) => body switch
+    {
+        ForcedDeleteRequest or WatchRequest => true,
+        StartRequest => !NeedsObject(room, body),
+        ResumeRequest or ProjectRequest => room.Problem is null,
+        _ => false,
+    };
+
+    /// <summary>Whether the user's object must start first, although the request runs none of its code.</summary>
+    public static bool NeedsObject(RoomInstance room, RequestBody body) => body switch
+    {
+        WakeRequest => room.MustStart,
+
+        // A job is useless if the object cannot start.
+        StartRequest or BeginJobRequest => room is { IsStarted: false, IsDeleted: false },
+        _ => false,
+    };
+
+    /// <summary>Answers a request if that needs none of the room's code. Only a <see cref="TurnRequest"/> can remain unanswered.</summary>
+    public static bool TryAnswer(RoomDispatcher room, RoomRequest request) => request.Body switch
+    {
+        CallRequest => KeyAnswers.TryAnswer(room, request),
+        OneWayRequest call => TryAnswerRepetition(room, request, call.Position),
+        JobCallRequest call => JobAnswers.TryRefuse(room, request, call.Attempt) || KeyAnswers.TryAnswer(room, request),
+        SubscribeRequest subscribe => TryAnswerSubscribed(room, request, subscribe.Subscription),
+        UnsubscribeRequest unsubscribe => TryAnswerUnsubscribed(room, request, unsubscribe.Subscription),
+        JobGivenUpRequest givenUp => JobAnswers.TryRefuseUnlessGivenUp(room, request, givenUp.Run),
+        UserDeleteRequest delete => delete.Sender is { } attempt && JobAnswers.TryRefuse(room, request, attempt),
+        CheckReaderRequest => false,
+        _ => AnswerFromRecord(room, request),
+    };
+
+    /// <summary>Returns the key for the <see cref="CrashGuard"/> if the fleet repeats a request by itself, and a run may have killed a process.</summary>
+    public static string? SuspectKey(RoomInstance room, RoomRequest request) => request.Body switch
+    {
+        OneWayRequest call when request.IsResend || (!room.Unfinished.IsEmpty && room.Unfinished.ContainsKey(KeyOf(call))) => KeyOf(call),
+        JobGivenUpRequest givenUp => string.Create(CultureInfo.InvariantCulture, $"job:{givenUp.Run:x}"),
+        _ => null,
+    };
+
+    /// <summary>Answers a suspect without running it, because its runs have killed too many processes.</summary>
+    public static void GiveUp(RoomDispatcher room, RoomRequest request)
+    {
+        if (request.Body is JobGivenUpRequest givenUp)
+        {
+            JobAnswers.SetAside(room, request, givenUp.Run);
+            return;
+        }
+
+        var reply = RoomReply.Of(request, RoomStatus.Failed, UnfinishedTurn.Problem) with { ErrorType = RoomReply.CrashType };
+        room.Outbox.Answer(request, reply, changesRecord: true);
+    }
+
+    private static string KeyOf(OneWayRequest call) => string.Create(CultureInfo.InvariantCulture, $"call:{call.Position.Stream:x}:{call.Position.Sequence}");
+
+    /// <returns>Always <see langword="true"/>.</returns>
+    private static bool AnswerFromRecord(RoomDispatcher room, RoomRequest request)
+    {
+        switch (request.Body)
+        {
+            case WatchRequest watch:
+                room.Watchers.Accept(request, watch.Poll);
+                break;
+            case WakeRequest wake:
+                // The write proves that this is the current instance, so the scanner may remove the entry afterwards.
+                room.Instance.ForgetIndexEntry(wake.Token, room.IsBusy);
+                room.Outbox.RequestWrite();
+                room.Acknowledge(request);
+                break;
+            case StartRequest:
+                room.Acknowledge(request);
+                break;
+            case EndOfStreamRequest end:
+                room.Instance.Relations = room.Instance.Relations.WithEnded(end.Last.Stream, request.SentAt);
+                room.Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);
+                break;
+            case DeleteRequest delete:
+                if (delete.Sender is not { } attempt || !JobAnswers.TryRefuse(room, request, attempt))
+                    room.Delete(request, isForced: false);
+                break;
+            case ForcedDeleteRequest:
+                room.Delete(request, isForced: true);
+                break;
+            case BeginJobRequest begin:
+                JobAnswers.Begin(room, request, begin.Run);
+                break;
+            case CompleteJobRequest complete:
+                JobAnswers.Complete(room, request, complete.Attempt);
+                break;
+            case FailJobRequest fail:
+                JobAnswers.Fail(room, request, fail.Attempt, fail.Error, isPermanent: false);
+                break;
+            case AttemptRequest note:
+                JobAnswers.Note(room, request, note.Report);
+                break;
+            case ResumeRequest resume:
+                Resume(room, request, resume.Token);
+                break;
+            case ProjectRequest project:
+                Project(room, request, project.Token);
+                break;
+            case ResolveRequest resolve:
+                Resolve(room, request, resolve.Resolution);
+                break;
+            case DecideRequest decide:
+                Decide(room, request, decide.Decision);
+                break;
+            case UnusableRequest unusable:
+                room.Refuse(request, unusable.Status, unusable.Problem);
+                break;
+            case KeepAliveRequest or UnknownRequest:
+                throw new UnreachableException($"The mailbox has admitted {request.Body.Name}.");
+            default:
+                throw new UnreachableException($"The request {request.Body.GetType().Name} has no answer.");
+        }
+
+        return true;
+    }
+
+    private static bool TryAnswerRepetition(RoomDispatcher room, RoomRequest request, CallPosition position)
+    {
+        var hasReceived = room.Instance.Relations.HasReceived(position, request.SentAt);
+        if (hasReceived == false)
+            return false;
+        var reply = hasReceived == true
+            ? RoomReply.Of(request, RoomStatus.Done)
+            : RoomReply.Of(request, RoomStatus.Failed, "The attempt is too old to tell whether it is a repetition.");
+        room.Outbox.Answer(request, reply, changesRecord: false);
+        return true;
+    }
+
+    private static bool TryAnswerSubscribed(RoomDispatcher room, RoomRequest request, Subscription subscription)
+    {
+        if (room.Instance.Relations.FindSubscription(subscription.ConnectionId) is not { } existing)
+            return false;
+        if (existing.Ticket >= subscription.Ticket)
+        {
+            room.Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: false);
+            return true;
+        }
+
+        _ = room.Features.Subscriptions.EndAsync(request.Room, existing);
+        room.Refuse(request, RoomStatus.Retry, "The client's previous subscription has not ended yet.");
+        return true;
+    }
+
+    private static bool TryAnswerUnsubscribed(RoomDispatcher room, RoomRequest request, Subscription subscription)
+    {
+        if (room.Instance.Relations.Subscriptions.Contains(subscription))
+            return false;
+        room.Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: false);
+        return true;
+    }
+
+    private static void Resume(RoomDispatcher room, RoomRequest request, long token)
+    {
+        // The write proves that this is the current instance, so the marker may be removed afterwards.
+        var isNamed = room.Instance.Record.Marker?.Token == token;
+        if (!isNamed && token != WakeRequest.NoEntry)
+            room.Outbox.RequestWrite();
+        room.Outbox.Hold(new HeldReply(request, RoomReply.WithNumber(request, isNamed ? 1 : 0) with { IsRecorded = true }));
+    }
+
+    private static void Project(RoomDispatcher room, RoomRequest request, long token)
+    {
+        if (room.Instance.Projected is not { } projected)
+        {
+            room.Refuse(request, RoomStatus.Unknown, "The room's worker has no projection for it. Call AddRoomProjection on every worker.");
+            return;
+        }
+
+        // The write proves that this is the current instance, and has a marker of its own. The other one may be removed afterwards.
+        var holds = projected.Holds(token);
+        if (!holds)
+        {
+            projected.DeliverAgain(token);
+            room.Outbox.RequestWrite();
+        }
+
+        room.Outbox.Hold(new HeldReply(request, RoomReply.WithNumber(request, holds ? 1 : 0) with { IsRecorded = true }));
+    }
+
+    private static void Resolve(RoomDispatcher room, RoomRequest request, Resolution resolution)
+    {
+        var (relations, count) = room.Instance.Relations.Resolved(resolution, call => NestedEffects.WouldRepeat(room.Context, call));
+        room.Instance.Relations = relations;
+        room.Outbox.Answer(request, RoomReply.WithNumber(request, count), changesRecord: count > 0);
+    }
+
+    private static void Decide(RoomDispatcher room, RoomRequest request, WorkDecision decision)
+    {
+        var (record, result) = decision.ApplyTo(room.Instance.Record, room.Context.Node.Now, call => NestedEffects.WouldRepeat(room.Context, call));
+        if (result.Count > 0)
+            room.Change(record);
+        var json = JsonSerializer.SerializeToUtf8Bytes(result, RoomRelations.Format);
+        room.Outbox.Answer(request, new RoomReply(request.Id, RoomStatus.Done, json), changesRecord: result.Count > 0);
+    }
+}

@@ -1,0 +1,513 @@
+using System.Collections.Immutable;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Features;
+using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Projections;
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Telemetry;
+using ClusterActors.Rooms.Time;
+using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Types;
+
+namespace ClusterActors.Rooms.Dispatch;
+
+/// <summary>
+/// A loaded room: the user's object, its timers, and its record with the changes of all completed turns, whether or not they
+/// are written yet. It belongs to one <see cref="Lifecycle.RoomActor"/>.
+/// </summary>
+internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey key, LoadedRoom loaded, RoomKeys? keys) : IRoomInstance, IDisposable
+{
+    // The system's timers are a few milliseconds late, so a short period needs to catch up. Ticks that are later than this are skipped.
+    private const long MaxCatchUp = 100 * TimeSpan.TicksPerMillisecond;
+
+    // Receipts outlive their calls by this much, which allows for clocks that differ.
+    private const long ReceiptMargin = 10_000;
+
+    // How long the index waits for a room that is busy with an alarm. After a crash, that alarm is late by up to this much.
+    private const long RecheckDelay = 15_000;
+
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
+    private static readonly ImmutableDictionary<string, RoomTimer> NoTimers = ImmutableDictionary.Create<string, RoomTimer>(StringComparer.Ordinal);
+
+    private readonly RoomContext _context = features.Context;
+    private readonly ForgottenCalls _forgotten = new();
+    private RoomRecord _record = loaded.Record;
+    private object? _loadedState = loaded.State?.Value;
+    private StateLayout? _layout = loaded.State?.Layout;
+    private ImmutableDictionary<string, RoomTimer> _timers = NoTimers;
+    private RoomObject? _object;
+    private RoomKeys? _keys = keys;
+    private long _recheckAt;
+
+    public RoomKey Key => key;
+
+    public RoomType Type => type;
+
+    public RoomStorage Storage { get; } = loaded.Storage;
+
+    /// <summary>Its link to the projections of its type; <see langword="null"/> if there are none.</summary>
+    public ProjectedRoom? Projected { get; } = features.Projections.Connect(key);
+
+    /// <summary>Why the stored room cannot be read. Until it is deleted, nothing else may run or be written.</summary>
+    public string? Problem { get; private set; } = loaded.Problem;
+
+    /// <summary>Completes when the user's last object has been disposed of. It never fails.</summary>
+    public Task ObjectEnded { get; private set; } = Task.CompletedTask;
+
+    /// <inheritdoc cref="RoomRecord.IsEmpty"/>
+    public bool IsEmpty => _record.IsEmpty;
+
+    /// <inheritdoc cref="RoomRecord.NeedsWake"/>
+    public bool NeedsWake => _record.NeedsWake;
+
+    public RoomRelations Relations
+    {
+        get => _record.Relations;
+        set => _record = _record with { Relations = value };
+    }
+
+    public HistoryLog History
+    {
+        get => _record.History;
+        set => _record = _record with { History = value };
+    }
+
+    public ImmutableDictionary<string, Job> Jobs
+    {
+        get => _record.Jobs;
+        set => _record = _record with { Jobs = value };
+    }
+
+    /// <inheritdoc cref="RoomRecord.Unfinished"/>
+    public ImmutableDictionary<string, UnfinishedTurn> Unfinished
+    {
+        get => _record.Unfinished;
+        set => _record = _record with { Unfinished = value };
+    }
+
+    /// <summary>The whole record, whether or not it is written yet.</summary>
+    public RoomRecord Record
+    {
+        get => _record;
+        set
+        {
+            _record = value;
+            FindNextDue();
+        }
+    }
+
+    /// <summary>The name of the alarm that is due next; <see langword="null"/> if a timer comes first. Something must be due.</summary>
+    public string? DueAlarm => FirstAlarm == NextDue && _record.FirstDue is var first ? FirstOf(_record.Alarms.Where(alarm => alarm.Value.Due == first)) : null;
+
+    /// <inheritdoc cref="RoomRecord.MustContinue"/>
+    public bool MustContinue => _record.MustContinue;
+
+    /// <summary>Whether the room was deleted, and the segments of its history are yet to be removed. That needs none of its code.</summary>
+    public bool HasOnlyGarbage => _record is { IsEmpty: true, MustContinue: false, History.IsInUse: true };
+
+    public RoomRecord Committed { get; set; } = loaded.Record;
+
+    /// <summary>Whether the next write makes the alarm index wake the room's next instance immediately.</summary>
+    public bool IsMoving { get; set; }
+
+    /// <summary>Whether the room was loaded with subscribers, and its object has yet to start, so that its timers run for them.</summary>
+    public bool MustStart { get; private set; } = !loaded.Record.Relations.Subscriptions.IsEmpty && loaded.Problem is null && type.State is not null;
+
+    /// <summary>When <see cref="ConfirmMessages"/> is due, as in <see cref="RoomClock.Now"/>; <see cref="long.MaxValue"/> if it is not needed.</summary>
+    public long ConfirmMessagesAt => _record.PublishedAt == 0 || Problem is not null ? long.MaxValue : _record.PublishedAt + LostMessages.Quiet;
+
+    public CallReceipts Receipts { get; } = loaded.Receipts;
+
+    /// <summary>The keys that its calls have used, whether or not they are written yet. They are created on first use.</summary>
+    public RoomKeys Keys => _keys ??= new RoomKeys(_context, type, key, new KeyTable());
+
+    public bool HasKeys => _keys is not null;
+
+    /// <summary>Whether the user's object exists and has started.</summary>
+    public bool IsStarted { get; private set; }
+
+    /// <summary>Whether the room was deleted and not called since. Its subscribers alone must not bring it back.</summary>
+    public bool IsDeleted { get; private set; }
+
+    /// <summary>When the next alarm or timer is due, in the ticks of <see cref="RoomNode.NowTicks"/>; <see cref="long.MaxValue"/> if there is none.</summary>
+    public long NextDue { get; private set; } = long.MaxValue;
+
+    /// <summary>Whether its alarms and jobs wait for <see cref="Release"/>. See <see cref="WorkGate"/>.</summary>
+    public bool IsHeld { get; private set; } = true;
+
+    private long FirstAlarm => IsHeld || _record.Alarms.IsEmpty ? long.MaxValue : _record.FirstDue * TimeSpan.TicksPerMillisecond;
+
+    /// <summary>For how many milliseconds a call can arrive after its first attempt.</summary>
+    private long LongestCall => (long)_context.Options.CurrentCallTimeout.TotalMilliseconds + ReceiptMargin;
+
+    private RoomMonitor Monitor => _context.Monitor!;
+
+    /// <summary>Lets its alarms fire and its jobs begin.</summary>
+    public void Release()
+    {
+        IsHeld = false;
+        FindNextDue();
+    }
+
+    /// <summary>Returns the reply to a request that has run or may have, or <see langword="null"/> if it is new.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="now">The value of <see cref="RoomClock.Now"/>.</param>
+    public RoomReply? FindReceipt(RoomRequest request, long now)
+    {
+        if (_forgotten.FollowClock(Receipts, Relations, now, LongestCall) is var relations && !ReferenceEquals(relations, Relations))
+            Relations = relations;
+        return Receipts.Find(request) ?? _forgotten.Find(request, now);
+    }
+
+    /// <summary>Takes back the times that were set under a clock that was ahead. No turn may be running.</summary>
+    /// <returns>Whether the record has changed.</returns>
+    public bool FollowClock()
+    {
+        var now = _context.Node.Now;
+        var ticks = _context.Node.NowTicks;
+        var before = _record;
+        if (!Relations.Incoming.IsEmpty && _forgotten.WithPresentEnds(Relations, _context.Clock.Now, LongestCall) is var relations && relations != Relations)
+            Relations = relations;
+        _recheckAt = Math.Min(_recheckAt, now + RecheckDelay);
+        foreach (var (name, timer) in _timers)
+            _timers = _timers.SetItem(name, timer with { Due = Math.Min(timer.Due, ticks + timer.Wait) });
+        Record = ClockCorrection.Apply(_record, now, job => features.Jobs.LongestPauseOf(key, job));
+        return !ReferenceEquals(before, _record);
+    }
+
+    /// <summary>Creates the turn of a call or, for <see langword="null"/>, the turn that creates and starts the user's object.</summary>
+    public RoomTurn NewTurn(RoomRequest? request, RoomKey[] callers, Task earlierSaves) =>
+        NewTurn(request is null ? TurnKind.Start : TurnKind.Call, request?.Body.Name ?? "", request, callers, earlierSaves);
+
+    public RoomTurn NewViewTurn(string[] topics, Task earlierSaves)
+    {
+        var turn = NewTurn(TurnKind.View, "", null, [], earlierSaves);
+        turn.Topics = topics;
+        return turn;
+    }
+
+    /// <summary>Creates the turn of the alarm or timer that is due first.</summary>
+    public RoomTurn NewDueTurn(Task earlierSaves)
+    {
+        if (DueAlarm is { } alarm)
+        {
+            var turn = NewTurn(TurnKind.Alarm, alarm, null, [], earlierSaves);
+            turn.Alarms = turn.Alarms.Remove(turn.Name);
+            return turn;
+        }
+
+        var name = FirstOf(_timers.Where(timer => timer.Value.Due == NextDue));
+        var (due, period, _) = _timers[name];
+        var late = _context.Node.NowTicks - due;
+        _timers = period == 0
+            ? _timers.Remove(name)
+            : _timers.SetItem(name, new RoomTimer(due + (period * (late > MaxCatchUp ? 1 + (late / period) : 1)), period, Wait: period));
+        return NewTurn(TurnKind.Timer, name, null, [], earlierSaves);
+    }
+
+    /// <summary>Applies the changes of a turn that has completed.</summary>
+    /// <returns>Whether the record has changed.</returns>
+    public bool Apply(RoomTurn turn)
+    {
+        var relations = turn.Change(Relations);
+        var changesRelations = !ReferenceEquals(relations, Relations);
+        if (changesRelations)
+            Relations = relations;
+        if (turn.Activity is { IsAllDataRequested: true } span && (turn.Deletes || turn.State is not null))
+            Projected?.NoteChange(span);
+        if (turn.Deletes)
+        {
+            Delete();
+            return true;
+        }
+
+        IsStarted = true;
+        MustStart = false;
+        IsDeleted = false;
+        var changesAlarms = turn.Alarms != _record.Alarms;
+        var changesRecord = changesAlarms || turn.State is not null;
+        if (changesAlarms)
+            _record = _record with { Alarms = turn.Alarms };
+        changesRecord |= ApplyHistoryAndJobs(turn);
+        if (turn.State is { } state)
+        {
+            _record = _record with { State = state, StateVersion = type.State!.Version, Naming = type.State.NamingOf(_layout) };
+            _layout = _layout?.After(state);
+        }
+
+        if (turn.Kind == TurnKind.Alarm)
+            _recheckAt = 0;
+        if (changesAlarms || turn.Timers != _timers || turn.Kind == TurnKind.Timer)
+        {
+            _timers = turn.Timers;
+            FindNextDue();
+        }
+
+        return changesRecord || changesRelations;
+    }
+
+    /// <summary>Drops the changes of a turn that has thrown. Its alarm, if it has one, is set again.</summary>
+    /// <param name="turn">The turn.</param>
+    /// <param name="wasLate">Whether it was still running at its deadline.</param>
+    /// <returns>Whether the record has changed.</returns>
+    public bool Revert(RoomTurn turn, bool wasLate)
+    {
+        if (turn.RestoreFailure is { } failure)
+        {
+            Monitor.Failed(type, key.Id, "read", failure);
+            Dispose();
+        }
+
+        if (turn.Kind == TurnKind.Alarm)
+            _record = _record with { Alarms = _record.Alarms.SetItem(turn.Name, _record.Alarms[turn.Name].AfterFailure(_context.Node.Now)) };
+
+        // A periodic timer that hangs would leave no time for calls.
+        if (wasLate && turn.Kind == TurnKind.Timer && _timers.TryGetValue(turn.Name, out var timer))
+            _timers = _timers.SetItem(turn.Name, timer with { Due = Math.Max(timer.Due, _context.Node.NowTicks + _context.Options.CurrentCallTimeout.Ticks) });
+        FindNextDue();
+        return turn.Kind == TurnKind.Alarm;
+    }
+
+    /// <summary>Leaves the user's object to a turn that does not end. The next turn starts a new one.</summary>
+    public void Abandon(RoomTurn turn)
+    {
+        turn.Abandon();
+        _object = null;
+        Dispose();
+    }
+
+    /// <summary>Removes the state, alarms, history and jobs, and the user's object. The receipts, the keys and the relations remain.</summary>
+    /// <param name="isForced">Whether an operator asks for it. That also drops the undelivered one-way calls, which may be stuck.</param>
+    public void Delete(bool isForced = false)
+    {
+        if (isForced)
+            Relations = Relations with { Outgoing = [], Subscriptions = type.State is null ? [] : Relations.Subscriptions };
+        _record = RoomRecord.Empty with
+        {
+            Indexed = _record.Indexed,
+            Marker = _record.Marker,
+            Version = _record.Version,
+            PublishedAt = _record.PublishedAt,
+            Relations = Relations,
+            History = History.Deleted(),
+        };
+        if (Problem is not null)
+            Projected?.DeliverAgain();
+        _loadedState = null;
+        _layout = null;
+        Problem = null;
+        MustStart = false;
+        IsDeleted = true;
+        Dispose();
+        FindNextDue();
+    }
+
+    /// <summary>Stops relying on an index entry that a scanner is about to remove.</summary>
+    /// <param name="token">The entry.</param>
+    /// <param name="isBusy">Whether alarms that are due have to wait. The next entry then lets the room finish first.</param>
+    public void ForgetIndexEntry(long token, bool isBusy)
+    {
+        if (isBusy || IsHeld)
+            _recheckAt = _context.Node.Now + RecheckDelay;
+        if (_record.Indexed?.Token == token)
+            _record = _record with { Indexed = null };
+    }
+
+    /// <summary>Makes the next write show that the messages of all earlier writes have been sent.</summary>
+    public void ConfirmMessages() => _record = _record with { PublishedAt = 0 };
+
+    /// <summary>Writes the record as it is now, and then publishes the batch's messages. It never throws.</summary>
+    /// <remarks>Further turns may run meanwhile, so no field that they change is used after the first await.</remarks>
+    public async ValueTask CommitAsync(RoomBatch batch)
+    {
+        var handsOver = IsMoving && !Relations.Subscriptions.IsEmpty;
+        if (batch.NeedsWrite)
+        {
+            var before = _record;
+            if (IsMoving)
+                HandOverJobs();
+            Relations = Relations.Trimmed(_context.Clock.Now);
+            _record = _record.Reindexed(_context.Node.Now, _recheckAt, IsMoving).Marked();
+            if (batch.Publications.Exists(publication => publication.Joins is null))
+                _record = _record with { PublishedAt = _context.Clock.Now };
+            if (_keys is not null)
+                _record = _record with { Keys = _keys.Save(Committed.Keys) };
+            Receipts.Trim(_context.Clock.Now - LongestCall);
+            var projected = Projected?.Begin(_record, Committed);
+            batch.Record = _record = projected?.Record ?? _record;
+            var started = _context.Clock.Timestamp;
+            var json = RoomRecordJson.Write(_record, Receipts, type.HasRules);
+            var isWritten = await TryWriteAsync(batch, _record, json, before, projected).ConfigureAwait(false);
+            if (projected is not null)
+                Projected!.End(projected, isWritten);
+            if (batch.Traces is { } calls)
+                RoomTraces.RecordSave(key.Type, calls, _context.Clock.UtcNow - _context.Clock.Since(started), batch.Problem);
+            if (!isWritten)
+                return;
+        }
+
+        batch.Commit();
+        try
+        {
+            List<Task>? joins = null;
+            foreach (var publication in batch.Publications)
+            {
+                if (publication.Joins == true)
+                    (joins ??= []).Add(_context.Node.Audience.AddAsync(key, publication.Recipient!));
+                else if (publication.Joins == false)
+                    _context.Node.Audience.Remove(key, publication.Recipient!);
+                else if (!await _context.Node.Audience.PublishAsync(key, publication).ConfigureAwait(false))
+                    throw new InvalidOperationException("The node has stopped.");
+            }
+
+            // The worker of a client that could not be added notices that from the reply, and reports it.
+            if (joins is not null)
+                await Task.WhenAll(joins).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // The messages of the next instance take another route, and must not overtake these.
+            if (handsOver)
+                await _context.Clock.WaitAsync(_context.Node.Audience.FlushAsync(), FlushTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        catch (Exception failure)
+        {
+            batch.HasLostMessages = true;
+            Monitor.Failed(type, key.Id, "publish", failure.Message);
+        }
+    }
+
+    /// <summary>Ends the user's object with its timers and services.</summary>
+    public void Dispose()
+    {
+        if (_object is { NeedsEnd: true })
+            ObjectEnded = _object.EndAsync();
+        _object = null;
+        _timers = NoTimers;
+        IsStarted = false;
+    }
+
+    private static string FirstOf<T>(IEnumerable<KeyValuePair<string, T>> items) => items.Select(item => item.Key).Min(StringComparer.Ordinal)!;
+
+    private RoomTurn NewTurn(TurnKind kind, string name, RoomRequest? request, RoomKey[] callers, Task earlierSaves) =>
+        new(_context, features.Jobs, type, key, kind, name)
+        {
+            Object = _object ??= new RoomObject(_context, type, key.Id),
+            Record = _record,
+            LoadedState = TakeLoadedState(),
+            PreviousEnded = ObjectEnded,
+            Layout = _layout,
+            Request = request,
+            Callers = callers,
+            Deadline = request?.Deadline ?? _context.Caller.DeadlineAfter(_context.Clock.Now),
+            EarlierSaves = earlierSaves,
+            Alarms = _record.Alarms,
+            Timers = _timers,
+            Jobs = _record.Jobs,
+        };
+
+    /// <summary>Records that the running attempts were cancelled, so that the next instance waits for them and counts no crash.</summary>
+    private void HandOverJobs()
+    {
+        var now = _context.Node.Now;
+        Jobs = Jobs.WithRunning(now, (_, job) => features.Jobs.IsExecuting(job) ? job.Leaving(features.Jobs.LeaveDeadline) : job.Released(now, job.Attempt));
+    }
+
+    private bool ApplyHistoryAndJobs(RoomTurn turn)
+    {
+        var history = turn.Change(History);
+        var changesJobs = turn.Jobs != Jobs;
+        if (ReferenceEquals(history, History) && !changesJobs)
+            return false;
+        _record = _record with { History = history, Jobs = turn.Jobs };
+        if (turn.Appended > 0)
+            Monitor.Appended(type, turn.Appended);
+
+        // The limits of an empty history need no write of their own, if each start sets them.
+        return changesJobs || history.IsInUse || turn.Kind != TurnKind.Start;
+    }
+
+    // Only the first object gets it, because that object may change it in place.
+    private object? TakeLoadedState()
+    {
+        var state = _loadedState;
+        _loadedState = null;
+        return state;
+    }
+
+    private void FindNextDue() => NextDue = Math.Min(FirstAlarm, _timers.IsEmpty ? long.MaxValue : _timers.Min(timer => timer.Value.Due));
+
+    private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, ReadOnlyMemory<byte> json, RoomRecord before, ProjectedRoom.Save? projected)
+    {
+        using var timeout = _context.Clock.NewTimeout(_context.Options.CurrentCallTimeout);
+        var outcome = BatchOutcome.Rejected;
+        var reserve = ReserveRules.ForSave(Committed, record);
+        string problem;
+        try
+        {
+            if (_keys is not null)
+                await _keys.Written.ConfigureAwait(false);
+
+            // The store cannot write two keys at once. An entry without its alarm is harmless, so the entry comes first.
+            if (record.Indexed != before.Indexed || record.Marker != before.Marker)
+                await Task.WhenAll(AddAsync(record.Indexed, before.Indexed), AddAsync(record.Marker, before.Marker)).ConfigureAwait(false);
+            if (projected is { Added: not null })
+                await projected.AddMarkersAsync(_context.Node.Store.Using(reserve), timeout.Token).ConfigureAwait(false);
+            outcome = BatchOutcome.Unknown;
+            if (await Storage.TryWriteAsync(record, json, reserve, timeout.Token).ConfigureAwait(false))
+            {
+                if (before.Indexed is { } entry && entry != record.Indexed)
+                    _ = RemoveIndexEntryAsync(entry);
+                if (before.Marker is { } marker && marker != record.Marker)
+                    _ = RemoveIndexEntryAsync(marker);
+                return true;
+            }
+
+            outcome = BatchOutcome.Rejected;
+            problem = "Another instance of the room has started.";
+        }
+        catch (Exception failure)
+        {
+            problem = $"The room cannot save: {failure.Message}";
+            if (failure is FleetStoreException { MayHaveHappened: false })
+                outcome = BatchOutcome.Rejected;
+        }
+
+        Monitor.Failed(type, key.Id, "save", problem);
+        if (record.Marker != before.Marker)
+        {
+            RecheckMarker(record.Marker);
+            RecheckMarker(before.Marker);
+        }
+
+        batch.Fail(outcome, problem);
+        return false;
+
+        Task AddAsync(IndexPosition? added, IndexPosition? old) => added is null || added == old
+            ? Task.CompletedTask
+            : _context.Node.Store.Using(reserve).AddAlarmAsync(AlarmIndex.EntryOf(key, added), timeout.Token);
+    }
+
+    /// <summary>Has a marker removed later, unless the stored record turns out to name it.</summary>
+    private void RecheckMarker(IndexPosition? position)
+    {
+        if (position is not null && AlarmIndex.EntryOf(key, position) is var entry && IndexEntry.Of(entry) is IndexEntry.WorkMarker)
+            features.Recovery.Revisit(key, entry);
+    }
+
+    private async Task RemoveIndexEntryAsync(IndexPosition position)
+    {
+        try
+        {
+            using var timeout = _context.Clock.NewTimeout(_context.Options.CurrentCallTimeout);
+            await _context.Node.Store.RemoveAlarmAsync(AlarmIndex.EntryOf(key, position), timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            // The scanner removes an ordinary entry when it is due.
+            RecheckMarker(position);
+            Monitor.IndexFailed("remove an entry from the alarm index", failure);
+        }
+    }
+}

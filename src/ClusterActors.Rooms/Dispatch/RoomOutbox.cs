@@ -1,0 +1,139 @@
+using Akka.Actor;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Types;
+
+namespace ClusterActors.Rooms.Dispatch;
+
+/// <summary>
+/// The replies and messages of one room that wait for a write. One batch is being written while the next one collects the turns
+/// that complete meanwhile. It belongs to one <see cref="Lifecycle.RoomActor"/>.
+/// </summary>
+/// <param name="context">The worker's rooms.</param>
+/// <param name="type">The room type.</param>
+/// <param name="instance">Writes the batches.</param>
+/// <param name="recent">Learns of each reply that leaves.</param>
+internal sealed class RoomOutbox(RoomContext context, RoomType type, RoomInstance instance, RecentCalls recent)
+{
+    private RoomBatch? _open;
+
+    /// <summary>The batch whose write is in flight.</summary>
+    public RoomBatch? Writing { get; private set; }
+
+    public bool IsEmpty => _open is null && Writing is null;
+
+    /// <summary>Whether the room must wait for the write before it runs more turns.</summary>
+    public bool IsFull => _open is { IsFull: true };
+
+    /// <summary>Completes when the changes of all completed turns are durable.</summary>
+    public Task Durable => (_open ?? Writing)?.Durable ?? Task.CompletedTask;
+
+    private RoomBatch Open => _open ??= new();
+
+    /// <summary>Makes the next batch write the record.</summary>
+    public void RequestWrite() => Open.NeedsWrite = true;
+
+    /// <summary>Adds the messages and the reply of a turn that has completed.</summary>
+    public void Add(RoomTurn turn, bool changesRecord)
+    {
+        if (changesRecord && turn.Activity is { } activity)
+            (Open.Traces ??= []).Add(activity.Context);
+        if (turn.Publications is { } publications)
+            Open.Add(publications);
+        if (turn.Request is { } request)
+            Answer(request, turn.Reply!, changesRecord, turn.Started);
+        else if (changesRecord)
+            RequestWrite();
+    }
+
+    /// <summary>Replies with the outcome of a call. The outcome of a resend is always stored; see <see cref="PendingCall"/>.</summary>
+    public void Answer(RoomRequest request, RoomReply reply, bool changesRecord, long started = 0)
+    {
+        reply = request.WithEffects(reply);
+        if (changesRecord || request.IsResend)
+        {
+            reply = instance.Receipts.Record(request, reply);
+            RequestWrite();
+        }
+
+        Hold(new HeldReply(request, reply, started));
+    }
+
+    /// <summary>Sends a reply once the earlier changes are durable.</summary>
+    public void Hold(HeldReply reply)
+    {
+        if (IsEmpty)
+            Release(reply);
+        else
+            Open.Add(reply);
+    }
+
+    /// <summary>Starts the next write if there is one and none is in flight. If it takes time, its batch is sent to the actor afterwards.</summary>
+    /// <returns>Whether it has already ended.</returns>
+    public bool TryWriteImmediately(IActorRef actor)
+    {
+        if (Writing is not null || _open is not { } batch)
+            return false;
+        Writing = batch;
+        _open = null;
+        var commit = instance.CommitAsync(batch);
+        if (commit.IsCompleted)
+            return true;
+        commit.AsTask().PipeTo(actor, success: () => batch, failure: _ => batch);
+        return false;
+    }
+
+    /// <summary>Sends the replies of the batch whose write has ended, or tells their callers to try again.</summary>
+    public void EndWrite()
+    {
+        var batch = Writing!;
+        Writing = null;
+        if (batch.Outcome == BatchOutcome.Committed)
+        {
+            instance.Committed = batch.Record ?? instance.Committed;
+            foreach (var reply in batch.Replies)
+                Release(reply);
+        }
+        else
+        {
+            Refuse(batch, batch.Outcome == BatchOutcome.Rejected ? RoomStatus.Retry : RoomStatus.Interrupted, batch.Problem);
+        }
+
+        if (batch.HasLostMessages || batch is { Outcome: BatchOutcome.Unknown, Publications.Count: > 0 })
+            _ = LostMessages.RestartAsync(context, instance.Key);
+    }
+
+    /// <summary>Drops the changes whose write has not begun.</summary>
+    public void DropOpen(string problem)
+    {
+        Refuse(_open, RoomStatus.Retry, problem);
+        _open = null;
+    }
+
+    /// <summary>Stops waiting for the write in flight.</summary>
+    public void Interrupt() => Refuse(Writing, RoomStatus.Interrupted, "The room stopped while it was saving.");
+
+    private void Release(HeldReply held)
+    {
+        if (held.Started != 0)
+            context.Monitor!.CallEnded(type, held.Started);
+        if (held.Reply.Status == RoomStatus.Done)
+            held.Request.Nested?.Release();
+        if (held.Reply.Status == RoomStatus.Forgotten)
+            recent.Remove(held.Request);
+        else
+            recent.Set(held.Request, held.Reply);
+        held.Request.ReplyTo!.OnReply(held.Reply);
+    }
+
+    private void Refuse(RoomBatch? batch, RoomStatus status, string? problem)
+    {
+        batch?.Abandon();
+        foreach (var held in batch?.Replies ?? [])
+            recent.Refuse(held.Request, status, problem ?? "The room cannot save.");
+    }
+}

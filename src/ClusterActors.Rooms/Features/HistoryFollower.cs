@@ -1,0 +1,225 @@
+using System.Runtime.CompilerServices;
+using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Types;
+using ClusterActors.Rooms.Watching;
+
+namespace ClusterActors.Rooms.Features;
+
+/// <summary>Follows a room's history for one reader. It waits through an outage of any length, and goes past entries that it cannot read.</summary>
+internal sealed class HistoryFollower<T> : HistoryReader
+{
+    private static readonly TimeSpan AskPause = TimeSpan.FromSeconds(1);
+
+    private readonly RoomType _type;
+
+    // The history that is followed; empty until it has an entry.
+    private string _id = "";
+
+    // The last entry that the reader has; 0 for none. Erased and unreadable entries can lie between it and the last one that was looked at.
+    private long _given;
+    private long _passed;
+
+    // The time of the last entry that was looked at, which tells it from another one with its number; 0 if it is not known.
+    private long _passedTime;
+
+    // The edits up to this revision have been told.
+    private long _revision;
+
+    private HistoryFollower(RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader)
+        : base(features.Context, features.Segments, room, reader) => _type = type;
+
+    /// <inheritdoc cref="IRoomRef.WatchHistoryChangesAsync"/>
+    public static IAsyncEnumerable<HistoryChange<T>> ChangesAsync(
+        RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
+        FollowAsync(features, type, room, reader, after, withEdits: true, cancellation);
+
+    /// <inheritdoc cref="IRoomRef.WatchHistoryAsync"/>
+    public static IAsyncEnumerable<HistoryEntry<T>> EntriesAsync(
+        RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
+        FollowAsync(features, type, room, reader, after, withEdits: false, cancellation)
+            .Select(change => new HistoryEntry<T>(change.Number, change.Value!));
+
+    protected override void OnLost(string problem) => Report($"{problem} Followers continue without it.");
+
+    protected override async Task<TResult> RetryAsync<TResult>(Func<CancellationToken, Task<TResult>> read, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                return await base.RetryAsync(read, cancellation).ConfigureAwait(false);
+            }
+            catch (RoomException failure) when (failure.Error == RoomError.Timeout)
+            {
+                Context.Monitor?.Failed(_type, Room.Id, "watch", $"{failure.Message} The watch waits.");
+            }
+        }
+    }
+
+    protected override async Task<HistoryMark> AskAsync(CheckedReader user, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                return await user.AskAsync(cancellation).ConfigureAwait(false);
+            }
+            catch (RoomException failure) when (RoomFeed.EndsByItself(failure))
+            {
+                Context.Monitor?.Failed(_type, Room.Id, "watch", $"{failure.Message} The watch waits.");
+                await Context.Clock.DelayAsync(AskPause, cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static async IAsyncEnumerable<HistoryChange<T>> FollowAsync(
+        RoomFeatures features,
+        RoomType type,
+        RoomKey room,
+        CheckedReader? reader,
+        long after,
+        bool withEdits,
+        [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var follower = new HistoryFollower<T>(features, type, room, reader);
+        var right = reader is not null && type.MustCheck(reader.Caller) ? new ReadRight(reader.Caller.User) : null;
+        long? generation = null;
+        await foreach (var version in features.Feeds.WatchAsync(room, Topics.History, right, cancellation).ConfigureAwait(false))
+        {
+            await follower.UseAsync(version.History, after, cancellation).ConfigureAwait(false);
+            if (version.Generation != (generation ?? version.Generation))
+                await follower.CheckRestoreAsync(cancellation).ConfigureAwait(false);
+            generation = version.Generation;
+
+            // If the history was empty, all its entries are new ones, however many the next head has.
+            after = Math.Max(after, 0);
+            while (true)
+            {
+                right?.Check();
+                follower.CheckPosition();
+                if (withEdits && follower._revision < follower.Log.Revision)
+                {
+                    await foreach (var edit in follower.ReadEditsAsync(cancellation).ConfigureAwait(false))
+                        yield return edit;
+                    continue;
+                }
+
+                if (follower._passed >= follower.Log.Last)
+                    break;
+                foreach (var item in await follower.ReadFromAsync(follower._passed + 1, cancellation).ConfigureAwait(false))
+                {
+                    follower._passedTime = item.Time;
+                    if (follower.ChangeOf(++follower._passed, item) is { } entry)
+                        yield return entry;
+                }
+            }
+        }
+    }
+
+    /// <summary>Takes the log from a head. With the first one that has entries, it finds where the reader begins.</summary>
+    private async ValueTask UseAsync(HistoryHead head, long after, CancellationToken cancellation)
+    {
+        Allowed = HistoryMark.Of(head.Log);
+
+        // A returning reader may come from an instance that is ahead of this one, and must not get an older edit than it has.
+        var isReturning = _id.Length == 0 && after > 0;
+        var mayBeBehind = isReturning && (after > head.Log.Last || head.Log.Edits?.RevisionKnownWith(after) < head.Log.Revision);
+        Log = head.IsPartial || mayBeBehind ? await ReadLogAsync(cancellation).ConfigureAwait(false) : head.Log;
+        if (_id.Length > 0)
+            return;
+        _given = Math.Max(after, 0);
+        _passed = _given;
+        if (after > Log.Last)
+            throw Deleted();
+        if (after < 0 && await ReadPageAsync(long.MaxValue, (int)-after, cancellation).ConfigureAwait(false) is [.., var oldest])
+            _passed = oldest.Number - 1;
+        _revision = isReturning ? Log.Edits?.RevisionKnownWith(after) ?? 0 : Log.Revision;
+        _id = Log.Id;
+    }
+
+    /// <summary>Throws if an import has taken back entries or edits that the reader has. An import begins a new generation of the feed.</summary>
+    private async ValueTask CheckRestoreAsync(CancellationToken cancellation)
+    {
+        // A head can lack the newest entries.
+        if (IsBehind())
+            Log = await ReadLogAsync(cancellation).ConfigureAwait(false);
+        if (_id != Log.Id)
+            return;
+        var isRestored = IsBehind() || (_passedTime != 0 && _passed >= Log.First
+            && await ReadFromAsync(_passed, cancellation).ConfigureAwait(false) is [{ Time: not 0 } last, ..] && last.Time != _passedTime);
+        if (isRestored)
+            throw Refusal($"The history of {Room} was restored from a backup after the reader has seen entry {_given}. It now begins at entry {Log.First}.");
+
+        bool IsBehind() => _id == Log.Id && (Log.Last < _passed || Log.Revision < _revision);
+    }
+
+    /// <summary>Throws if the entries that the reader needs next are gone. A reader that has none yet continues with the oldest.</summary>
+    private void CheckPosition()
+    {
+        if (_id != Log.Id)
+            throw Deleted();
+        if (_passed + 1 < Log.First)
+        {
+            _passed = _given == 0 ? Log.First - 1 : throw Trimmed();
+            _passedTime = 0;
+        }
+    }
+
+    /// <summary>Reads the entries that were passed, and have been edited since.</summary>
+    private async IAsyncEnumerable<HistoryChange<T>> ReadEditsAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var edits = Log.Edits!;
+        var number = 0L;
+        foreach (var mark in edits.MarksAfter(_revision))
+        {
+            var last = Math.Min(mark.To, _passed);
+            while ((number = Math.Max(number, Math.Max(mark.From, Log.First))) <= Math.Min(last, Log.Last))
+            {
+                var items = await ReadFromAsync(number, cancellation).ConfigureAwait(false);
+                CheckPosition();
+                foreach (var item in items.Take((int)(last - number + 1)))
+                {
+                    // A segment can be ahead of the log. Such an edit is told with a later head.
+                    if (item.Revision > _revision && item.Revision <= edits.Revision && ChangeOf(number, item) is { } change)
+                        yield return change;
+                    number++;
+                }
+            }
+        }
+
+        _revision = edits.Revision;
+    }
+
+    /// <summary>Returns what to tell the reader about an entry. Clients rely on it that an edit is never for a number beyond their last.</summary>
+    private HistoryChange<T>? ChangeOf(long number, HistoryItem item)
+    {
+        var isNew = number > _given;
+        if (!TryRead(number, item, out var value))
+            return isNew ? null : new(number, HistoryChangeKind.Erased, default);
+        _given = Math.Max(_given, number);
+        return new(number, isNew ? HistoryChangeKind.Appended : HistoryChangeKind.Replaced, value);
+    }
+
+    private bool TryRead(long number, HistoryItem item, out T? value)
+    {
+        value = default;
+        if (item.IsErased)
+            return false;
+        try
+        {
+            value = ValueOf<T>(number, item);
+            return true;
+        }
+        catch (RoomException failure)
+        {
+            Report($"{failure.Message} Followers continue without it. Replace or erase the entry, or read it as another type.");
+            return false;
+        }
+    }
+
+    private void Report(string problem) => Context.Monitor?.Failed(_type, Room.Id, "entry", problem);
+
+    private RoomException Deleted() =>
+        Refusal($"The history of {Room} was deleted after the reader has seen entry {_given}. It now begins at entry {Log.First}.");
+}

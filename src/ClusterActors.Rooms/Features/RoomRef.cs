@@ -1,0 +1,238 @@
+using System.Text.Json;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol;
+using ClusterActors.Rooms;
+using ClusterActors.Rooms.Access;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Features;
+using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Telemetry;
+using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Types;
+
+namespace ClusterActors.Actors.Rooms;
+
+/// <summary>Checks and serializes the calls to one room.</summary>
+/// <remarks>The way of a call is in docs/contribute/source-map.md, "Three paths through the code".</remarks>
+internal sealed class RoomRef : IRoomRef
+{
+    /// <summary>The maximum number of rooms that wait for each other in one chain of calls.</summary>
+    public const int MaxCallers = 16;
+
+    private readonly RoomFeatures _features;
+    private readonly RoomType _type;
+
+    public RoomRef(RoomFeatures features, RoomType type, string id)
+    {
+        RoomNames.CheckId(id);
+        _features = features;
+        _type = type;
+        Id = id;
+    }
+
+    public string Id { get; }
+
+    public string Group => RoomAudience.GroupOf(Key);
+
+    /// <inheritdoc cref="RoomType.KnowsSubscribers"/>
+    public bool KnowsSubscribers => _type.KnowsSubscribers;
+
+    /// <summary>The attempt of the job that has this reference; <see langword="null"/> for any other caller.</summary>
+    public JobAttempt? Attempt { get; init; }
+
+    /// <summary>The caller that the reference names. Without one, a job's reference and a call from a room's code are the server's.</summary>
+    public Caller Caller { get; init; }
+
+    private RoomContext Context => _features.Context;
+
+    private CallWriter Writer => new(Context, _type, Id);
+
+    private RoomKey Key => new(_type.Name, Id);
+
+    /// <summary>The caller of a request that is made now.</summary>
+    private Caller CurrentCaller =>
+        Caller.Kind == CallerKind.None && (Attempt is not null || RoomTurn.Current is { IsOver: false } || (_type.HasRules && JobScope.IsActive))
+            ? Caller.Server
+            : Caller;
+
+    /// <summary>The reader of the history; <see langword="null"/> if the room need not be asked.</summary>
+    private CheckedReader? Reader => _type.HasRules && CurrentCaller is { Kind: not CallerKind.Server } caller
+        ? new CheckedReader(caller, (request, cancellation) => Send<RoomReply>(request, cancellation))
+        : null;
+
+    public IRoomRef As(string? user) => user is null || RoomNames.IsId(user)
+        ? With(Caller.Of(user))
+        : throw new ArgumentException(
+            $"The user {Wording.Quote(user)} must have 1-{RoomNames.MaxIdBytes} bytes of UTF-8 without control characters, or be null for an anonymous user.",
+            nameof(user));
+
+    public IRoomRef AsServer() => With(Caller.Server);
+
+    public IRoomRef AsCaller() => RoomTurn.Current is { IsOver: false } turn
+        ? With(AccessRules.CallerOf(turn.Request))
+        : throw new InvalidOperationException("AsCaller passes on the caller of a room, and no code of a room is running. Use As(user) or AsServer() here.");
+
+    public Task<TReply> CallAsync<TReply>(IRoomCall<TReply> call, CancellationToken cancellation = default) => Call<TReply>(call, key: null, cancellation);
+
+    public Task CallAsync(IRoomCall call, CancellationToken cancellation = default) => Call<NoReply>(call, key: null, cancellation);
+
+    public Task<TReply> CallOnceAsync<TReply>(IRoomCall<TReply> call, string key, CancellationToken cancellation = default) =>
+        Call<TReply>(call, KeyText.Checked(key), cancellation);
+
+    public Task CallOnceAsync(IRoomCall call, string key, CancellationToken cancellation = default) =>
+        Call<NoReply>(call, KeyText.Checked(key), cancellation);
+
+    public Task DeleteAsync(CancellationToken cancellation = default) =>
+        Send<NoReply>(_type.HasRules && Caller.Kind == CallerKind.User ? new UserDeleteRequest(Attempt) : new DeleteRequest(Attempt), cancellation);
+
+    public Task<bool> ExistsAsync(CancellationToken cancellation = default) => StoreReads.ExistsAsync(Context, Key, cancellation);
+
+    public Task SubscribeAsync(IClient client) => SubscribeAsync(client, client?.Admission.User);
+
+    /// <summary>Subscribes a client under the name of a user, unless the reference names one. A hub's user can differ from the admitted one.</summary>
+    public Task SubscribeAsync(IClient? client, string? user)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        var envelope = CallerEnvelope();
+        if (_type.HasRules && envelope is null)
+            return Task.FromException(_type.NoCaller());
+        return KnowsSubscribers
+            ? _features.Subscriptions.SubscribeAsync(Key, client, Caller.Kind == CallerKind.User ? Caller.User : user, envelope)
+            : StartAfterAsync(Context.Node.Audience.SubscribeAsync(Key, client));
+    }
+
+    /// <summary>Waits until a client has joined the room's group, and then starts the room if it has timers. It does not wait for that.</summary>
+    public async Task StartAfterAsync(Task joined)
+    {
+        await joined.ConfigureAwait(false);
+        if (_type.IsStartedBySubscribers)
+            _ = SubscribedRooms.StartAsync(Context, Key);
+    }
+
+    public void Unsubscribe(IClient client)
+    {
+        Context.Node.Audience.Unsubscribe(Key, client);
+        _ = _features.Subscriptions.UnsubscribeAsync(Key, client);
+    }
+
+    public IAsyncEnumerable<TView> WatchAsync<TView>(string? viewer = null, CancellationToken cancellation = default)
+    {
+        CheckView(viewer, typeof(TView));
+        return _features.Feeds.WatchViewsAsync<TView>(Key, viewer, CurrentCaller, cancellation);
+    }
+
+    public IAsyncEnumerable<RoomChange> WatchChangesAsync(string? viewer = null, CancellationToken cancellation = default)
+    {
+        CheckView(viewer, typeof(JsonElement));
+        return _features.Feeds.WatchChangesAsync(Key, viewer, CurrentCaller, cancellation);
+    }
+
+    public Task<IReadOnlyList<HistoryEntry<T>>> ReadHistoryAsync<T>(long? before = null, int limit = 50, CancellationToken cancellation = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(before ?? 0, nameof(before));
+        ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, HistoryReader.MaxLimit);
+        return new HistoryReader(Context, _features.Segments, Key, Reader).ReadAsync<T>(before, limit, cancellation);
+    }
+
+    public IAsyncEnumerable<HistoryEntry<T>> WatchHistoryAsync<T>(long after = 0, CancellationToken cancellation = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(after, -HistoryReader.MaxLimit);
+        return HistoryFollower<T>.EntriesAsync(_features, _type, Key, Reader, after, cancellation);
+    }
+
+    public IAsyncEnumerable<HistoryChange<T>> WatchHistoryChangesAsync<T>(long after = 0, CancellationToken cancellation = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(after, -HistoryReader.MaxLimit);
+        return HistoryFollower<T>.ChangesAsync(_features, _type, Key, Reader, after, cancellation);
+    }
+
+    /// <summary>Checks that the room has a view that can be read as a type, and that the viewer is valid.</summary>
+    public void CheckView(string? viewer, Type view)
+    {
+        if (_type.View is not { Type: var own })
+            throw new InvalidOperationException($"The room {_type.Class.Name} has no view. Implement IRoomView<T> in it.");
+        if (view != own && view != typeof(JsonElement))
+            throw new InvalidOperationException($"The view of the room {_type.Class.Name} is {own.Name}, not {view.Name}.");
+        if (!string.IsNullOrEmpty(viewer) && !RoomNames.IsId(viewer))
+            throw new ArgumentException(
+                $"The viewer {Wording.Quote(viewer)} must have at most {RoomNames.MaxIdBytes} bytes of UTF-8 without control characters.", nameof(viewer));
+    }
+
+    private RoomRef With(Caller caller) => new(_features, _type, Id) { Attempt = Attempt, Caller = caller };
+
+    /// <summary>Returns the envelope that states the caller of a request that is made now.</summary>
+    private Envelope? CallerEnvelope() => CurrentCaller switch
+    {
+        { Kind: CallerKind.None } => null,
+        var caller when _type.HasRules => Envelope.ForRules(caller),
+        var caller => new Envelope(caller, IsRequired: caller.Kind == CallerKind.User),
+    };
+
+    private Task<TReply> Call<TReply>(object call, string? key, CancellationToken cancellation)
+    {
+        try
+        {
+            var method = Writer.MethodOf(call);
+            var serialized = method.Call.TryShare(call, Context.Options.MaxCallBytes) is { } shared
+                ? new SerializedCall(method.Name, shared)
+                : new SerializedCall(method.Name, Writer.Write(method, call));
+            RequestBody body = Attempt is { } attempt ? new JobCallRequest(serialized, attempt) : new CallRequest(serialized);
+            return Send<TReply>(body, cancellation, key is null ? null : KeyHashes.Given(Caller, key, serialized));
+        }
+        catch (RoomException failure)
+        {
+            return Task.FromException<TReply>(failure);
+        }
+    }
+
+    private Task<TReply> Send<TReply>(RequestBody body, CancellationToken cancellation, CallKey? key = null)
+    {
+        var envelope = CallerEnvelope();
+        if (_type.HasRules && envelope is null)
+            return Task.FromException<TReply>(_type.NoCaller());
+        if (key is not null)
+            envelope = (envelope ?? new Envelope(Caller.None, IsRequired: true)) with { IsRequired = true, Key = key };
+        var now = Context.Clock.Now;
+        var call = new OutgoingCall(Key, body.In(envelope), now, Context.Caller.DeadlineAfter(now)) { Trace = RoomTraces.Current };
+        if (RoomTurn.Current is not { IsOver: false } turn)
+            return Context.Caller.Start<TReply>(call with { Command = CommandScope.Current?.NoteCall() }, cancellation);
+
+        // Only a call in the turn's own flow keeps the turn's callers waiting. If they include this room, that earlier turn has ended.
+        var isInFlow = TurnFlow.IsCurrent;
+        RoomKey[] callers = isInFlow ? [.. turn.Callers.AsSpan(Array.LastIndexOf(turn.Callers, turn.Key) + 1), turn.Key] : [turn.Key];
+        if (callers.Length > MaxCallers)
+            return Refuse<TReply>(RoomError.Cycle, $"More than {MaxCallers} rooms would wait for each other: {string.Join(" -> ", callers)} -> {Key}.");
+        call = call with { Callers = callers, Deadline = isInFlow ? Math.Min(call.Deadline, turn.Deadline) : call.Deadline };
+        var reply = SendNested<TReply>(turn, call, cancellation);
+
+        // The call may come back to this room, which then decides. See CycleCheck.
+        turn.NoteCall(new NestedCall(Key, reply, now, isInFlow));
+        return reply;
+    }
+
+    private Task<TReply> SendNested<TReply>(RoomTurn turn, OutgoingCall call, CancellationToken cancellation)
+    {
+        return turn.BeginNestedCall(_features.ReleasedKeys) is { } nested
+            ? nested.Start(Key, call.Body, body => Start(call with { Body = body, Outer = nested }))
+            : Start(call);
+
+        Task<TReply> Start(OutgoingCall ready) => turn.EarlierSaves.IsCompletedSuccessfully
+            ? Context.Caller.Start<TReply>(ready, cancellation)
+            : SendAfterAsync<TReply>(turn, ready, cancellation);
+    }
+
+    /// <summary>Waits for the saves of the calling room's earlier calls, so that no other room sees a state that is then lost.</summary>
+    private async Task<TReply> SendAfterAsync<TReply>(RoomTurn turn, OutgoingCall call, CancellationToken cancellation)
+    {
+        await turn.EarlierSaves.WaitAsync(cancellation).ConfigureAwait(false);
+        return await Context.Caller.Start<TReply>(call, cancellation).ConfigureAwait(false);
+    }
+
+    private Task<TReply> Refuse<TReply>(RoomError error, string message) => Task.FromException<TReply>(Writer.Failure(error, message));
+}

@@ -1,0 +1,218 @@
+using ClusterActors.Core.Hosting;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Subscribers;
+
+namespace ClusterActors.Rooms.Memory;
+
+/// <summary>Keeps a worker's rooms within the memory of its process. Thread-safe.</summary>
+/// <remarks>
+/// A room loads only if there is memory to spare for it. Otherwise it waits, while the guard collects the garbage and stops the rooms that
+/// were idle longest. If that does not help, the guard refuses rooms until there is memory again. <see cref="MemoryPressure"/> decides.
+/// Between two samples, every allocated byte counts as used, so a burst cannot outrun the guard.
+/// </remarks>
+internal sealed class MemoryGuard(RoomContext context) : IDisposable
+{
+    /// <summary>The memory that is set aside for one room while it starts.</summary>
+    public sealed class Admission(MemoryGuard guard) : IDisposable
+    {
+        private long _bytes = MemoryPressure.StartBytes;
+
+        /// <summary>Keeps only what the room's first call may still need.</summary>
+        public void EndLoad() => ReduceTo(MemoryPressure.FirstCallBytes);
+
+        public void Dispose() => ReduceTo(0);
+
+        private void ReduceTo(long bytes)
+        {
+            lock (guard._lock)
+            {
+                guard._setAside -= Math.Max(_bytes - bytes, 0);
+                _bytes = Math.Min(_bytes, bytes);
+                guard.AdmitWaiters();
+                if (guard._waiters.Count > 0)
+                    guard._wake.TrySetResult();
+            }
+        }
+    }
+
+    private sealed record Waiter(TaskCompletionSource<Admission?> Result, long Since);
+
+    private const int MaxStopsAtOnce = 10_000;
+    private const long Unlimited = long.MaxValue / 2;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ShortInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MinIdleTime = TimeSpan.FromMilliseconds(250);
+
+    private readonly Lock _lock = new();
+
+    // The callers limit how many there are.
+    private readonly Queue<Waiter> _waiters = new();
+    private volatile TaskCompletionSource _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile MemoryPressure _pressure = MemoryPressure.None;
+    private volatile IProcessMemory? _memory;
+    private volatile bool _isCritical;
+    private Task _stopping = Task.CompletedTask;
+    private MemoryUse _use;
+
+    // The value of IProcessMemory.Allocated at which the spare memory of the last sample may be used up.
+    private long _spareUntil = Unlimited;
+    private long _setAside;
+
+    /// <inheritdoc cref="MemoryPressure.IsExhausted"/>
+    public bool IsExhausted => _pressure.IsExhausted;
+
+    /// <summary>The message for a request that has to wait or is refused.</summary>
+    public string Problem
+    {
+        get
+        {
+            lock (_lock)
+                return $"The room's worker is short of memory: {_use}. Try again later, or give it more memory or more instances.";
+        }
+    }
+
+    private long Spare => Volatile.Read(ref _spareUntil) - (_memory?.Allocated ?? 0);
+
+    private bool CanAdmit => Spare - _setAside >= MemoryPressure.StartBytes;
+
+    /// <summary>Begins to watch. Until then, all rooms are admitted.</summary>
+    public void Start(IProcessMemory memory)
+    {
+        _memory = memory;
+        _ = WatchAsync(memory);
+    }
+
+    /// <summary>Waits until a room may load. Returns <see langword="null"/> if it is refused.</summary>
+    public ValueTask<Admission?> AdmitAsync()
+    {
+        lock (_lock)
+        {
+            if (IsExhausted)
+                return new((Admission?)null);
+            if (_waiters.Count == 0 && CanAdmit)
+                return new(Admit());
+            var waiter = new Waiter(new(TaskCreationOptions.RunContinuationsAsynchronously), context.Clock.Uptime);
+            _waiters.Enqueue(waiter);
+            _wake.TrySetResult();
+            return new(waiter.Result.Task);
+        }
+    }
+
+    /// <summary>Returns the status with which a running room turns a call away; <see langword="null"/> if the call may run.</summary>
+    public RoomStatus? CheckCall()
+    {
+        if (Spare < 0)
+            _wake.TrySetResult();
+        return !_isCritical ? null : IsExhausted ? RoomStatus.Overloaded : RoomStatus.Retry;
+    }
+
+    public void Dispose()
+    {
+        _memory = null;
+        _wake.TrySetResult();
+    }
+
+    private async Task WatchAsync(IProcessMemory memory)
+    {
+        while (_memory is not null)
+        {
+            var woken = (_wake = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+
+            // While memory is short, each call would ask for another sample.
+            var next = TryKeepSpare(memory) ? context.Clock.WaitAsync(woken, Interval) : context.Clock.DelayAsync(ShortInterval);
+            await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        }
+
+        lock (_lock)
+        {
+            _pressure = MemoryPressure.None;
+            _isCritical = false;
+            Volatile.Write(ref _spareUntil, Unlimited);
+            AdmitWaiters();
+        }
+    }
+
+    /// <summary>Takes a sample, and frees memory if that is due. Returns whether a room can start.</summary>
+    private bool TryKeepSpare(IProcessMemory memory)
+    {
+        try
+        {
+            var use = Sample(memory);
+            return !MemoryPressure.IsShort(_pressure.ShouldCollect(use, context.Clock.Uptime) ? Collect(memory) : use);
+        }
+        catch (OutOfMemoryException)
+        {
+            // The guard must outlive this. Its next round reports the shortage.
+            return false;
+        }
+    }
+
+    private MemoryUse Sample(IProcessMemory memory)
+    {
+        var allocated = memory.Allocated;
+        var use = memory.Read();
+        var now = context.Clock.Uptime;
+        Change(_pressure.AfterSample(use), use);
+        lock (_lock)
+        {
+            _use = use;
+            _isCritical = MemoryPressure.IsCritical(use);
+            Volatile.Write(ref _spareUntil, allocated + use.Spare);
+            AdmitWaiters();
+
+            // A refusal is better for the caller than its timeout. With plenty of memory, a waiter is only behind loads from a slow store.
+            var timeout = (long)context.Options.CurrentCallTimeout.TotalMilliseconds / (MemoryPressure.NeedsRelief(use) ? 2 : 1);
+            while (_waiters.TryPeek(out var waiter) && (IsExhausted || now - waiter.Since > timeout))
+                _waiters.Dequeue().Result.SetResult(null);
+        }
+
+        return use;
+    }
+
+    private MemoryUse Collect(IProcessMemory memory)
+    {
+        var started = context.Clock.Uptime;
+        memory.Collect();
+        var now = context.Clock.Uptime;
+        var use = Sample(memory);
+        var idle = MemoryPressure.NeedsRelief(use) && _stopping.IsCompleted ? LongestIdle() : [];
+        if (idle.Length > 0)
+        {
+            context.Monitor!.StopsIdleRooms(use);
+            _stopping = SubscribedRooms.StopAsync(context, idle, new StopIfIdle(MinIdleTime, IsEviction: true));
+        }
+
+        Change(_pressure.AfterCollection(use, now, now - started, stopsRooms: idle.Length > 0), use);
+        return use;
+    }
+
+    /// <summary>Returns the half of the rooms without work that were used longest ago, except for those that were used a moment ago.</summary>
+    private IdleRoom[] LongestIdle()
+    {
+        var rooms = SubscribedRooms.IdleFor(context, TimeSpan.Zero).ToList();
+        var count = Math.Min((rooms.Count + 1) / 2, MaxStopsAtOnce);
+        return [.. rooms.Where(room => room.Live.IdleFor >= MinIdleTime).OrderByDescending(room => room.Live.IdleFor).Take(count)];
+    }
+
+    private void Change(MemoryPressure next, MemoryUse use)
+    {
+        if (next.IsExhausted != IsExhausted)
+            context.Monitor!.MemoryChanged(next.IsExhausted, use);
+        _pressure = next;
+    }
+
+    private Admission Admit()
+    {
+        _setAside += MemoryPressure.StartBytes;
+        return new Admission(this);
+    }
+
+    private void AdmitWaiters()
+    {
+        while (_waiters.Count > 0 && CanAdmit)
+            _waiters.Dequeue().Result.SetResult(Admit());
+    }
+}

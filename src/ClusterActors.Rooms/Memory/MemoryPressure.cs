@@ -1,0 +1,66 @@
+using ClusterActors.Core.Hosting;
+
+namespace ClusterActors.Rooms.Memory;
+
+/// <summary>What the <see cref="MemoryGuard"/> has learned from its collections, and decides from that. Times are in milliseconds.</summary>
+internal sealed record MemoryPressure
+{
+    /// <summary>The memory that a room may need while it loads: several copies of a large record.</summary>
+    public const long StartBytes = 2 << 20;
+
+    /// <summary>The memory that a loaded room may need until its first call is saved.</summary>
+    public const long FirstCallBytes = 1 << 20;
+
+    // Time enough for the rooms that were in use to become idle and stop.
+    private const int ExhaustedAfterCollections = 4;
+    private const long ExhaustedAfter = 3000;
+
+    // A collection pauses the process, so the next one waits for a multiple of its duration.
+    private const int UsefulPauseFactor = 2;
+    private const int FutilePauseFactor = 10;
+    private const long MinExhaustedPause = 1000;
+
+    public static readonly MemoryPressure None = new();
+
+    /// <summary>Whether stopping the idle rooms has not helped, so that new work is refused.</summary>
+    public bool IsExhausted { get; private init; }
+
+    private int ShortCollections { get; init; }
+
+    private long ShortSince { get; init; }
+
+    private long NextCollection { get; init; }
+
+    /// <summary>Whether no room can start.</summary>
+    public static bool IsShort(MemoryUse use) => use.Spare < StartBytes;
+
+    /// <summary>Whether half of the reserve is in use, so that running rooms must not grow either.</summary>
+    public static bool IsCritical(MemoryUse use) => use.Spare < -use.Reserve / 2;
+
+    /// <summary>Whether idle rooms must stop, because memory would soon be short again after a collection.</summary>
+    public static bool NeedsRelief(MemoryUse collected) => collected.Spare < collected.Reserve;
+
+    public bool ShouldCollect(MemoryUse use, long now) => IsShort(use) && now >= NextCollection;
+
+    public MemoryPressure AfterSample(MemoryUse use) =>
+        IsShort(use) || ShortCollections == 0 ? this : this with { IsExhausted = false, ShortCollections = 0 };
+
+    /// <param name="use">The memory after the collection.</param>
+    /// <param name="now">When the collection has ended.</param>
+    /// <param name="duration">How long it has taken.</param>
+    /// <param name="stopsRooms">Whether idle rooms are stopping now, which the next collection will free.</param>
+    public MemoryPressure AfterCollection(MemoryUse use, long now, long duration, bool stopsRooms)
+    {
+        var collections = IsShort(use) ? ShortCollections + 1 : 0;
+        var since = ShortCollections == 0 ? now : ShortSince;
+        var isExhausted = collections >= ExhaustedAfterCollections && now - since >= ExhaustedAfter;
+        var pause = duration * (stopsRooms || !NeedsRelief(use) ? UsefulPauseFactor : FutilePauseFactor);
+        return new MemoryPressure
+        {
+            IsExhausted = isExhausted,
+            ShortCollections = collections,
+            ShortSince = since,
+            NextCollection = now + (isExhausted ? Math.Max(pause, MinExhaustedPause) : pause),
+        };
+    }
+}

@@ -1,0 +1,207 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ClusterActors.Rooms.Json;
+
+namespace ClusterActors.Rooms.Records;
+
+/// <summary>The last one-way call of a stream that has taken effect.</summary>
+/// <param name="Stream">The stream.</param>
+/// <param name="Sequence">The call.</param>
+/// <param name="EndedAt">When the sender ended the stream, in Unix milliseconds; 0 if it has not.</param>
+internal sealed record StreamPosition(long Stream, long Sequence, long EndedAt = 0);
+
+/// <summary>A subscription to a room that knows its subscribers.</summary>
+/// <param name="ConnectionId">The subscriber's connection.</param>
+/// <param name="User">The subscriber's user.</param>
+/// <param name="Ticket">Greater than that of every earlier subscription of the connection.</param>
+internal sealed record Subscription(string ConnectionId, string? User, long Ticket)
+{
+    /// <summary>Whether the server has made it on its own authority, so that the room's access rules do not apply.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsServer { get; init; }
+
+    [JsonIgnore]
+    public Subscriber Subscriber => new(ConnectionId, User);
+}
+
+/// <summary>What a room stores about other rooms and about clients. The names of all members are part of the stored format.</summary>
+/// <remarks>
+/// A sender repeats a one-way call until it is confirmed, and the target recognizes a repetition by its position in the stream.
+/// Once the confirmation of the last call is durable, the sender ends the stream, and the target can forget it.
+/// </remarks>
+/// <param name="Outgoing">The one-way calls that are set aside, and then those to deliver, each in order.</param>
+/// <param name="Incoming">The streams of one-way calls from other rooms.</param>
+/// <param name="ForgottenUpTo">The latest end of a forgotten stream. An attempt that began before it may be a repetition.</param>
+/// <param name="Subscriptions">The subscriptions, oldest first.</param>
+internal sealed record RoomRelations(
+    ImmutableList<OneWayCall> Outgoing, ImmutableList<StreamPosition> Incoming, long ForgottenUpTo, ImmutableList<Subscription> Subscriptions)
+    : IJsonOnDeserialized
+{
+    public const int MaxOutgoing = 1000;
+    public const int MaxSubscriptions = 1000;
+
+    /// <summary>The limit for the state, relations, jobs and recent history together. The rest of a record's 1 MiB is for receipts and alarms.</summary>
+    public const int MaxBytesWithState = 576 * 1024;
+
+    // The calls to failing targets leave the rest of the record to the state and the other targets.
+    private const int MaxStuckBytes = 256 * 1024;
+
+    // The calls that store why they have failed.
+    private const int MaxProblems = 100;
+
+    // In milliseconds. An ended stream is kept for a while, so that the slow attempts of other streams are not refused.
+    private const long KeepEnded = 10_000;
+    private const int MaxEnded = 1000;
+
+    public static JsonSerializerOptions Format { get; } = new(JsonSerializerOptions.Web)
+    {
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+        MaxDepth = RawJson.Deep.MaxDepth,
+    };
+
+    public static RoomRelations None { get; } = new([], [], 0, []);
+
+    /// <summary>The connections whose subscription the room has ended, until it has run its code for that; <see langword="null"/> for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ImmutableList<string>? Removed { get; init; }
+
+    /// <summary>Whether the room has work to do even if nothing calls it.</summary>
+    [JsonIgnore]
+    public bool NeedsWake => !Subscriptions.IsEmpty || (!Outgoing.IsEmpty && Outgoing.Exists(call => !call.IsSetAside));
+
+    /// <summary>The first call of each stream that is being delivered.</summary>
+    [JsonIgnore]
+    public IEnumerable<OneWayCall> Heads => Outgoing.Where(call => !call.IsSetAside).DistinctBy(call => call.Stream);
+
+    /// <summary>Whether anything would be lost if the record expired.</summary>
+    [JsonIgnore]
+    public bool IsInUse => !Outgoing.IsEmpty || !Subscriptions.IsEmpty || Incoming.Exists(position => position.EndedAt == 0);
+
+    public Subscription? FindSubscription(string connectionId) => Subscriptions.Find(each => each.ConnectionId == connectionId);
+
+    public bool IsRemoved(Subscription subscription) => Removed?.Contains(subscription.ConnectionId) == true;
+
+    public RoomRelations WithRemoved(string connectionId) => this with { Removed = (Removed ?? []).Add(connectionId) };
+
+    /// <summary>Returns when the room must be woken for its one-way calls and subscribers.</summary>
+    public long NextWake(long now) => Heads
+        .Select(call => call.RetryAt > now ? call.RetryAt : now + RoomRecord.OneWayRetryDelay)
+        .Append(Subscriptions.IsEmpty ? long.MaxValue : now + RoomRecord.SubscriberCheckDelay)
+        .Min();
+
+    /// <summary>Returns why a further one-way call does not fit, or <see langword="null"/>. Failing and working targets have separate limits.</summary>
+    /// <param name="sent">The calls that the running turn has sent already.</param>
+    /// <param name="added">The further call.</param>
+    public string? WhyFull(IEnumerable<OneWayCall> sent, OneWayCall added)
+    {
+        var failed = Outgoing.Where(call => call is { IsEnd: false, Failures: > 0 } or { IsEnd: false, RetryAt: not 0 }).ToLookup(call => call.Target);
+        var isStuck = failed.Contains(added.Target);
+        var alike = Outgoing.Concat(sent).Where(call => !call.IsEnd && failed.Contains(call.Target) == isStuck);
+        if (!isStuck)
+        {
+            // A target that hangs has not failed yet, and must not use up the limit of the others either.
+            var count = alike.CountBy(call => call.Target)
+                .Where(backlog => backlog.Key == added.Target || backlog.Value <= MaxOutgoing / 2)
+                .Sum(each => each.Value);
+            return count >= MaxOutgoing || alike.Count() >= 2 * MaxOutgoing
+                ? $"has {MaxOutgoing} one-way calls that are not delivered yet, which is the limit. The call to {added.Target} does not fit."
+                : null;
+        }
+
+        var limit = alike.Count(call => call.Target == added.Target) >= MaxOutgoing ? $"{MaxOutgoing} one-way calls to it are undelivered"
+            : alike.Append(added).Sum(call => call.Bytes) > MaxStuckBytes ? $"the calls to failing targets would exceed {MaxStuckBytes} bytes"
+            : null;
+        return limit is null ? null : $"cannot send to {added.Target}, because that room fails and {limit}. See 'clusteractors rooms show' for the sender.";
+    }
+
+    /// <summary>Whether a one-way call has taken effect; <see langword="null"/> if that is no longer known.</summary>
+    /// <param name="call">The call.</param>
+    /// <param name="sentAt">When its attempt began, in Unix milliseconds.</param>
+    public bool? HasReceived(CallPosition call, long sentAt) => Incoming.Find(each => each.Stream == call.Stream) is { } position
+        ? position.Sequence >= call.Sequence
+        : sentAt > ForgottenUpTo ? false : null;
+
+    /// <summary>Returns the relations after a one-way call has taken effect.</summary>
+    public RoomRelations WithReceived(CallPosition call) =>
+        this with { Incoming = Incoming.RemoveAll(each => each.Stream == call.Stream).Add(new(call.Stream, call.Sequence)) };
+
+    /// <summary>Returns the relations after the sender of a stream has ended it.</summary>
+    public RoomRelations WithEnded(long stream, long time) =>
+        this with { Incoming = Incoming.ConvertAll(each => each.Stream == stream ? each with { EndedAt = time } : each) };
+
+    public RoomRelations With(Subscription subscription) => this with { Subscriptions = Subscriptions.Add(subscription) };
+
+    public RoomRelations Without(Subscription subscription) => this with
+    {
+        Subscriptions = Subscriptions.Remove(subscription),
+        Removed = Removed?.Remove(subscription.ConnectionId) is { IsEmpty: false } rest ? rest : null,
+    };
+
+    /// <summary>Appends a one-way call to the open stream to its target, or begins one.</summary>
+    public RoomRelations WithOutgoing(OneWayCall call)
+    {
+        var last = Outgoing.FindLast(each => each is { IsEnd: false, IsSetAside: false } && each.Target == call.Target);
+        return this with { Outgoing = Outgoing.Add(call with { Stream = last?.Stream ?? Random.Shared.NextInt64(), Sequence = (last?.Sequence ?? 0) + 1 }) };
+    }
+
+    /// <summary>Removes a call that its target has confirmed. If it was the last one of its stream, the stream's end takes its place.</summary>
+    public RoomRelations WithoutOutgoing(OneWayCall call)
+    {
+        var rest = Outgoing.Remove(call);
+        var isOpen = call.IsEnd || rest.Exists(each => each.Stream == call.Stream);
+        return this with { Outgoing = isOpen ? rest : rest.Add(new OneWayCall(call.Type, call.Id, "", [], call.Stream, call.Sequence)) };
+    }
+
+    /// <summary>Replaces a call with its copy that describes a failure.</summary>
+    public RoomRelations WithFailed(OneWayCall call, OneWayCall failed) => this with { Outgoing = Outgoing.Replace(call, Fitted(call, failed)) };
+
+    /// <summary>Takes a call out of its stream, so that the later ones are delivered.</summary>
+    /// <remarks>It stays in <see cref="Outgoing"/>, which version 0.8 keeps. It goes to the front, because 0.8 appends to the last stream.</remarks>
+    public RoomRelations WithSetAside(OneWayCall call, OneWayCall aside)
+    {
+        var rest = WithoutOutgoing(call).Outgoing;
+        return this with { Outgoing = rest.Insert(rest.FindLastIndex(each => each.IsSetAside) + 1, Fitted(call, aside)) };
+    }
+
+    /// <summary>Drops calls that are set aside, or appends them to their targets' streams. They keep their failures, so they get one attempt.</summary>
+    /// <param name="resolution">The operator's decision.</param>
+    /// <param name="repeatsEffects">Whether the nested calls of a call would take effect a second time, which needs a confirmation.</param>
+    public (RoomRelations Relations, int Count) Resolved(Resolution resolution, Func<OneWayCall, bool> repeatsEffects)
+    {
+        var calls = Outgoing.FindAll(call => resolution.Names(call) && (resolution.Drops || resolution.IsConfirmed || !repeatsEffects(call)));
+        var rest = calls.IsEmpty ? this : this with { Outgoing = Outgoing.RemoveRange(calls) };
+        var retried = resolution.Drops ? [] : calls.Select(call => (IsRenewed(call) ? call.Renewed() : call) with { IsSetAside = false });
+        return (retried.Aggregate(rest, (all, call) => all.WithOutgoing(call)), calls.Count);
+
+        bool IsRenewed(OneWayCall call) => resolution.IsConfirmed && repeatsEffects(call);
+    }
+
+    /// <summary>Returns the lowest sequence number of a stream whose call may run again, because it is or was set aside.</summary>
+    public long OldestRepeatable(CallPosition upTo) => Outgoing.Aggregate(
+        upTo.Sequence, (oldest, call) => call.Origin is { } origin && origin.Stream == upTo.Stream ? Math.Min(oldest, origin.Sequence) : oldest);
+
+    /// <summary>Forgets the streams that ended long ago, and the oldest of too many.</summary>
+    public RoomRelations Trimmed(long now)
+    {
+        if (Incoming.IsEmpty)
+            return this;
+        var ends = Incoming.Select(each => each.EndedAt).OrderDescending();
+        var upTo = ends.Where((end, index) => index >= MaxEnded || end < now - KeepEnded).FirstOrDefault();
+        return upTo == 0
+            ? this
+            : this with { Incoming = Incoming.RemoveAll(each => each.EndedAt != 0 && each.EndedAt <= upTo), ForgottenUpTo = Math.Max(ForgottenUpTo, upTo) };
+    }
+
+    public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, Format);
+
+    void IJsonOnDeserialized.OnDeserialized()
+    {
+        if (Outgoing.Contains(null!) || Incoming.Contains(null!) || Subscriptions.Contains(null!))
+            throw new FormatException("A list contains null.");
+    }
+
+    private OneWayCall Fitted(OneWayCall before, OneWayCall failed) =>
+        before.Problem is not null || Outgoing.Count(each => each.Problem is not null) < MaxProblems ? failed : failed with { Problem = null };
+}

@@ -1,0 +1,102 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Primitives;
+
+namespace ClusterActors.Rooms.Records;
+
+/// <summary>What a save must keep of a stored state, so that the release that wrote it still finds all its values.</summary>
+/// <param name="Dialect">The serializer with the state's names.</param>
+/// <param name="Json">The state after the migrations, if it has unknown members.</param>
+internal sealed record StateLayout(RoomJson Dialect, byte[]? Json)
+{
+    public StateLayout After(byte[] saved) => Json is null ? this : this with { Json = saved };
+}
+
+/// <summary>A stored state in the form of the running code.</summary>
+/// <param name="Value">The state.</param>
+/// <param name="Layout">What a save must keep; <see langword="null"/> if nothing.</param>
+/// <param name="Unknown">The path of a stored member that the running code does not have; <see langword="null"/> if there is none.</param>
+internal sealed record LoadedState(object Value, StateLayout? Layout, string? Unknown);
+
+/// <summary>Reads and writes the states of one room type, whichever release has stored them. Thread-safe.</summary>
+internal sealed class StateFormat(RoomClass room, RoomJson json)
+{
+    private readonly JsonCarrier _carrier = new(json, room.State, "state", checksEveryValue: true);
+    private readonly ConcurrentDictionary<RoomJson, JsonCarrier> _dialects = new(concurrencyLevel: 1, capacity: 1);
+    private readonly string? _naming = JsonDialects.SampleOf(json.Configured.PropertyNamingPolicy);
+
+    public int Version => room.StateVersion;
+
+    /// <summary>Migrates and deserializes the state of a record; <see langword="null"/> if it has none. It can throw anything.</summary>
+    public LoadedState? Read(RoomRecord record)
+    {
+        if (record.State is not { } stored)
+            return null;
+        var bytes = Migrate(stored, record.StateVersion ?? RoomClass.FirstStateVersion);
+        var (value, dialect, members) = Deserialize(bytes, isOfVersion07: record.StateVersion is null);
+        var unknown = members.FirstOrDefault().Path;
+        if (unknown is not null && record.Naming is { } naming && naming != _naming && record.StateVersion == Version)
+        {
+            throw new JsonException(
+                $"The state was saved with a naming policy that writes HighScore as {naming}, so its member {unknown} is unknown. "
+                + "Put that policy back into RoomOptions.Json, or rename the members with IMigrateState.");
+        }
+
+        return new LoadedState(NotNull(value), unknown is null && dialect == json ? null : new StateLayout(dialect, unknown is null ? null : bytes), unknown);
+    }
+
+    /// <summary>Returns the <see cref="RoomRecord.Naming"/> of a state that is written with a layout.</summary>
+    public string? NamingOf(StateLayout? layout) => layout is null ? _naming : JsonDialects.SampleOf(layout.Dialect.Configured.PropertyNamingPolicy);
+
+    /// <summary>Serializes a state.</summary>
+    /// <param name="state">The state.</param>
+    /// <param name="layout">What to keep of the state before.</param>
+    /// <exception cref="RefusedException">The state would not come back unchanged.</exception>
+    public byte[] Write(object state, StateLayout? layout)
+    {
+        var carrier = layout is null || layout.Dialect == json ? _carrier : CarrierOf(json.Dialects.Like(layout.Dialect));
+        var bytes = carrier.Write(state);
+        if (layout?.Json is not { } previous)
+            return bytes;
+        var next = RoomJson.Parse(bytes);
+        UnknownMembers.CarryOver(RoomJson.Parse(previous), next, carrier.Contract);
+        return JsonSerializer.SerializeToUtf8Bytes(next, json.Options);
+    }
+
+    /// <inheritdoc cref="StateSnapshot.Take"/>
+    public StateSnapshot? Snapshot(object state) => StateSnapshot.Take(json, room.State, state);
+
+    private static T NotNull<T>(T? state) => state ?? throw new JsonException("The state is null.");
+
+    private JsonCarrier CarrierOf(RoomJson dialect) =>
+        _dialects.GetOrAdd(dialect, static (other, type) => new JsonCarrier(other, type, "state", checksEveryValue: true), room.State);
+
+    private ReadValue Deserialize(byte[] bytes, bool isOfVersion07)
+    {
+        try
+        {
+            return json.Dialects.Read(bytes, room.State);
+        }
+        catch (Exception) when (isOfVersion07)
+        {
+            // Version 0.7 wrote get-only properties and never read them, so their types need not be readable.
+            return new(JsonSerializer.Deserialize(bytes, room.State, json.Configured), json, UnknownMembers.Find(RoomJson.Parse(bytes), _carrier.Contract));
+        }
+    }
+
+    private byte[] Migrate(byte[] stored, int version)
+    {
+        if (version > Version)
+            throw new JsonException(
+                $"The state has version {version}, and {room.Type.Name} reads up to version {Version}. Deploy the release that saved it, or a later one.");
+        if (version == Version)
+            return stored;
+        JsonNode state = NotNull(RoomJson.Parse(stored));
+        for (; version < Version; version++)
+            state = NotNull(room.Migrate!(state, version));
+        return JsonSerializer.SerializeToUtf8Bytes(state, json.Options);
+    }
+}

@@ -1,0 +1,55 @@
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Types;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.Rooms.Turns;
+
+/// <summary>The user's object of a room, with the scope of its services. The turn that starts it creates both. Thread-safe.</summary>
+/// <param name="context">The worker's rooms.</param>
+/// <param name="type">The room type.</param>
+/// <param name="id">The room's id.</param>
+internal sealed class RoomObject(RoomContext context, RoomType type, string id)
+{
+    private Room? _room;
+    private IAsyncDisposable? _scope;
+
+    /// <summary>The object, from its creation until its end.</summary>
+    public Room? Room => Volatile.Read(ref _room);
+
+    /// <summary>Whether <see cref="EndAsync"/> would run any of the user's code.</summary>
+    public bool NeedsEnd => Room is IDisposable or IAsyncDisposable || Volatile.Read(ref _scope) is not null;
+
+    /// <summary>The calls to rooms of its last turn that has made any.</summary>
+    public NestedCalls? LastCalls { get; set; }
+
+    public Room Create()
+    {
+        var scope = type.NeedsServices ? context.Services.CreateAsyncScope() : (AsyncServiceScope?)null;
+        Volatile.Write(ref _scope, scope);
+        var room = type.Create(scope?.ServiceProvider ?? context.Services);
+        Volatile.Write(ref _room, room);
+        return room;
+    }
+
+    /// <summary>Disposes of what has been created since the last call. That runs on the pool, because it may block. It never throws.</summary>
+    public async Task EndAsync()
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
+        {
+            await using (Interlocked.Exchange(ref _scope, null))
+            {
+                var room = Interlocked.Exchange(ref _room, null);
+                if (room is IAsyncDisposable later)
+                    await later.DisposeAsync().ConfigureAwait(false);
+                else
+                    (room as IDisposable)?.Dispose();
+            }
+        }
+        catch (Exception failure)
+        {
+            context.Monitor!.Failed(type, id, "dispose", failure);
+        }
+    }
+}

@@ -1,0 +1,119 @@
+using ClusterActors.Core.Telemetry;
+using ClusterActors.Rooms.Access;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Types;
+using ClusterActors.Rooms.Watching;
+
+namespace ClusterActors.Rooms.Turns;
+
+/// <summary>Asks a room's <see cref="IRoomAccess"/> during one turn: about its caller, its watchers and its subscribers.</summary>
+internal sealed class TurnAccess(RoomContext context, RoomType type, RoomTurn turn)
+{
+    private static readonly TopicValue Granted = new([]);
+
+    /// <summary>Whether the rules are running, so that the room must not change.</summary>
+    public bool IsAsking { get; private set; }
+
+    /// <summary>Whether the turn has served the server or a user with access.</summary>
+    public bool HasAdmitted { get; private set; } = turn.Kind == TurnKind.Alarm;
+
+    /// <summary>Whether the turn has run no code of the room but its rules, so that nothing has changed.</summary>
+    public bool HasOnlyAsked => turn.Kind == TurnKind.Call && (!HasAdmitted || turn.Request!.Body is CheckReaderRequest);
+
+    /// <summary>Throws unless the caller may make the turn's request, if it has one.</summary>
+    public void CheckCaller()
+    {
+        if (turn.Request?.Body is not { } request)
+            return;
+        var access = request is SubscribeRequest or CheckReaderRequest ? RoomAccess.Read : RoomAccess.Call;
+        if (request.Caller is { Kind: CallerKind.User, User: var user } && Ask(user, access) is { } refusal)
+            throw refusal;
+        HasAdmitted = true;
+    }
+
+    /// <summary>Returns the value of a watched topic, or the failure that ends its watches.</summary>
+    public TopicValue Compute(string topic)
+    {
+        if (Topics.IsChecked(topic) && WhyNotRead(Topics.ViewerOf(topic)) is { } denial)
+            return TopicValue.Of(denial);
+        HasAdmitted = true;
+        return Topics.IsRight(topic) ? Granted : TurnViews.Compute(context, type, turn, topic);
+    }
+
+    /// <summary>Ends the subscriptions that have lost their right, and addresses the turn's messages to the others.</summary>
+    /// <remarks>
+    /// The room's group cannot be trusted for that. A removal from it can be lost in a crash, and other workers add clients to it without asking.
+    /// </remarks>
+    public void CheckSubscribers()
+    {
+        if (turn.Kind == TurnKind.View || HasOnlyAsked)
+            return;
+        var relations = turn.Change(turn.Record.Relations);
+        if (relations.Subscriptions.IsEmpty && turn.Publications is null)
+            return;
+        HashSet<string> removedEarlier = [.. turn.Record.Relations.Removed ?? []];
+        HashSet<string> removed = [.. relations.Removed ?? []];
+        List<string> readers = [];
+        Dictionary<string, RoomException> denied = [];
+        foreach (var subscription in relations.Subscriptions.Where(each => !removedEarlier.Contains(each.ConnectionId)))
+        {
+            if (!subscription.IsServer && WhyNotRead(subscription.User) is { } denial)
+                denied.Add(subscription.ConnectionId, denial);
+            else
+                readers.Add(subscription.ConnectionId);
+        }
+
+        foreach (var connection in denied.Keys.Where(connection => !removed.Contains(connection)))
+            turn.RemoveSubscriber(connection);
+        if (turn.Publications is { } publications)
+            Address(publications, readers, denied);
+    }
+
+    private void Address(List<Publication> publications, List<string> readers, Dictionary<string, RoomException> denied)
+    {
+        publications.RemoveAll(each => each is { Joins: null, Recipient: { } recipient } && denied.ContainsKey(recipient));
+        for (var index = 0; index < publications.Count; index++)
+        {
+            if (publications[index].Recipient is null)
+                publications[index] = publications[index] with { Readers = readers };
+        }
+
+        // A client receives the notice only while it is in the group.
+        var afterJoin = publications is [{ Joins: true }, ..] ? 1 : 0;
+        publications.InsertRange(afterJoin, denied.Select(each => RefusalNotice.For(turn.Key, each.Key, each.Value)));
+    }
+
+    /// <summary>Asks about one of many readers. An exception of the rules denies only that one, and does not fail the turn.</summary>
+    private RoomException? WhyNotRead(string? user)
+    {
+        try
+        {
+            return Ask(user, RoomAccess.Read);
+        }
+        catch (Exception thrown)
+        {
+            var failure = ThrownExceptions.Readable(thrown, "The room");
+            context.Monitor!.Failed(type, turn.Key.Id, "access", failure);
+            return new RoomException(RoomError.Failed, $"The access rules of {turn.Key} threw {failure.GetType().Name}: {failure.Message}");
+        }
+    }
+
+    /// <returns>The refusal; <see langword="null"/> if the user has the right.</returns>
+    private RoomException? Ask(string? user, RoomAccess access)
+    {
+        IsAsking = true;
+        try
+        {
+            return ((IRoomAccess)turn.Room!).Allows(user, access) ? null : AccessRules.Forbidden(access);
+        }
+        catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
+        {
+            return new RoomException(RoomError.Refused, refusal.Message) { Code = refusal.Code ?? RoomException.ForbiddenCode, IsDenial = true };
+        }
+        finally
+        {
+            IsAsking = false;
+        }
+    }
+}
