@@ -1,7 +1,4 @@
 using System.Globalization;
-using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
-using Microsoft.AspNetCore.SignalR.Client;
 
 namespace ClusterActors.SignalR.Client;
 
@@ -10,7 +7,10 @@ namespace ClusterActors.SignalR.Client;
 /// A key names this queue, the user, the command's number, and the oldest command that still waits, so that a room can forget the earlier keys.
 /// No further command is sent while one is being repeated. live.js has the same rules.
 /// </remarks>
-internal sealed class CommandQueue(HubConnection connection)
+/// <param name="channel">The connection.</param>
+/// <param name="page">Names this queue in its keys: 32 random hexadecimal digits.</param>
+/// <param name="time">Measures the deadlines and the pauses.</param>
+internal sealed class CommandQueue(ICommandChannel channel, string page, TimeProvider time)
 {
     private enum Phase
     {
@@ -71,22 +71,11 @@ internal sealed class CommandQueue(HubConnection connection)
 
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromHours(12);
-    private static readonly ConditionalWeakTable<HubConnection, CommandQueue> Queues = [];
 
-    private readonly ConnectionMonitor _monitor = ConnectionMonitor.Of(connection);
-    private readonly ConnectionUser _user = ConnectionUser.Of(connection);
-    private readonly ArgumentCheck _arguments = new(connection);
-    private readonly string _page = RandomNumberGenerator.GetHexString(32, lowercase: true);
     private readonly Lock _gate = new();
     private readonly LinkedList<Command> _commands = [];
     private long _lastNumber;
     private bool _isSending;
-
-    public static CommandQueue Of(HubConnection connection)
-    {
-        ArgumentNullException.ThrowIfNull(connection);
-        return Queues.GetValue(connection, key => new CommandQueue(key));
-    }
 
     public async Task<object?> RunAsync(string method, object?[] args, Type resultType, TimeSpan? timeout, CancellationToken cancel)
     {
@@ -97,14 +86,14 @@ internal sealed class CommandQueue(HubConnection connection)
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, MaxTimeout, nameof(timeout));
         if (cancel.IsCancellationRequested)
             throw new CommandCanceledException(mayHaveHappened: false, cancel);
-        _monitor.ThrowIfDisposed();
+        channel.ThrowIfDisposed();
 
-        var command = new Command(method, [.. args], resultType, TimeProvider.System.GetUtcNow() + limit) { User = _user.GetTagAsync() };
+        var command = new Command(method, [.. args], resultType, time.GetUtcNow() + limit) { User = channel.GetUserTagAsync() };
         var place = Add(command);
         using var ended = new CancellationTokenSource();
         try
         {
-            using var timer = TimeProvider.System.CreateTimer(_ => command.GiveUp(), null, limit, Timeout.InfiniteTimeSpan);
+            using var timer = time.CreateTimer(_ => command.GiveUp(), null, limit, Timeout.InfiniteTimeSpan);
             using var cancellation = cancel.Register(() => Cancel(command, cancel));
             _ = CheckAsync(command, ended.Token);
             return await command.Result.Task.ConfigureAwait(false);
@@ -150,7 +139,7 @@ internal sealed class CommandQueue(HubConnection connection)
     {
         try
         {
-            if (await _arguments.FindProblemAsync(command.Args, ended).ConfigureAwait(false) is { } problem)
+            if (await channel.FindProblemAsync(command.Args, ended).ConfigureAwait(false) is { } problem)
                 command.FailUnserializable(problem);
         }
         catch (Exception failure) when (failure is ObjectDisposedException or OperationCanceledException)
@@ -180,7 +169,7 @@ internal sealed class CommandQueue(HubConnection connection)
         while (true)
         {
             Command? command;
-            var isReady = connection.State == HubConnectionState.Connected;
+            var isReady = channel.IsConnected;
             lock (_gate)
             {
                 command = NextDue();
@@ -220,8 +209,8 @@ internal sealed class CommandQueue(HubConnection connection)
     {
         try
         {
-            var pause = _monitor.PauseAsync(CancellationToken.None);
-            await (command.User.IsCompleted ? pause : Task.WhenAny(pause, command.User, _user.GetTagAsync())).ConfigureAwait(false);
+            var pause = channel.PauseAsync();
+            await (command.User.IsCompleted ? pause : Task.WhenAny(pause, command.User, channel.GetUserTagAsync())).ConfigureAwait(false);
         }
         catch (ObjectDisposedException failure)
         {
@@ -233,12 +222,12 @@ internal sealed class CommandQueue(HubConnection connection)
     {
         try
         {
-            var page = await command.User.ConfigureAwait(false) is { Length: > 0 } tag ? $"{_page}-user-{tag}" : _page;
-            object?[] args = [.. command.Args, string.Create(CultureInfo.InvariantCulture, $"command({page},{command.Number},{command.Oldest})")];
-            if (TimeProvider.System.GetUtcNow() >= command.Deadline)
+            var giver = await command.User.ConfigureAwait(false) is { Length: > 0 } tag ? $"{page}-user-{tag}" : page;
+            object?[] args = [.. command.Args, string.Create(CultureInfo.InvariantCulture, $"command({giver},{command.Number},{command.Oldest})")];
+            if (time.GetUtcNow() >= command.Deadline)
                 command.GiveUp();
             else
-                command.Result.TrySetResult(await connection.InvokeCoreAsync(command.Method, command.ResultType, args).ConfigureAwait(false));
+                command.Result.TrySetResult(await channel.InvokeAsync(command.Method, command.ResultType, args).ConfigureAwait(false));
             return;
         }
         catch (Exception failure)
@@ -248,7 +237,7 @@ internal sealed class CommandQueue(HubConnection connection)
         }
 
         SetPhase(command, Phase.Delaying);
-        await Task.Delay(RetryForever.DelayAfter(command.Attempts - 1)).ConfigureAwait(false);
+        await Task.Delay(RetryForever.DelayAfter(command.Attempts - 1), time).ConfigureAwait(false);
         SetPhase(command, Phase.Waiting);
         Continue();
     }
