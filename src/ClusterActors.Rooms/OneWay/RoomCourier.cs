@@ -24,6 +24,10 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<long> _sending = [];
 
+    // The calls that were set aside and that the stored record still has in their streams. If a later call of such a stream arrived and
+    // the write were lost, the target would take the earlier one for a repetition, and drop it.
+    private readonly List<CallPosition> _leaving = [];
+
     // The calls that the room's previous instance may have sent.
     private readonly HashSet<OneWayCall> _inherited = [.. instance.Committed.Relations.Heads];
 
@@ -41,7 +45,8 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
             return !committed.IsEmpty;
         var now = context.Node.Now;
         var due = instance.Relations.Heads.Where(call => call.RetryAt <= now).ToList();
-        foreach (var call in due.Where(call => !_sending.Contains(call.Stream)).Intersect(committed))
+        _leaving.RemoveAll(position => !committed.Exists(call => !call.IsEnd && call.Position == position));
+        foreach (var call in due.Where(call => !_sending.Contains(call.Stream) && !_leaving.Exists(each => each.Stream == call.Stream)).Intersect(committed))
         {
             _sending.Add(call.Stream);
             if (call.Failures > 0 && MaySetAside && NestedEffects.WouldRepeat(context, call))
@@ -147,6 +152,7 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
     private RoomRelations SetAside(OneWayCall call, OneWayCall failed, string problem)
     {
         var aside = failed.SetAside();
+        _leaving.Add(call.Position);
         context.Monitor!.SetAside(instance.Type, instance.Key.Id, aside, problem);
         return instance.Relations.WithSetAside(call, aside);
     }

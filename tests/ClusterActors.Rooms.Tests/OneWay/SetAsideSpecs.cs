@@ -163,6 +163,42 @@ public sealed class SetAsideSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_call_is_not_lost_when_the_write_that_sets_it_aside_fails()
+    {
+        await using var rooms = new RoomHarness(script: _script, options: options => options.MaxSendAttempts = 1);
+        var (isWriting, mayFail) = (RoomHarness.Gate(), RoomHarness.Gate());
+        var failsOnce = _script.Step(room =>
+        {
+            if (!isWriting.Task.IsCompleted)
+            {
+                rooms.Store.OnNextWrite(async _ =>
+                {
+                    isWriting.SetResult();
+                    await mayFail.Task;
+                    throw new IOException("The disk has failed.");
+                });
+                throw new FormatException("broken");
+            }
+
+            room.Save(new Tally { Text = room.State.Text + "1" });
+        });
+        var text = _script.Step((room, _) => Task.FromResult(room.State.Text));
+
+        await rooms.RunAsync(room =>
+        {
+            room.Send("b", failsOnce);
+            room.Send("b", Append("2"));
+        });
+        await isWriting.Task.WaitAsync(Eventually.Limit);
+        Assert.Equal("", await rooms["b"].CallAsync(text));
+        mayFail.SetResult();
+        await rooms.Room.CallAsync(new Count());
+
+        await Eventually.HoldsAsync(() => OutgoingOf(rooms) is [], "the next instance has delivered both calls");
+        Assert.Equal("12", await rooms["b"].CallAsync(text));
+    }
+
+    [Fact]
     public async Task An_outage_sets_no_call_aside()
     {
         await using var rooms = new RoomHarness(script: _script, options: options => options.MaxSendAttempts = 1, route: router => new Relay(request =>
