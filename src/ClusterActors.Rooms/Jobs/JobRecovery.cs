@@ -10,8 +10,8 @@ namespace ClusterActors.Rooms.Jobs;
 /// <summary>Keeps the rooms with jobs running, and removes the markers that no record names. Thread-safe.</summary>
 /// <remarks>
 /// A sweep visits the room of each <see cref="IndexEntry.WorkMarker"/>. Each worker sweeps when it joins, and the one that keeps the scanners also
-/// sweeps when another has gone. That one also patrols the markers slowly, for example for restored rooms. A room that stops on a live worker is
-/// visited by that worker. A room that is running writes nothing for a visit.
+/// sweeps when another has gone. That one also patrols the markers slowly, for restored rooms and for markers whose write has arrived late. A room that
+/// stops on a live worker is visited by that worker. A room that is running writes nothing for a visit.
 /// </remarks>
 /// <param name="context">The worker's rooms.</param>
 /// <param name="clock">Measures the pauses and timeouts.</param>
@@ -136,12 +136,15 @@ internal sealed class JobRecovery(RoomContext context, RoomClock clock)
 
     private async Task PatrolAsync(ParallelOptions limit)
     {
-        var markers = await List(IndexEntry.WorkMarker.WithActiveJobs, _patrolled, mayLag: true, limit)
+        var markers = await List(IndexEntry.WorkMarker.All, _patrolled, mayLag: true, limit)
             .Take(PatrolStep).ToListAsync(limit.CancellationToken).ConfigureAwait(false);
-        await Parallel.ForEachAsync(markers, limit, VisitAsync).ConfigureAwait(false);
+        await Parallel.ForEachAsync(markers, limit, LookAtAsync).ConfigureAwait(false);
         _patrolled = markers.Count == PatrolStep ? markers[^1] : null;
         if (_patrolled is null)
             _nextPatrol = Now + PatrolPause;
+
+        ValueTask LookAtAsync(AlarmEntry marker, CancellationToken cancel) =>
+            IndexEntry.Of(marker) is IndexEntry.WorkMarker { HasActiveJobs: true } ? VisitAsync(marker, cancel) : CheckAsync(marker, cancel);
     }
 
     private IAsyncEnumerable<AlarmEntry> List(IndexRange range, AlarmEntry? after, bool mayLag, ParallelOptions limit) =>

@@ -83,6 +83,21 @@ public class JobRecoverySpecs
     }
 
     [Fact]
+    public async Task The_patrol_removes_a_marker_of_set_aside_work_whose_write_has_arrived_late()
+    {
+        await using var rig = new JobRig();
+        var recovery = new JobRecovery(rig.Rooms.Runtime.Context, new RoomClock(rig.Clock));
+        var marker = new IndexEntry.WorkMarker(new SetAsideCounts(Jobs: 0, Calls: 1, Alarms: 0), HasActiveJobs: false);
+        await recovery.RunAsync(default);
+        await rig.Store.AddAlarmAsync(AlarmIndex.EntryOf(RoomHarness.Key, marker.NewPosition()), default);
+
+        rig.Clock.Advance(TimeSpan.FromMinutes(1));
+        await recovery.RunAsync(default);
+
+        Assert.Equal((0, 0), (rig.Markers, rig.Script.CountOf("start")));
+    }
+
+    [Fact]
     public async Task A_sweep_removes_a_marker_that_no_record_names()
     {
         await using var rig = new JobRig();
