@@ -1,0 +1,174 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using ClusterActors.Rooms;
+using ClusterActors.RoomSimulation.Tests.Fleet;
+
+namespace ClusterActors.RoomSimulation.Tests.Application;
+
+/// <summary>The state and the view of every room.</summary>
+/// <param name="Runs">The last few runs that have saved it, oldest first.</param>
+/// <param name="Banned">The users without access.</param>
+internal sealed record Tally(int[] Runs, string[] Banned);
+
+/// <summary>An entry of a history.</summary>
+internal sealed record Line(int Run, string Text);
+
+/// <summary>Runs a plan in a handler that cannot await. The reply is the id of the run.</summary>
+internal sealed record Do(int Plan) : IRoomCall<int>;
+
+internal sealed record DoAwaiting(int Plan) : IRoomCall<int>;
+
+internal sealed record Tell(int Plan) : IRoomCall;
+
+internal sealed record TellAwaiting(int Plan) : IRoomCall;
+
+/// <summary>A room that does what each <see cref="Plan"/> says, and reports its runs to the ledger.</summary>
+internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, IRoomView<Tally>
+{
+    public static IRoomCall<int> CallOf(Plan plan) => plan.Awaits ? new DoAwaiting(plan.Id) : new Do(plan.Id);
+
+    public Tally View(string? viewer) => State;
+
+    public int Handle(Do call)
+    {
+        var plan = world.Plans[call.Plan];
+        return Finish(plan, Begin(plan));
+    }
+
+    public async Task<int> HandleAsync(DoAwaiting call, CancellationToken cancel)
+    {
+        var plan = world.Plans[call.Plan];
+        var verdict = Begin(plan);
+        try
+        {
+            foreach (var inner in plan.Children.Where(child => child.Way == Way.InnerCall))
+                world.Ledger.NoteReply(instance, inner, await instance.Room(inner.Room).CallAsync(CallOf(inner), cancel));
+        }
+        catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
+        {
+            plan.WasRefused = true;
+            throw;
+        }
+
+        // The wait can outlast the call, so it ends with the faults.
+        if (world.Weather.IsStormy)
+            await Task.Delay(TimeSpan.FromMilliseconds(plan.Delay), instance.Clock, cancel);
+        return Finish(plan, verdict);
+    }
+
+    public void Handle(Tell call) => Handle(new Do(call.Plan));
+
+    public Task HandleAsync(TellAwaiting call, CancellationToken cancel) => HandleAsync(new DoAwaiting(call.Plan), cancel);
+
+    protected override Tally Initial() => new([], []);
+
+    protected override ValueTask OnStartAsync(CancellationToken cancel)
+    {
+        History.Keep(world.Settings.KeptEntries);
+        return default;
+    }
+
+    protected override ValueTask OnAlarmAsync(string name, CancellationToken cancel)
+    {
+        var plan = world.Plans[int.Parse(name, CultureInfo.InvariantCulture)];
+        world.Ledger.NoteAlarm(instance, plan, Now.ToUnixTimeMilliseconds());
+        Finish(plan, Begin(plan));
+        return default;
+    }
+
+    private static string NameOf(Plan plan) => plan.Id.ToString(CultureInfo.InvariantCulture);
+
+    private Verdict Begin(Plan plan)
+    {
+        var verdict = !instance.IsDead && plan.Verdicts.TryDequeue(out var next) ? next : Verdict.Saves;
+        world.Ledger.NoteBegun(instance, plan, Caller, verdict);
+        if (verdict is Verdict.RefusesEarly or Verdict.ThrowsEarly)
+            End(plan, verdict);
+        return verdict;
+    }
+
+    private static void End(Plan plan, Verdict verdict)
+    {
+        plan.WasRefused |= verdict is Verdict.RefusesEarly or Verdict.RefusesLate;
+        plan.HasFailed |= verdict is Verdict.ThrowsEarly or Verdict.ThrowsLate;
+        throw verdict is Verdict.RefusesEarly or Verdict.RefusesLate ? Refuse("The plan refuses.", "planned") : new InvalidOperationException("The plan fails.");
+    }
+
+    // A late verdict comes after all changes, which the room must then drop.
+    private int Finish(Plan plan, Verdict verdict)
+    {
+        string[] banned = plan.Toggles is not { } user ? State.Banned
+            : State.Banned.Contains(user) ? [.. State.Banned.Where(other => other != user)]
+            : [.. State.Banned, user];
+        var run = world.Ledger.NewRun(instance, plan, State, banned, Now.ToUnixTimeMilliseconds(), History.Last, saves: verdict == Verdict.Saves);
+        Save(new Tally([.. State.Runs.TakeLast(3), run.Id], banned));
+        ChangeHistory(run);
+        plan.Children.ForEach(BeginChild);
+        if (plan.Way == Way.Job)
+            Jobs.Stop(NameOf(plan));
+        if (plan.Deletes)
+            Delete();
+        if (verdict != Verdict.Saves)
+            End(plan, verdict);
+        return run.Id;
+    }
+
+    private void ChangeHistory(Run run)
+    {
+        var line = new Line(run.Id, new string('x', run.Plan.Padding));
+        if (run.Edited > 0 && run.Plan.Erases)
+            History.Erase(run.Edited);
+        else if (run.Edited > 0)
+            History.Replace(run.Edited, line);
+        for (var count = 0; count < run.Plan.Appends; count++)
+            History.Append(line);
+    }
+
+    private void BeginChild(Plan child)
+    {
+        IRoomCall call = child.Awaits ? new TellAwaiting(child.Id) : new Tell(child.Id);
+        switch (child.Way)
+        {
+            case Way.Alarm:
+                Alarms.Set(NameOf(child), TimeSpan.FromMilliseconds(child.Delay));
+                break;
+            case Way.Job:
+                Jobs.Start(NameOf(child), new Work(child.Id));
+                break;
+            case Way.Send when child.Room.Type == ClubRoom.Type:
+                Send<ClubRoom>(child.Room.Id, call);
+                break;
+            case Way.Send when instance.Release.MigratesState:
+                Send<MigratedAccountRoom>(child.Room.Id, call);
+                break;
+            case Way.Send:
+                Send<AccountRoom>(child.Room.Id, call);
+                break;
+        }
+    }
+}
+
+/// <summary>A room without rules. Some releases give it a projection.</summary>
+[Room(Type)]
+internal sealed class AccountRoom(World world, Instance instance) : PlanRoom(world, instance)
+{
+    public const string Type = "account";
+}
+
+/// <summary>The same room in a release that has changed its state, so that earlier releases cannot read what it saves.</summary>
+[Room(AccountRoom.Type)]
+internal sealed class MigratedAccountRoom(World world, Instance instance) : PlanRoom(world, instance), IMigrateState
+{
+    public static int StateVersion => 2;
+
+    public static JsonNode Migrate(JsonNode state, int version) => state;
+}
+
+/// <summary>A room with access rules.</summary>
+[Room(Type)]
+internal sealed class ClubRoom(World world, Instance instance) : PlanRoom(world, instance), IRoomAccess
+{
+    public const string Type = "club";
+
+    public bool Allows(string? user, RoomAccess access) => !State.Banned.Contains(user);
+}

@@ -1,0 +1,89 @@
+using ClusterActors.Rooms;
+using ClusterActors.RoomSimulation.Tests.Engine;
+
+namespace ClusterActors.RoomSimulation.Tests.Application;
+
+/// <summary>Invents the plans of a run. Each run has its own mix of features.</summary>
+internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
+{
+    private const int MaxDepth = 2;
+
+    private readonly List<Plan> _all = [];
+    private readonly double _innerCalls = dice.Rate(0.8);
+    private readonly double _sends = dice.Rate(0.8);
+    private readonly double _alarms = dice.Rate(0.4);
+    private readonly double _jobs = dice.Rate(0.4);
+    private readonly double _refusals = dice.Rate(0.5);
+    private readonly double _failures = dice.Rate(0.5);
+    private readonly double _waits = dice.Rate(0.3);
+    private readonly double _appends = dice.Chance(0.6) ? 0.7 : 0;
+    private readonly double _edits = dice.Rate(0.6);
+    private readonly double _toggles = dice.Rate(0.4);
+    private readonly double _deletions = dice.Rate(0.08);
+    private readonly int _padding = dice.Pick(0, 2000, 4500);
+
+    public IReadOnlyList<Plan> All => _all;
+
+    public Plan this[int id] => _all[id - 1];
+
+    /// <summary>Returns a plan that only saves.</summary>
+    public Plan NewPlain(Way way, RoomKey room) => Add(way, room, parent: null);
+
+    public Plan New(Way way) => New(way, dice.Between(0, settings.Rooms.Count - 1), parent: null, depth: 0);
+
+    private Plan Add(Way way, RoomKey room, Plan? parent)
+    {
+        _all.Add(new Plan(_all.Count + 1, way, room, parent, scheduler.Now));
+        return _all[^1];
+    }
+
+    private Plan New(Way way, int room, Plan? parent, int depth)
+    {
+        var plan = Add(way, settings.Rooms[room], parent);
+        var isBackground = way is Way.Alarm or Way.Job;
+        plan.Delay = isBackground || dice.Chance(_waits) ? dice.Spread(1, isBackground ? 8000 : 2500) : 0;
+        plan.Appends = !dice.Chance(_appends) ? 0 : _padding == 0 && dice.Chance(0.15) ? 40 : dice.Between(1, 2);
+        plan.Padding = _padding;
+        plan.Edits = dice.Chance(_edits) ? dice.Between(1, 1000) : 0;
+        plan.Erases = dice.Chance(0.5);
+        plan.Toggles = plan.Room.Type == ClubRoom.Type && dice.Chance(_toggles) ? dice.Pick(Settings.Users) : null;
+        plan.Deletes = dice.Chance(_deletions);
+        AddVerdicts(plan, mayRefuse: !isBackground);
+        if (depth < MaxDepth)
+            AddChildren(plan, room, depth + 1, mayAwait: !isBackground);
+        return plan;
+    }
+
+    // A run that would save can be lost in a crash, and the next one can then decide otherwise, as if the goods had sold out meanwhile.
+    private void AddVerdicts(Plan plan, bool mayRefuse)
+    {
+        for (var run = 0; run < 3; run++)
+        {
+            plan.Verdicts.Enqueue(
+                mayRefuse && dice.Chance(_refusals) ? dice.Pick(Verdict.RefusesEarly, Verdict.RefusesLate)
+                : dice.Chance(_failures) ? dice.Pick(Verdict.ThrowsEarly, Verdict.ThrowsLate)
+                : Verdict.Saves);
+        }
+
+        if (plan.Verdicts.All(verdict => verdict == Verdict.Saves))
+            plan.Verdicts.Clear();
+    }
+
+    // Alarms and jobs give no keys to the calls that they await, so the manual promises nothing about those.
+    private void AddChildren(Plan plan, int room, int depth, bool mayAwait)
+    {
+        var last = settings.Rooms.Count - 1;
+        for (var count = 0; count < 2; count++)
+        {
+            if (mayAwait && room < last && dice.Chance(_innerCalls / (count + 1)))
+                plan.Children.Add(New(Way.InnerCall, dice.Between(room + 1, last), plan, depth));
+            if (dice.Chance(_sends / (count + 1) / depth))
+                plan.Children.Add(New(Way.Send, dice.Between(0, last), plan, depth));
+        }
+
+        if (dice.Chance(_alarms))
+            plan.Children.Add(New(Way.Alarm, room, plan, depth));
+        if (dice.Chance(_jobs))
+            plan.Children.Add(New(Way.Job, room, plan, depth));
+    }
+}

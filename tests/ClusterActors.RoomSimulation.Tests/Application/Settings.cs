@@ -1,0 +1,28 @@
+using ClusterActors.Rooms;
+using ClusterActors.RoomSimulation.Tests.Engine;
+
+namespace ClusterActors.RoomSimulation.Tests.Application;
+
+/// <summary>The options and the size of the application in one run.</summary>
+internal sealed class Settings(Dice dice)
+{
+    public static IReadOnlyList<string> Users { get; } = ["ann", "bob"];
+
+    /// <summary>A room awaits only the rooms after it, so there is no cycle.</summary>
+    public IReadOnlyList<RoomKey> Rooms { get; } =
+        [.. Enumerable.Range(1, dice.Between(1, 4)).Select(number => new RoomKey(dice.Chance(0.35) ? ClubRoom.Type : AccountRoom.Type, $"r{number}"))];
+
+    public int Instances { get; } = dice.Between(1, 3);
+
+    public TimeSpan CallTimeout { get; } = TimeSpan.FromSeconds(dice.Pick(2, 5, 10));
+
+    public TimeSpan IdleTimeout { get; } = TimeSpan.FromSeconds(dice.Pick(1, 4, 120));
+
+    /// <summary>After how many failures a one-way call or a job is set aside.</summary>
+    public int MaxAttempts { get; } = dice.Between(1, 3);
+
+    public int? KeptEntries { get; } = dice.Chance(0.2) ? dice.Pick(2, 5, 40) : null;
+
+    public override string ToString() => $"{Instances} instances, rooms {string.Join(' ', Rooms)}, CallTimeout {CallTimeout.TotalSeconds} s, "
+        + $"IdleTimeout {IdleTimeout.TotalSeconds} s, {MaxAttempts} attempts, keeps {(object?)KeptEntries ?? "all"} entries";
+}

@@ -1,0 +1,193 @@
+using System.Text.Json;
+using ClusterActors.Rooms;
+using ClusterActors.Rooms.Storage;
+using ClusterActors.RoomSimulation.Tests.Application;
+using ClusterActors.RoomSimulation.Tests.Fleet;
+
+namespace ClusterActors.RoomSimulation.Tests.Checks;
+
+/// <summary>Checks the guarantees that must hold at every moment. It compares what callers and readers are told with what the store has written.</summary>
+internal sealed class Ledger(World world)
+{
+    private readonly Dictionary<RoomKey, Timeline> _timelines = world.Settings.Rooms.ToDictionary(room => room, _ => new Timeline());
+    private readonly List<Run> _runs = [];
+
+    public IReadOnlyList<Run> Runs => _runs;
+
+    private long Step => world.Scheduler.Steps;
+
+    public Timeline this[RoomKey room] => _timelines[room];
+
+    public Run this[int id] => _runs[id - 1];
+
+    /// <summary>Whether a plan has taken effect, as far as the store can show that.</summary>
+    public bool MayHaveHappened(Plan plan) => plan.Runs.Exists(run => run.IsDurable || this[plan.Room].MayHaveHidden(run));
+
+    public void NoteBegun(Instance instance, Plan plan, string? caller, Verdict verdict)
+    {
+        if (instance.IsDead)
+            return;
+        world.Journal.Note($"{instance} runs {plan}: {verdict}");
+        if (caller != plan.User)
+            Fail($"A command runs for the wrong user: {plan.User} has given {plan}, and it runs for {caller}.");
+    }
+
+    public void NoteAlarm(Instance instance, Plan plan, long now)
+    {
+        if (!instance.IsDead && !world.Clocks.WereWrong && !plan.HasFailed && plan.Parent!.Runs.TrueForAll(run => now < run.Time + plan.Delay))
+            Fail($"An alarm fires early: {plan}.");
+    }
+
+    public Run NewRun(Instance instance, Plan plan, Tally before, string[] banned, long time, long lastEntry, bool saves)
+    {
+        var run = new Run(_runs.Count + 1, plan, before.Runs is [.., var last] ? this[last] : null, Step) { Time = time, Banned = banned, LastEntry = lastEntry };
+        _runs.Add(run);
+        if (!saves || instance.IsDead)
+            return run;
+        world.Journal.Note($"{instance} saves {run}");
+        if (plan.Deletes && plan.Runs.Count == 0)
+            this[plan.Room].DeletionsAsked++;
+        plan.Runs.Add(run);
+        return run;
+    }
+
+    /// <summary>Checks the reply of a call that has succeeded.</summary>
+    /// <param name="instance">The instance that has got it; <see langword="null"/> for a page.</param>
+    /// <param name="plan">The call.</param>
+    /// <param name="reply">The id of a run.</param>
+    public void NoteReply(Instance? instance, Plan plan, int reply)
+    {
+        if (instance is { IsDead: true })
+            return;
+        if (this[reply].Plan != plan)
+            Fail($"A caller gets another call's reply: {plan} returns {this[reply]}.");
+        NoteSeen(instance, reply, "A caller");
+    }
+
+    /// <summary>Checks a failure that claims that nothing has happened. The claim must also hold for the rest of the run.</summary>
+    public void NoteDenial(Plan plan)
+    {
+        plan.WasDenied = true;
+        if (plan.WithDescendants().SelectMany(each => each.Runs).FirstOrDefault(run => run.IsDurable) is { } run)
+            CheckDenial(run);
+    }
+
+    /// <summary>Checks that something that has left a room is durable.</summary>
+    public void NoteSeen(Instance? instance, int id, string by)
+    {
+        var run = this[id];
+        if (run.IsDurable || instance is { IsDead: true })
+            return;
+        if (this[run.Plan.Room].MayHaveHidden(run))
+            NoteDurable(run);
+        else
+            Fail($"{by} sees what is not durable: {run}.");
+    }
+
+    public void NoteWritten(RoomKey room, StoredRoom stored)
+    {
+        if (!_timelines.TryGetValue(room, out var timeline))
+            return;
+
+        // Reading every record as a whole would take a tenth of the time.
+        if (stored.Json.Span.IndexOf("isSetAside"u8) >= 0)
+        {
+            foreach (var call in RoomRecordJson.Read(stored.Json, out _).Relations.Outgoing.Where(call => call.IsSetAside))
+                world.Plans[JsonSerializer.Deserialize<Tell>(call.Json, JsonSerializerOptions.Web)!.Plan].HasFailed = true;
+        }
+
+        var head = StateOf(stored) is { } state ? this[state.Runs[^1]] : null;
+        world.Journal.Note($"store: {room} is written with {(object?)head ?? "no state"}{RecordText.Of(RoomRecordJson.Read(stored.Json, out _))}");
+        if (head is not null && head == timeline.Head)
+            return;
+
+        // Several runs can share a write, and a deletion can be among them.
+        Stack<Run> added = [];
+        for (; head is not null && head != timeline.Head; head = head.Previous)
+            added.Push(head);
+        if (head is null)
+            NoteReset(room, timeline);
+        foreach (var run in added)
+        {
+            if (timeline.Runs.Contains(run))
+                Fail($"The state of {room} has two histories: it has returned to {run}.");
+            timeline.Add(Step, run);
+            NoteDurable(run);
+        }
+    }
+
+    /// <summary>Takes back all that has become durable after a backup.</summary>
+    public void NoteRestored(long backupStep)
+    {
+        foreach (var timeline in _timelines.Values)
+            timeline.TakeBack(backupStep);
+        foreach (var run in _runs.Where(run => run.DurableSince > backupStep))
+            run.DurableSince = 0;
+    }
+
+    // The state follows the format, if the record has one.
+    private static Tally? StateOf(StoredRoom stored)
+    {
+        var reader = new Utf8JsonReader(stored.Json.Span);
+        for (var tokens = 0; tokens < 4; tokens++)
+            reader.Read();
+        return reader.TokenType == JsonTokenType.PropertyName && reader.ValueTextEquals("state"u8) && reader.Read()
+            ? JsonSerializer.Deserialize<Tally>(ref reader, JsonSerializerOptions.Web)
+            : null;
+    }
+
+    private void Fail(string violation) => world.Scheduler.Fail(violation);
+
+    private void NoteReset(RoomKey room, Timeline timeline)
+    {
+        timeline.LastResetAt = Step;
+        if (timeline.Head is null)
+            return;
+        timeline.Add(Step, run: null);
+        if (timeline.Deletions > timeline.DeletionsAsked && (timeline.DeletionsAsked == 0 || !world.Clocks.WereWrong))
+            Fail($"The state of {room} is lost: it was deleted {timeline.Deletions} times, and {timeline.DeletionsAsked} deletions were asked for.");
+    }
+
+    private void NoteDurable(Run run)
+    {
+        if (run.IsDurable)
+            return;
+        run.DurableSince = Step;
+        var plan = run.Plan;
+        if (!plan.Runs.Contains(run))
+            Fail($"A run that has failed is saved: {run}.");
+        if (plan.Runs.Count(each => each.IsDurable) > 1 && !MayRepeat(plan))
+            Fail($"An effect happens twice: {plan}.");
+        if (plan.Way is Way.Send or Way.Alarm or Way.Job && !MayHaveHappened(plan.Parent!))
+            Fail($"An effect has no durable cause: {run}, but not {plan.Parent}.");
+        if (run.LastEntry != (run.Previous is { } previous ? previous.LastEntry + previous.Plan.Appends : 0))
+            Fail($"The history and the state disagree: {run} finds {run.LastEntry} entries.");
+        if (plan.Way == Way.Send)
+            CheckOrder(plan);
+        CheckDenial(run);
+    }
+
+    private void CheckDenial(Run run)
+    {
+        var root = run.Plan;
+        while (root.Parent is not null)
+            root = root.Parent;
+        if (root.WasDenied && !MayRepeat(root))
+            Fail($"An outcome is false: the caller of {root} was told that nothing has happened, but {run} is durable.");
+    }
+
+    private void CheckOrder(Plan send)
+    {
+        var sender = this[send.Parent!.Room];
+        var sent = sender.Runs.SelectMany(run => run.Plan.Children).Where(child => child.Way == Way.Send && child.Room == send.Room).ToList();
+        var overtaken = sent.Take(sent.IndexOf(send)).FirstOrDefault(earlier =>
+            earlier is { HasFailed: false, WasRefused: false, Awaits: false } && !MayHaveHappened(earlier));
+        if (overtaken is not null && !sender.MayHaveDroppedWork && !MayRepeat(send))
+            Fail($"One-way calls arrive out of order: {send} has overtaken {overtaken}.");
+    }
+
+    /// <summary>Whether a key may have expired early, which the manual permits under a wrong clock.</summary>
+    private bool MayRepeat(Plan plan) =>
+        (plan.Way is Way.Command or Way.KeyedCall or Way.InnerCall && world.Clocks.WereWrongSince(plan.IssuedAt))
+        || (plan.Parent is { } parent && MayRepeat(parent));
+}

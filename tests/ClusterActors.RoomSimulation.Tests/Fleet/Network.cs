@@ -1,0 +1,93 @@
+using System.Buffers;
+using Akka.Actor;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Sharding;
+
+namespace ClusterActors.RoomSimulation.Tests.Fleet;
+
+/// <summary>Carries requests and replies between instances in their wire format. It loses, delays, reorders and repeats them.</summary>
+internal sealed class Network(World world)
+{
+    /// <summary>The way of a reply from the instance that has the request to its caller.</summary>
+    private sealed record Return(Network Network, Instance From, Instance Caller, IRoomReplyTarget? Target) : IRoomReplyTarget
+    {
+        public void OnReply(RoomReply reply)
+        {
+            if (Target is null || From.IsDead)
+                return;
+            if (From == Caller)
+                Target.OnReply(reply);
+            else
+                Network.Carry(From, Caller, Network.Copy(reply), Target.OnReply);
+        }
+    }
+
+    private readonly ArrayBufferWriter<byte> _wire = new();
+
+    public void Send(Instance caller, RoomRequest request)
+    {
+        if (caller.IsDead)
+            return;
+        if (caller.Member is not { MayAct: true })
+        {
+            request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Retry, "This worker has no lease."));
+        }
+        else if (request.ReplyTo is not null && world.Weather.RepeatsMessage())
+        {
+            // A router replies at most once for each attempt, and a reply speaks for all that became of that attempt. So neither copy gets one.
+            var lost = new Return(this, caller, caller, Target: null);
+            Route(caller, request with { ReplyTo = lost });
+            Route(caller, request with { ReplyTo = lost, IsResend = true });
+        }
+        else if (world.Cluster.OwnerOf(request.Room)?.Scanners.Contains(request.Room) != true)
+        {
+            Route(caller, request with { ReplyTo = new Return(this, caller, caller, request.ReplyTo) });
+        }
+    }
+
+    /// <summary>Passes on a request that has reached an instance without its room, or tells its caller to try again.</summary>
+    public void Forward(Instance from, RoomRequest request)
+    {
+        if (world.Dice.Chance(0.5))
+            request.ReplyTo!.OnReply(RoomReply.Of(request, RoomStatus.Retry, "The room is moving."));
+        else
+            world.Scheduler.After(world.Dice.Spread(5, 500), from.Machine, () => Route(from, request));
+    }
+
+    private static void Arrive(Member owner, RoomRequest request)
+    {
+        if (!owner.Instance.Runtime.TryDeliver(request))
+            owner.Region.Tell(request, ActorRefs.NoSender);
+    }
+
+    private void Route(Instance from, RoomRequest request)
+    {
+        if (world.Cluster.OwnerOf(request.Room) is not { } owner)
+            Forward(from, request);
+        else if (owner.Instance == from)
+            Arrive(owner, request);
+        else
+            Carry(from, owner.Instance, Copy(request) with { ReplyTo = (Return)request.ReplyTo! with { From = owner.Instance } }, copy => Arrive(owner, copy));
+    }
+
+    private void Carry<T>(Instance from, Instance to, T message, Action<T> arrive)
+    {
+        if (world.Scheduler.Now >= Math.Max(from.CutOffUntil, to.CutOffUntil) && !world.Weather.LosesMessage())
+            world.Scheduler.After(world.Weather.MessageDelay(), to.Machine, () => arrive(message));
+    }
+
+    private RoomRequest Copy(RoomRequest request)
+    {
+        _wire.ResetWrittenCount();
+        RoomCodec.Write(_wire, request, wantsReply: true);
+        return ((RoutedRequest)RoomCodec.Read(_wire.WrittenSpan, sender: null)[0]).Request;
+    }
+
+    private RoomReply Copy(RoomReply reply)
+    {
+        _wire.ResetWrittenCount();
+        RoomCodec.Write(_wire, shard: 0, reply);
+        return ((RoomCodec.ShardReply)RoomCodec.Read(_wire.WrittenSpan, sender: null)[0]).Reply;
+    }
+}

@@ -1,0 +1,83 @@
+using System.Reflection;
+using System.Security.Claims;
+using ClusterActors.RoomSimulation.Tests.Application;
+using ClusterActors.RoomSimulation.Tests.Fleet;
+using ClusterActors.SignalR;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Protocol;
+
+namespace ClusterActors.RoomSimulation.Tests.People;
+
+/// <summary>One connection from a page to a hub. An invocation passes the product's hub filter, and can still arrive after the connection has closed.</summary>
+internal sealed class Connection(World world, Instance instance, string user) : HubCallerContext, IDisposable
+{
+    private sealed class PlanHub(World world, Instance instance) : Hub
+    {
+        public static MethodInfo Method { get; } = typeof(PlanHub).GetMethod(nameof(Do))!;
+
+        public Task<int> Do(int id, string key)
+        {
+            var plan = world.Plans[id];
+            return instance.Room(plan.Room).As(Context.UserIdentifier).CallOnceAsync(PlanRoom.CallOf(plan), key);
+        }
+    }
+
+    public const string Method = nameof(PlanHub.Do);
+
+    private readonly CancellationTokenSource _closed = new();
+
+    public Instance Instance => instance;
+
+    public override string ConnectionId => user;
+
+    public override string UserIdentifier => user;
+
+    public override ClaimsPrincipal? User => null;
+
+    public override IDictionary<object, object?> Items { get; } = new Dictionary<object, object?>();
+
+    public override IFeatureCollection Features { get; } = new FeatureCollection();
+
+    public override CancellationToken ConnectionAborted => _closed.Token;
+
+    public override void Abort() => _closed.Cancel();
+
+    public void Dispose() => Abort();
+
+    public Task<object?> InvokeAsync(object?[] args)
+    {
+        var result = new TaskCompletionSource<object?>();
+        ConnectionAborted.UnsafeRegister(_ => result.TrySetException(new IOException("The connection is lost.")), null);
+        world.Scheduler.After(world.Weather.MessageDelay(), instance.Machine, () => world.Scheduler.Spawn(async () =>
+        {
+            var reply = await RunHubAsync(args);
+            if (instance.IsDead)
+                return;
+            world.Journal.Note($"{instance} answers {user} for plan {args[0]}: {reply.Error ?? $"run {reply.Result}"}");
+            world.Scheduler.After(
+                world.Weather.MessageDelay(),
+                machine: null,
+                () => _ = reply.Error is { } error ? result.TrySetException(new HubException(error)) : result.TrySetResult(reply.Result));
+        }));
+        return result.Task;
+    }
+
+    /// <summary>Runs the hub method, and words an exception as SignalR does.</summary>
+    private async Task<CompletionMessage> RunHubAsync(object?[] args)
+    {
+        using var hub = new PlanHub(world, instance) { Context = this };
+        try
+        {
+            var invocation = new HubInvocationContext(this, instance.Services, hub, PlanHub.Method, args);
+            var result = await new RoomRefusals().InvokeMethodAsync(invocation, async _ => await hub.Do((int)args[0]!, (string)args[1]!));
+            var reply = CompletionMessage.WithResult("1", result);
+            return RoomRefusals.ErrorFor(reply) ?? reply;
+        }
+        catch (Exception failure)
+        {
+            var detail = failure is HubException ? $" HubException: {failure.Message}" : "";
+            return CompletionMessage.WithError("1", $"An unexpected error occurred invoking '{Method}' on the server.{detail}");
+        }
+    }
+}

@@ -1,0 +1,72 @@
+using ClusterActors.Rooms;
+using ClusterActors.RoomSimulation.Tests.Application;
+using ClusterActors.RoomSimulation.Tests.Fleet;
+
+namespace ClusterActors.RoomSimulation.Tests.People;
+
+/// <summary>What the application's users do: they give commands, call endpoints, delete rooms and change their login.</summary>
+internal sealed class Users(World world)
+{
+    private const int MaxRepeats = 3;
+
+    private readonly double _calls = world.Dice.Rate(0.5);
+    private readonly double _keyedCalls = world.Dice.Rate(0.3);
+    private readonly double _deletions = world.Dice.Rate(0.1);
+    private readonly double _logins = world.Dice.Rate(0.3);
+
+    public List<Page> Pages { get; } = [];
+
+    public IEnumerable<Reader> Readers => Pages.SelectMany(page => page.Readers);
+
+    public void Arrive() => Pages.AddRange(Enumerable.Range(1, world.Dice.Between(1, 3)).Select(number => new Page(world, number)));
+
+    public void Act()
+    {
+        var dice = world.Dice;
+        var page = dice.Pick(Pages);
+        if (dice.Chance(_logins))
+            world.Scheduler.After(dice.Spread(1, 300), machine: null, page.ChangeLogin);
+        world.Scheduler.Spawn(
+            dice.Chance(_deletions) ? () => DeleteAsync(dice.Pick(world.Settings.Rooms))
+            : dice.Chance(_calls) ? () => CallAsync(world.Plans.New(Way.Call))
+            : dice.Chance(_keyedCalls) ? () => CallOnceAsync(world.Plans.New(Way.KeyedCall))
+            : () => page.CommandAsync(world.Plans.New(Way.Command)));
+    }
+
+    /// <returns>Whether the call has succeeded.</returns>
+    public Task<bool> CallAsync(Plan plan) => OnAnyInstanceAsync(async instance =>
+    {
+        world.Journal.Note($"{instance} calls {plan.Describe()}");
+        try
+        {
+            world.Ledger.NoteReply(instance, plan, await instance.Room(plan.Room).AsServer().CallAsync(PlanRoom.CallOf(plan)));
+        }
+        catch (RoomException failure) when (!failure.MayHaveHappened && !instance.IsDead)
+        {
+            world.Ledger.NoteDenial(plan);
+            throw;
+        }
+    });
+
+    /// <summary>Repeats a request with its key, also after a success, as a client does whose response was lost.</summary>
+    private async Task CallOnceAsync(Plan plan)
+    {
+        world.Journal.Note($"a client requests {plan.Describe()}");
+        for (var repeats = world.Dice.Between(1, MaxRepeats); repeats > 0 && world.Weather.IsStormy; repeats--)
+        {
+            var request = OnAnyInstanceAsync(async instance =>
+                world.Ledger.NoteReply(instance, plan, await instance.Room(plan.Room).AsServer().CallOnceAsync(PlanRoom.CallOf(plan), $"key-{plan.Id}")));
+            await Task.WhenAny(request, world.Scheduler.DelayAsync(world.Dice.Spread(5, 5000)));
+        }
+    }
+
+    private Task<bool> DeleteAsync(RoomKey room) => OnAnyInstanceAsync(instance =>
+    {
+        world.Journal.Note($"{instance} deletes {room}");
+        world.Ledger[room].DeletionsAsked++;
+        return instance.Room(room).AsServer().DeleteAsync();
+    });
+
+    private Task<bool> OnAnyInstanceAsync(Func<Instance, Task> code) =>
+        world.Cluster.AnyInstance() is { } instance ? instance.TryRunAsync(() => code(instance)) : Task.FromResult(false);
+}

@@ -1,0 +1,53 @@
+using System.Diagnostics;
+
+namespace ClusterActors.RoomSimulation.Tests;
+
+public class RoomSimulationSpecs
+{
+    private const int QuickSeeds = 200;
+    private const int AllSeeds = 100_000;
+
+    [Fact]
+    public async Task Rooms_keep_their_guarantees_through_random_faults()
+    {
+        var (exitCode, output) = await RunAsync(1, QuickSeeds);
+
+        Assert.True(exitCode == 0 && output.Contains($"{QuickSeeds} seeds, 0 failed", StringComparison.Ordinal), output);
+    }
+
+    [Fact]
+    public async Task A_seed_repeats_exactly_in_another_process_and_after_other_seeds()
+    {
+        var alone = await RunAsync("7");
+        var afterOthers = await RunAsync("5", "6", "7");
+
+        Assert.Contains("fault: ", alone.Output, StringComparison.Ordinal);
+        Assert.EndsWith(alone.Output, afterOthers.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Category", "Soak")]
+    public async Task Rooms_keep_their_guarantees_for_many_more_seeds()
+    {
+        var share = (AllSeeds / Environment.ProcessorCount) + 1;
+
+        var runs = await Task.WhenAll(Enumerable.Range(0, Environment.ProcessorCount).Select(part => RunAsync((part * share) + 1, (part + 1) * share)));
+
+        Assert.All(runs, run => Assert.True(run.ExitCode == 0, run.Output));
+    }
+
+    private static Task<(int ExitCode, string Output)> RunAsync(int first, int last) => RunAsync(FormattableString.Invariant($"{first}-{last}"));
+
+    private static async Task<(int ExitCode, string Output)> RunAsync(params string[] args)
+    {
+        var start = new ProcessStartInfo(
+            Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet", [typeof(Program).Assembly.Location, .. args])
+        {
+            RedirectStandardOutput = true,
+        };
+        using var process = Process.Start(start)!;
+        var output = await process.StandardOutput.ReadToEndAsync();
+        await process.WaitForExitAsync();
+        return (process.ExitCode, output);
+    }
+}
