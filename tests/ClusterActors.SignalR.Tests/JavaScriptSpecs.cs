@@ -39,7 +39,7 @@ public class JavaScriptSpecs(JavaScriptClient client) : IClassFixture<JavaScript
         await using var fleet = await HubFleet.StartAsync();
         var script = client.Files.Write("hubs.specs.js", await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "hubs.specs.js")));
 
-        var run = Tools.RunAsync("node", client.Files.Root, script, fleet.Manager, fleet.Worker(0), fleet.Worker(1), HubFleet.TokenOf("ann"), HubFleet.TokenOf("bo"));
+        var run = Tools.RunNodeAsync(client.Files.Root, script, fleet.Manager, fleet.Worker(0), fleet.Worker(1), HubFleet.TokenOf("ann"), HubFleet.TokenOf("bo"));
         if (await OrderAsync("drain ") is { } drained)
         {
             await fleet.DrainAsync(drained);
@@ -92,7 +92,7 @@ public class JavaScriptSpecs(JavaScriptClient client) : IClassFixture<JavaScript
             })();
             """);
 
-        var run = Tools.RunAsync("node", client.Files.Root, script, proxy.Url, HubFleet.TokenOf("ann"));
+        var run = Tools.RunNodeAsync(client.Files.Root, script, proxy.Url, HubFleet.TokenOf("ann"));
         await Eventually.HoldsAsync(() => run.IsCompleted || fleet.Events.All.Contains("cut"), "the script has connected");
         proxy.Cut();
 

@@ -69,7 +69,7 @@ public sealed class LiveRoomSpecs(JavaScriptClient javaScript) : IClassFixture<J
         await using var app = await StartAsync(data);
         var script = javaScript.Files.Write("live-rooms.specs.js", await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "live-rooms.specs.js")));
 
-        var (exitCode, output) = await Tools.RunAsync("node", javaScript.Files.Root, script, app.Urls.Single());
+        var (exitCode, output) = await Tools.RunNodeAsync(javaScript.Files.Root, script, app.Urls.Single());
 
         Assert.True(exitCode == 0 && output.Contains("all specs passed", StringComparison.Ordinal), output);
         await app.StopAsync();

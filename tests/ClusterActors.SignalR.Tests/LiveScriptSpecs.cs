@@ -49,7 +49,7 @@ public sealed class LiveScriptSpecs : IAsyncLifetime, IDisposable
         foreach (var script in scripts)
             files.Write(script, await _http.GetStringAsync(new Uri(script, UriKind.Relative)));
 
-        var (exitCode, output) = await Tools.RunAsync("node", files.Root, [Path.Combine(AppContext.BaseDirectory, "live.specs.js"), .. scripts]);
+        var (exitCode, output) = await Tools.RunNodeAsync(files.Root, [Path.Combine(AppContext.BaseDirectory, "live.specs.js"), .. scripts]);
 
         Assert.True(exitCode == 0, output);
         Assert.Contains("Reconnect delays are random", output, StringComparison.Ordinal);

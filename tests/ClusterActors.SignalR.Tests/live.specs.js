@@ -2,7 +2,7 @@
 // usage: node live.specs.js SIGNALR_JS LIVE_JS
 const assert = require("node:assert/strict");
 const { resolve } = require("node:path");
-const { test } = require("node:test");
+const { beforeEach, test } = require("node:test");
 
 globalThis.self = globalThis;
 const { HubConnection, JsonHubProtocol, NullLogger } = require(resolve(process.argv[2]));
@@ -11,6 +11,8 @@ const { watch, follow, command, watchStatus, retryForever, startWithRetry, withC
 
 const [invocation, streamItem, completion, streamInvocation, cancelInvocation] = [1, 2, 3, 4, 5];
 const snapshot = value => [{ op: "replace", path: "", value }];
+
+beforeEach(context => console.log(`running: ${context.name}`));
 
 // Retries do not wait.
 Math.random = () => 0;

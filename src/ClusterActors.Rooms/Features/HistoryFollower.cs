@@ -26,7 +26,7 @@ internal sealed class HistoryFollower<T> : HistoryReader
     // The edits up to this revision have been told.
     private long _revision;
 
-    private HistoryFollower(RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader)
+    public HistoryFollower(RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader)
         : base(features.Context, features.Segments, room, reader) => _type = type;
 
     /// <inheritdoc cref="IRoomRef.WatchHistoryChangesAsync"/>
@@ -39,6 +39,43 @@ internal sealed class HistoryFollower<T> : HistoryReader
         RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
         FollowAsync(features, type, room, reader, after, withEdits: false, cancellation)
             .Select(change => new HistoryEntry<T>(change.Number, change.Value!));
+
+    /// <summary>Gives what is new to the reader with each head. The first head decides where a negative position begins.</summary>
+    public async IAsyncEnumerable<HistoryChange<T>> FollowAsync(
+        IAsyncEnumerable<TopicVersion> heads, ReadRight? right, long after, bool withEdits, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        long? generation = null;
+        await foreach (var version in heads.ConfigureAwait(false))
+        {
+            await UseAsync(version.History, after, cancellation).ConfigureAwait(false);
+            if (version.Generation != (generation ?? version.Generation))
+                await CheckRestoreAsync(cancellation).ConfigureAwait(false);
+            generation = version.Generation;
+
+            // If the history was empty, all its entries are new ones, however many the next head has.
+            after = Math.Max(after, 0);
+            while (true)
+            {
+                right?.Check();
+                CheckPosition();
+                if (withEdits && _revision < Log.Revision)
+                {
+                    await foreach (var edit in ReadEditsAsync(cancellation).ConfigureAwait(false))
+                        yield return edit;
+                    continue;
+                }
+
+                if (_passed >= Log.Last)
+                    break;
+                foreach (var item in await ReadFromAsync(_passed + 1, cancellation).ConfigureAwait(false))
+                {
+                    _passedTime = item.Time;
+                    if (ChangeOf(++_passed, item) is { } entry)
+                        yield return entry;
+                }
+            }
+        }
+    }
 
     protected override void OnLost(string problem) => Report($"{problem} Followers continue without it.");
 
@@ -84,37 +121,9 @@ internal sealed class HistoryFollower<T> : HistoryReader
     {
         var follower = new HistoryFollower<T>(features, type, room, reader);
         var right = reader is not null && type.MustCheck(reader.Caller) ? new ReadRight(reader.Caller.User) : null;
-        long? generation = null;
-        await foreach (var version in features.Feeds.WatchAsync(room, Topics.History, right, cancellation).ConfigureAwait(false))
-        {
-            await follower.UseAsync(version.History, after, cancellation).ConfigureAwait(false);
-            if (version.Generation != (generation ?? version.Generation))
-                await follower.CheckRestoreAsync(cancellation).ConfigureAwait(false);
-            generation = version.Generation;
-
-            // If the history was empty, all its entries are new ones, however many the next head has.
-            after = Math.Max(after, 0);
-            while (true)
-            {
-                right?.Check();
-                follower.CheckPosition();
-                if (withEdits && follower._revision < follower.Log.Revision)
-                {
-                    await foreach (var edit in follower.ReadEditsAsync(cancellation).ConfigureAwait(false))
-                        yield return edit;
-                    continue;
-                }
-
-                if (follower._passed >= follower.Log.Last)
-                    break;
-                foreach (var item in await follower.ReadFromAsync(follower._passed + 1, cancellation).ConfigureAwait(false))
-                {
-                    follower._passedTime = item.Time;
-                    if (follower.ChangeOf(++follower._passed, item) is { } entry)
-                        yield return entry;
-                }
-            }
-        }
+        var heads = features.Feeds.WatchAsync(room, Topics.History, right, cancellation);
+        await foreach (var change in follower.FollowAsync(heads, right, after, withEdits, cancellation).ConfigureAwait(false))
+            yield return change;
     }
 
     /// <summary>Takes the log from a head. With the first one that has entries, it finds where the reader begins.</summary>

@@ -10,7 +10,7 @@ public class JavaScriptClientSpecs
     {
         Skip.IfNot(Tools.Has("node"), "needs node");
 
-        var (exitCode, output) = await Tools.RunAsync("node", AppContext.BaseDirectory, "clusteractors.specs.js", "clusteractors.js");
+        var (exitCode, output) = await Tools.RunNodeAsync(AppContext.BaseDirectory, "clusteractors.specs.js", "clusteractors.js");
 
         Assert.True(exitCode == 0, output);
         Assert.Contains("good: A frozen worker is left within a minute", output, StringComparison.Ordinal);
@@ -22,7 +22,7 @@ public class JavaScriptClientSpecs
         Skip.IfNot(Tools.Has("node"), "needs node");
         const string Script = "import('./clusteractors.mjs').then(({ FleetClient }) => { const fleet = new FleetClient({ worker: 'w:1', webSocket: class {} }); fleet.close(); console.log(fleet.send('x')); })";
 
-        var (exitCode, output) = await Tools.RunAsync("node", AppContext.BaseDirectory, "-e", Script);
+        var (exitCode, output) = await Tools.RunNodeAsync(AppContext.BaseDirectory, "-e", Script);
 
         Assert.True(exitCode == 0, output);
         Assert.Equal("false", output.Trim());

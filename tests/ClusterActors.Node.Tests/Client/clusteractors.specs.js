@@ -335,6 +335,7 @@ const specs = {
 
 (async () => {
   for (const [name, spec] of Object.entries(specs)) {
+    console.log(`running: ${name}`);
     try {
       await spec();
       console.log(`good: ${name}`);

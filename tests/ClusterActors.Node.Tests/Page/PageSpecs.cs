@@ -22,7 +22,7 @@ public class PageSpecs
             File.Copy(file, Path.Combine(folder.Path, Path.GetFileName(file)));
         await File.WriteAllTextAsync(Path.Combine(folder.Path, "package.json"), """{"type":"module"}""");
 
-        var (exitCode, output) = await Tools.RunAsync("node", folder.Path, ["--test", .. tests.Select(test => Path.GetFileName(test))]);
+        var (exitCode, output) = await Tools.RunNodeAsync(folder.Path, ["--test", .. tests.Select(test => Path.GetFileName(test))]);
 
         Assert.True(exitCode == 0, output);
     }

@@ -254,7 +254,7 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
         await File.WriteAllTextAsync(Path.Combine(folder, "script.cjs"), $"const {{ FleetClient, follow }} = require('clusteractors'); if (!follow) throw 1; {Talk}");
         foreach (var script in new[] { "module.mjs", "script.cjs" })
         {
-            var (exitCode, output) = await Tools.RunAsync("node", folder, "--experimental-websocket", script, worker);
+            var (exitCode, output) = await Tools.RunNodeAsync(folder, "--experimental-websocket", script, worker);
             Assert.True(exitCode == 0 && output.Contains("hello", StringComparison.Ordinal), $"{script}: {output}");
         }
 

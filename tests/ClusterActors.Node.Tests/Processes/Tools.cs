@@ -39,22 +39,44 @@ public static class Tools
     public static Task<(int ExitCode, string Output)> RunAsync(string program, string folder, params string[] arguments) =>
         RunAsync(Eventually.Limit * 4, program, folder, arguments);
 
-    /// <summary>Runs a program that may take long, such as a build, to its end.</summary>
+    /// <summary>Runs Node.js to its end. A script should print each step before it waits, so that the output shows where it hangs.</summary>
+    public static Task<(int ExitCode, string Output)> RunNodeAsync(string folder, params string[] arguments) =>
+        RunAsync(Eventually.Limit, "node", folder, arguments);
+
+    /// <summary>Runs a program that may take long, such as a build, to its end. After a timeout, it returns -1 and the output so far.</summary>
     public static async Task<(int ExitCode, string Output)> RunAsync(TimeSpan within, string program, string folder, params string[] arguments)
     {
         using var process = Start(program, folder, arguments);
         using var limit = new CancellationTokenSource(within);
-        var output = process.StandardOutput.ReadToEndAsync(limit.Token);
-        var errors = process.StandardError.ReadToEndAsync(limit.Token);
+        var output = ReadAsync(process.StandardOutput, limit.Token);
+        var errors = ReadAsync(process.StandardError, limit.Token);
         try
         {
+            await Task.WhenAll(output, errors);
+            limit.Token.ThrowIfCancellationRequested();
             await process.WaitForExitAsync(limit.Token);
             return (process.ExitCode, await output + await errors);
         }
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            return (-1, $"{program} did not end in time");
+            return (-1, $"{program} did not end within {within.TotalSeconds} s. Its output so far:\n{await output}{await errors}");
         }
+    }
+
+    /// <summary>Returns the text up to the end of the stream, or up to the cancellation.</summary>
+    private static async Task<string> ReadAsync(StreamReader reader, CancellationToken cancellation)
+    {
+        using var bytes = new MemoryStream();
+        try
+        {
+            await reader.BaseStream.CopyToAsync(bytes, cancellation);
+        }
+        catch (OperationCanceledException)
+        {
+            // The caller reports the timeout.
+        }
+
+        return reader.CurrentEncoding.GetString(bytes.ToArray());
     }
 }

@@ -48,7 +48,7 @@ public class WebSocketClientSpecs
             socket.on("error", error => { console.log(error.message); process.exit(1); });
             """);
 
-        var run = await Tools.RunAsync("node", folder.Path, "client.js", $"ws://127.0.0.1:{node.BusinessPorts[0]}/");
+        var run = await Tools.RunNodeAsync(folder.Path, "client.js", $"ws://127.0.0.1:{node.BusinessPorts[0]}/");
 
         Assert.True(run.ExitCode == 0, run.Output);
         Assert.Contains("closed 1000", run.Output, StringComparison.Ordinal);

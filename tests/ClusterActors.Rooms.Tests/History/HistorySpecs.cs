@@ -1,8 +1,10 @@
 using System.Text;
 using System.Text.Json;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Watching;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.Time.Testing;
@@ -167,19 +169,22 @@ public class HistorySpecs
         Assert.Throws<ArgumentOutOfRangeException>(() => rooms.Room.WatchHistoryAsync<long>(after: -1001));
     }
 
-    [Fact]
-    public async Task A_follower_of_the_newest_entries_of_an_empty_history_gets_all_that_are_appended()
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(5, 4)]
+    public async Task A_negative_position_counts_from_the_first_head_and_skips_no_later_entry(int known, long first)
     {
         await using var rooms = new RoomHarness();
-
-        // The refusal shows that the follower's feed has the empty history.
-        await using var follower = rooms.Room.WatchHistoryAsync<long>(after: -2).Read();
-        var oldest = follower.NextAsync();
-        await Assert.ThrowsAsync<RoomException>(async () => await rooms.Room.WatchHistoryAsync<long>(after: 1).FirstAsync());
-
+        await AppendAsync(rooms, known);
+        var heads = rooms.Runtime.Features.Feeds.WatchAsync(RoomHarness.Key, Topics.History, right: null, default);
+        var earlier = await heads.FirstAsync();
         await AppendAsync(rooms, 20);
+        var follower = new HistoryFollower<long>(rooms.Runtime.Features, rooms.Runtime.Types.Find(RoomHarness.Key.Type)!, RoomHarness.Key, reader: null);
 
-        Assert.Equal(1, (await oldest).Number);
+        await using var changes = follower.FollowAsync(heads.Prepend(earlier), right: null, after: -2, withEdits: false, default).Read();
+
+        foreach (var number in Numbers(first, known + 20))
+            Assert.Equal(number, (await changes.NextAsync()).Value);
     }
 
     [Theory]
