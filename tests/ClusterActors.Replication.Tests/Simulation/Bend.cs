@@ -5,7 +5,7 @@ internal sealed record Bend(string Name)
 {
     public static readonly Bend None = new("nothing");
 
-    /// <summary>Seed to begin with: a little before the first that notices, where only one in thousands does.</summary>
+    /// <summary>Seed to begin with: a little before the first that notices, where finding that one takes long.</summary>
     public int From { get; init; }
 
     public bool WipedOwnerIsNew { get; init; }

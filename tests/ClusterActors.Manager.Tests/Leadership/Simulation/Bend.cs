@@ -9,7 +9,7 @@ internal sealed record Bend
 
     public required string Name { get; init; }
 
-    /// <summary>Seed to begin with: a little before the first that notices, where only one in thousands does.</summary>
+    /// <summary>Seed to begin with: a little before the first that notices, where finding that one takes long.</summary>
     public int From { get; init; }
 
     public LeadershipRules Rules { get; init; } = LeadershipRules.Standard;
