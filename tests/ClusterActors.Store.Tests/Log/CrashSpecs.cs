@@ -5,7 +5,8 @@ namespace ClusterActors.Store.Tests.Log;
 /// <summary>A log is written, rolled, cut and dropped, and the world stops at any of its steps.</summary>
 public class CrashSpecs
 {
-    private const int Seeds = 2000;
+    private const int Seeds = 500;
+    private const int SoakSeeds = 2000;
 
     /// <summary>What was promised about a log before the world stopped.</summary>
     private sealed class Promise
@@ -20,9 +21,15 @@ public class CrashSpecs
     }
 
     [Fact]
-    public void After_any_crash_the_log_contains_all_synced_records_and_a_prefix_of_the_rest()
+    public void After_any_crash_the_log_contains_all_synced_records_and_a_prefix_of_the_rest() => Run(0, Seeds);
+
+    [Fact]
+    [Trait("Category", "Soak")]
+    public void After_any_crash_the_log_contains_all_synced_records_with_many_seeds() => Run(Seeds, SoakSeeds);
+
+    private static void Run(int first, int end)
     {
-        for (var seed = 0; seed < Seeds; seed++)
+        for (var seed = first; seed < end; seed++)
         {
             try
             {
