@@ -112,7 +112,7 @@ public sealed class HelmChartSpecs : IDisposable
         await using var fleet = new DataFleet(workers: 2, seed: 25);
         await fleet.StartAsync(workers: 2);
         await using var pod = await NodeProcess.RunWorkerAsync(
-            "chat-worker-2", [fleet.Manager.Port], "authority.lease=2s", "akkaMember=off", "worker.handler=data", "store.segmentSize=1MiB", "store.reserve=1MiB");
+            "chat-worker-2", [fleet.Manager.Port], "akkaMember=off", "worker.handler=data", "store.segmentSize=1MiB", "store.reserve=1MiB");
         await using (var client = await DataClient.ConnectAsync(pod.BusinessPorts[0]))
             await Fleet.HoldsAsync(async () => (await client.PutAsync("key", "value")).IsOk, () => $"the worker accepts a write\n{pod.Output}");
 
@@ -138,7 +138,7 @@ public sealed class HelmChartSpecs : IDisposable
             await using var hook = NodeProcess.StartWithin(
                 ["env", "KUBERNETES_SERVICE_HOST=127.0.0.1", $"KUBERNETES_SERVICE_PORT={server.Port}"],
                 ["kubernetes", name, "chat-worker-2", "--marker", marker, "--timeout", "100s", "--manager", fleet.Manager.Address.ToString(), .. more]);
-            Assert.True(await hook.EndAsync() == 0 && hook.Output.Contains(text, StringComparison.Ordinal), $"{hook.Output}\n{pod.Output}\n{fleet.Context}");
+            Assert.True(await hook.EndAsync() == 0 && hook.Output.Contains(text, StringComparison.Ordinal), $"{hook.Output}\n{pod.Output}\n{fleet.Context()}");
         }
     }
 

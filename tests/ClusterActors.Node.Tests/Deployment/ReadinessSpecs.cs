@@ -1,5 +1,4 @@
 using ClusterActors.Node.Tests.Processes;
-using ClusterActors.Node.Tests.Processes.Authority;
 
 namespace ClusterActors.Node.Tests.Deployment;
 

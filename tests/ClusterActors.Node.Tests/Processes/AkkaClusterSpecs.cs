@@ -20,9 +20,9 @@ public static class AkkaClusterSpecs
             await fleet.SeesAsync("m", "w2", MemberState.Up);
 
             // Killed, and back at the same address within a second.
-            await fleet.KillAsync("w1");
-            fleet.Start("w1");
-            await fleet.WritesAsync("w1", $"member w1 at akka.tcp://cluster-actors@127.0.0.1:{fleet.AkkaPortOf("w1")} is Up");
+            await fleet["w1"].KillAsync();
+            fleet["w1"].Launch();
+            await fleet.LogsAsync(fleet["w1"], $"member w1 at akka.tcp://cluster-actors@127.0.0.1:{fleet.AkkaPortOf("w1")} is Up");
             await fleet.SeesAsync("m", "w1", MemberState.Up);
 
             // A goodbye leaves nobody behind who cannot be reached.
@@ -31,11 +31,11 @@ public static class AkkaClusterSpecs
             Assert.Equal(ServerState.Gone, (await fleet.SeesAsync("m", "w2", MemberState.None)).State);
             Assert.DoesNotContain("member w2 at", Lines(fleet["m"], "cannot be reached"), StringComparison.Ordinal);
 
-            await fleet.WritesAsync("w1", $"member w2 at akka.tcp://cluster-actors@127.0.0.1:{fleet.AkkaPortOf("w2")} is gone");
+            await fleet.LogsAsync(fleet["w1"], $"member w2 at akka.tcp://cluster-actors@127.0.0.1:{fleet.AkkaPortOf("w2")} is gone");
 
             // The only manager comes back alone: it must hear of the cluster from its worker, and form none.
-            await fleet.KillAsync("m");
-            fleet.Start("m");
+            await fleet["m"].KillAsync();
+            fleet["m"].Launch();
             await fleet.SeesAsync("m", "w1", MemberState.Up);
             Assert.Equal(0, fleet.Formed);
             Assert.DoesNotContain("no longer a member of the Akka.Cluster", fleet["w1"].Output, StringComparison.Ordinal);
@@ -49,13 +49,13 @@ public static class AkkaClusterSpecs
             await fleet.SeesAsync("m", "w1", MemberState.Up);
             await fleet.SeesAsync("m", "w2", MemberState.Up);
 
-            await fleet.KillAsync("w2");
+            await fleet["w2"].KillAsync();
 
             Assert.Equal(ServerState.Unreachable, (await fleet.SeesAsync("m", "w2", MemberState.Unreachable)).State);
             Assert.Equal(MemberState.Up, (await fleet.LookAsync("m", "w1"))!.Member);
         }
 
-        private static string Lines(NodeProcess node, string part) =>
+        private static string Lines(FleetMember node, string part) =>
             string.Join('\n', node.Output.Split('\n').Where(line => line.Contains(part, StringComparison.Ordinal)));
     }
 
@@ -68,14 +68,15 @@ public static class AkkaClusterSpecs
             using var files = new TemporaryFiles();
             var secret = $"security.secretFile=\"{files.Write("secret", "known to both and to nobody else")}\"";
             await using var fleet = new AkkaFleet("m", "w1");
-            await fleet.StartAllAsync(secret);
+            fleet.Settings.Add(secret);
+            await fleet.StartAllAsync();
             await fleet.SeesAsync("m", "w1", MemberState.Up);
-            await fleet.WritesAsync("m", $"member w1 at akka.ssl.tcp://cluster-actors@127.0.0.1:{fleet.AkkaPortOf("w1")} is Up");
+            await fleet.LogsAsync(fleet["m"], $"member w1 at akka.ssl.tcp://cluster-actors@127.0.0.1:{fleet.AkkaPortOf("w1")} is Up");
 
-            await fleet.KillAsync("w1");
-            fleet.Start("w1", secret);
+            await fleet["w1"].KillAsync();
+            fleet["w1"].Launch();
 
-            await fleet.WritesAsync("w1", $"member w1 at akka.ssl.tcp://cluster-actors@127.0.0.1:{fleet.AkkaPortOf("w1")} is Up");
+            await fleet.LogsAsync(fleet["w1"], $"member w1 at akka.ssl.tcp://cluster-actors@127.0.0.1:{fleet.AkkaPortOf("w1")} is Up");
             await fleet.SeesAsync("m", "w1", MemberState.Up);
             Assert.DoesNotContain("no longer a member of the Akka.Cluster", fleet["m"].Output, StringComparison.Ordinal);
         }
@@ -92,13 +93,15 @@ public static class AkkaClusterSpecs
             using var worker = new Relay(fleet.AkkaPortOf("w1"));
 
             // However long the restart takes, the manager goes on dialing the member that it knew.
-            fleet.Start("m", Behind(manager), "akka.cluster.split-brain-resolver.stable-after=1h");
-            fleet.Start("w1", Behind(worker));
+            fleet["m"].Settings.Add("akka.cluster.split-brain-resolver.stable-after=1h");
+            fleet["m"].Settings.Add(Behind(manager));
+            fleet["w1"].Settings.Add(Behind(worker));
+            await fleet.StartAllAsync();
             await fleet.SeesAsync("m", "w1", MemberState.Up);
 
             Array.ForEach([manager.Calls, manager.Answers, worker.Calls, worker.Answers], gate => gate.Close());
-            await fleet.KillAsync("w1");
-            fleet.Start("w1", Behind(worker));
+            await fleet["w1"].KillAsync();
+            fleet["w1"].Launch();
             await manager.Calls.ReachedAsync("the worker dials");
             worker.Calls.Open();
             await worker.Answers.ReachedAsync("the worker has taken the connection of the manager");
@@ -107,7 +110,7 @@ public static class AkkaClusterSpecs
             manager.Answers.Open();
             worker.Answers.Open();
 
-            await fleet.WritesAsync("w1", $"member w1 at akka.tcp://cluster-actors@127.0.0.1:{worker.Port} is Up");
+            await fleet.LogsAsync(fleet["w1"], $"member w1 at akka.tcp://cluster-actors@127.0.0.1:{worker.Port} is Up");
         }
 
         private static string Behind(Relay relay) => $"akka.remote.dot-netty.tcp.public-port={relay.Port}";
@@ -125,7 +128,7 @@ public static class AkkaClusterSpecs
             await fleet.StartAllAsync();
             await AreOneAsync();
 
-            await Task.WhenAll(all.Select(fleet.KillAsync));
+            await ProcessFleet.KillAsync(fleet.Members);
             await fleet.StartAllAsync();
 
             await AreOneAsync();
@@ -152,7 +155,7 @@ public static class AkkaClusterSpecs
             await using var fleet = new AkkaFleet("m", "w1");
             await fleet.StartAllAsync();
             await fleet.SeesAsync("m", "w1", MemberState.Up);
-            await using var client = await TextClient.ConnectAsync(fleet["w1"]);
+            await using var client = await TextClient.ConnectAsync(fleet["w1"].Process);
             Assert.Equal("1", await client.AskAsync("1"));
 
             await PutOutAsync(fleet, "w1");
@@ -179,7 +182,7 @@ public static class AkkaClusterSpecs
             var cluster = Akka.Cluster.Cluster.Get(system);
             await cluster.JoinSeedNodesAsync([AddressOf(fleet, "m")]).WaitAsync(Eventually.Limit);
             cluster.Down(AddressOf(fleet, node));
-            await fleet.WritesAsync(node, "This server is no longer a member of the Akka.Cluster: the other members could not reach it");
+            await fleet.LogsAsync(fleet[node], "This server is no longer a member of the Akka.Cluster: the other members could not reach it");
             await cluster.LeaveAsync().WaitAsync(Eventually.Limit);
             await system.Terminate().WaitAsync(Eventually.Limit);
         }
@@ -197,17 +200,16 @@ public static class AkkaClusterSpecs
         public async Task A_worker_with_akkaMember_off_is_tracked_and_allocated_through_its_link()
         {
             await using var fleet = new AkkaFleet("m", "w1");
-            fleet.Start("m");
-            fleet.Start("w1", "akkaMember=off");
-            await NodeProcess.ReadyAsync(fleet["w1"]);
-            Assert.Equal(0, fleet["w1"].AkkaPort);
+            fleet["w1"].Settings.Add("akkaMember=off");
+            await fleet.StartAllAsync();
+            Assert.Equal(0, fleet["w1"].Process.AkkaPort);
 
-            await Fleet.SeesAsync(fleet.AddressOf("m"), "w1", ServerState.Up);
-            await fleet.WritesAsync("m", "member m at");
+            await Fleet.SeesAsync(fleet["m"].Address, "w1", ServerState.Up);
+            await fleet.LogsAsync(fleet["m"], "member m at");
 
             var seen = await fleet.LookAsync("m", "w1");
             Assert.Equal((ServerState.Up, MemberState.None), (seen!.State, seen.Member));
-            await Fleet.HoldsAsync(async () => (await Fleet.AllocateAsync(fleet.AddressOf("m"))).Node == "w1", () => "clients are sent to it");
+            await Fleet.HoldsAsync(async () => (await Fleet.AllocateAsync(fleet["m"].Address)).Node == "w1", () => "clients are sent to it");
         }
     }
 

@@ -43,8 +43,8 @@ public static class ExchangeSpecs
     [Trait("Category", "Slow")]
     public static async Task The_exchange_command_transfers_entries_from_one_worker_to_another()
     {
-        string[] keeps = ["worker.handler=data", "backup.copies=0", "store.reserve=0", "authority.lease=2s"];
-        await using var manager = await NodeProcess.RunManagerAsync("authority.lease=2s");
+        string[] keeps = ["worker.handler=data", "backup.copies=0", "store.reserve=0"];
+        await using var manager = await NodeProcess.RunManagerAsync();
         await using var first = await NodeProcess.RunWorkerAsync("worker-1", [manager.ClusterPort], keeps);
         await using var second = await NodeProcess.RunWorkerAsync("worker-2", [manager.ClusterPort], keeps);
         await Fleet.SeesAsync(manager.Manager, "worker-1", ServerState.Up);

@@ -36,7 +36,7 @@ public sealed class RolloutSpecs
         (code, output) = await RolloutAsync("--resume", Regex.Match(output, @"--resume (\S+)").Groups[1].Value, "--", "touch", requests.Path + "/{node}");
         Assert.True(code == 0 && output.Contains("it has already restarted", StringComparison.Ordinal), output);
 
-        Assert.Equal(fleet.All.Select(member => member.Node).Order(), restarted.Order());
+        Assert.Equal(fleet.Members.Select(member => member.Node).Order(), restarted.Order());
         await Eventually.EqualsAsync(Clients, () => crowd.Connected, "connected clients");
         Assert.All(fleet.Workers, worker => Assert.InRange(crowd.At(worker.Node), 10, 20));
         Assert.All(crowd.Closes, close => Assert.Contains("moving its clients", close.Reason, StringComparison.Ordinal));
@@ -52,11 +52,10 @@ public sealed class RolloutSpecs
             {
                 foreach (var request in Directory.GetFiles(requests.Path))
                 {
-                    var member = fleet.All.Single(each => each.Node == Path.GetFileName(request));
+                    var member = fleet.Members.Single(each => each.Node == Path.GetFileName(request));
                     File.Delete(request);
                     restarted.Add(member.Node);
-                    member.Send(Signal.Terminate);
-                    Assert.Equal(0, await member.EndAsync());
+                    await member.StopAsync();
                     await member.StartAsync();
                 }
             }

@@ -17,7 +17,7 @@ public sealed class FleetLoad : IAsyncDisposable
         _fleet = fleet;
         _allocations = new AllocationLoad(fleet.Addresses, _chronicle, isPatient);
         _commands = new CommandLoad(fleet.Addresses, [.. fleet.Workers.Select(worker => worker.Node)]);
-        _watch = new HolderWatch(fleet.All.Select(member => member.Address), _chronicle);
+        _watch = new HolderWatch(fleet.Members.Select(member => member.Address), _chronicle);
     }
 
     /// <summary>Allocations that failed.</summary>

@@ -97,7 +97,7 @@ public sealed class HandoverSpecs(HandoverSpecs.Fixture fleet) : AuthoritySpecs(
     }
 
     /// <summary>The epoch at which a server has released authority to this one, if any has since an epoch.</summary>
-    private long? Released(FleetMember target, long since) => Cluster.All
+    private long? Released(FleetMember target, long since) => Cluster.Members
         .SelectMany(member => Regex.Matches(member.Newest, $"hands leadership over to {target.Node} and sends no more commands at epoch (\\d+)"))
         .Select(line => (long?)long.Parse(line.Groups[1].Value, CultureInfo.InvariantCulture))
         .Where(epoch => epoch >= since)
@@ -115,7 +115,7 @@ public sealed class HandoverSpecs(HandoverSpecs.Fixture fleet) : AuthoritySpecs(
 
     public sealed class Fixture : IAsyncLifetime
     {
-        public VotingFleet Fleet { get; } = new(managers: 3, workers: 2, others: 1);
+        public VotingFleet Fleet { get; } = new(managers: 3, workers: 2, others: 1, settings: VotingFleet.ShortLease);
 
         public Task InitializeAsync() => Fleet.HealAsync();
 

@@ -50,9 +50,7 @@ public sealed class PartitionSpecs(PartitionSpecs.Fixture fixture) : IClassFixtu
             if (await IsolatedNetwork.WhyNotAsync() is not null)
                 return;
             Network = await IsolatedNetwork.CreateAsync(servers: 5);
-            Fleet = new VotingFleet(managers: 3, workers: 2, hosts: Network.Hosts, settings: ["security.insecure=on", "links.timeout=2s"]);
-            foreach (var (member, place) in Fleet.All.Select((member, place) => (member, place)))
-                member.Outer = Network.Within(place);
+            Fleet = new VotingFleet(managers: 3, workers: 2, network: Network, settings: [VotingFleet.ShortLease, "security.insecure=on", "links.timeout=2s"]);
             await Fleet.HealAsync();
         }
 

@@ -14,7 +14,7 @@ public sealed class StoredAuthoritySpecs(FleetOfThree fleet) : AuthoritySpecs(fl
     [Fact]
     public async Task The_fleet_elects_a_leader_after_all_nodes_are_killed_and_restarted()
     {
-        await Task.WhenAll(Cluster.All.Select(member => member.KillAsync()));
+        await Task.WhenAll(Cluster.Members.Select(member => member.KillAsync()));
 
         await Cluster.HealAsync();
 

@@ -11,7 +11,7 @@ public static class TwoManagersSpecs
         [Fact]
         public async Task The_other_manager_takes_over_when_either_manager_is_killed()
         {
-            await using var fleet = new VotingFleet(managers: 2, workers: 2, hasWitness: true);
+            await using var fleet = new VotingFleet(managers: 2, workers: 2, hasWitness: true, settings: VotingFleet.ShortLease);
             await fleet.HealAsync();
             await using var load = fleet.Load();
             for (var turn = 0; turn < 2; turn++)
@@ -36,7 +36,7 @@ public static class TwoManagersSpecs
         [Fact]
         public async Task The_surviving_manager_reports_the_lost_majority_and_leads_after_force_authority()
         {
-            await using var fleet = new VotingFleet(managers: 2, workers: 1);
+            await using var fleet = new VotingFleet(managers: 2, workers: 1, settings: VotingFleet.ShortLease);
             await fleet.HealAsync();
             await using var load = fleet.Load();
             await load.IsServedAsync();

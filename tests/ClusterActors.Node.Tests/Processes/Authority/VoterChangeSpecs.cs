@@ -13,9 +13,8 @@ public sealed class VoterChangeSpecs(ITestOutputHelper output)
     [Fact]
     public async Task The_only_manager_is_replaced_while_clients_are_allocated_and_the_fleet_keeps_its_data()
     {
-        // The steps depend on who leads, so the lease is long enough for a busy machine.
         await using var fleet = new VotingFleet(
-            managers: 1, workers: 1, others: 1, settings: ["authority.lease=5s", "worker.handler=store", "fleetStore.partitions=2", "store.reserve=0"]);
+            managers: 1, workers: 1, others: 1, settings: ["worker.handler=store", "fleetStore.partitions=2", "store.reserve=0"]);
         var (old, next, worker) = (fleet.Voters[0], fleet.Others[0], fleet.Workers[0]);
         await fleet.HealAsync();
         await using var managers = new ManagerClient(fleet.Addresses);
@@ -49,7 +48,7 @@ public sealed class VoterChangeSpecs(ITestOutputHelper output)
     [Fact]
     public async Task A_lost_voter_is_removed_and_its_successor_keeps_the_majority_when_the_leader_dies()
     {
-        await using var fleet = new VotingFleet(managers: 3, workers: 1, others: 1);
+        await using var fleet = new VotingFleet(managers: 3, workers: 1, others: 1, settings: VotingFleet.ShortLease);
         await fleet.HealAsync();
         await TestSupport.Eventually.HoldsAsync(() => fleet.Voters.All(voter => voter.HasRegisters), "the first leader has reached every voter");
         var (leader, _) = await fleet.HolderAsync();

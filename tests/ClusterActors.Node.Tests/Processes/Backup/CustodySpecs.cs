@@ -26,7 +26,7 @@ public sealed class CustodySpecs
         await fleet.ShowsAsync(data => data.LocalStores.Any(store => store.Name == third.Node), "the manager knows the store of worker-3");
         await second.RemoveAsync();
         await fourth.StartAsync();
-        Assert.False((first.Output + second.Output).Contains("stops with the last complete copy", StringComparison.Ordinal), fleet.Context);
+        Assert.False((first.Output + second.Output).Contains("stops with the last complete copy", StringComparison.Ordinal), fleet.Context());
 
         // A new manager process has never heard of the first two workers.
         await fleet.Manager.KillAsync();

@@ -1,4 +1,3 @@
-using ClusterActors.Node.Tests.Processes.Authority;
 using ClusterActors.Node.Tests.Processes.Data;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestSupport;
@@ -21,19 +20,13 @@ public sealed class CutOffOwnerSpecs
         await using var network = await IsolatedNetwork.CreateAsync(Servers);
         using var files = new TemporaryFiles();
         var secret = files.Write("fleet.secret", "the secret of these servers");
-        await using var fleet = new DataFleet(Servers - 1, 4, network.Hosts, $"security.secretFile={secret}", "links.timeout=2s", "backup.whenShort=refuse");
-        foreach (var (member, place) in fleet.All.Select((member, place) => (member, place)))
-            member.Outer = network.Within(place);
+        await using var fleet = new DataFleet(Servers - 1, 4, network, $"security.secretFile={secret}", "links.timeout=2s", "backup.whenShort=refuse");
         await fleet.HealAsync();
         var (owner, heir) = (fleet.Owner, fleet.Workers[2]);
         await using (var load = await fleet.LoadAsync())
         {
             await load.HasWrittenAsync(200);
-            foreach (var other in new[] { 0, 2, 3 })
-            {
-                await network.CutAsync(1, other);
-                await network.CutAsync(other, 1);
-            }
+            await fleet.IsolateAsync(owner);
 
             await fleet.OrderAsync("backup", "adopt", owner.Node, "--by", heir.Node);
             await using (var next = await fleet.LoadAsync(new DataPlace(heir.Address.Host, heir.BusinessPort, owner.Node)))
@@ -46,7 +39,7 @@ public sealed class CutOffOwnerSpecs
         }
 
         await network.MendAsync();
-        await Fleet.HoldsAsync(async () => (await fleet.ViewAsync(owner, owner))?.State == OriginState.Elsewhere, () => $"the old owner knows that it is not one any more\n{fleet.Context}");
+        await Fleet.HoldsAsync(async () => (await fleet.ViewAsync(owner, owner))?.State == OriginState.Elsewhere, () => $"the old owner knows that it is not one any more\n{fleet.Context()}");
         await fleet.OrderAsync("backup", "restore", owner.Node);
         await fleet.ReadBackAsync();
     }

@@ -1,56 +1,50 @@
+using ClusterActors.Node.Tests.Operator;
 using ClusterActors.Node.Tests.Processes.Authority;
 using ClusterActors.Node.Tests.Processes.Data;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Processes.Backup;
 
 /// <summary>A manager and workers that back up each other's data, and all that clients asked the first of them and were answered.</summary>
-public sealed class DataFleet : IAsyncDisposable
+public sealed class DataFleet : VotingFleet
 {
     private const string SecretSetting = "security.secretFile=";
 
-    private readonly VotingFleet _fleet;
     private readonly int _seed;
     private readonly string[] _proof;
     private int _round;
 
     /// <param name="workers">How many.</param>
     /// <param name="seed">Of all that is done at random.</param>
-    /// <param name="hosts">The address of the manager, then of each worker; loopback by default.</param>
+    /// <param name="network">Has a namespace for the manager, and then for each worker.</param>
     /// <param name="settings">More settings of every server.</param>
-    public DataFleet(int workers, int seed, IReadOnlyList<string>? hosts = null, params string[] settings)
+    public DataFleet(int workers, int seed, IsolatedNetwork? network = null, params string[] settings)
+        : base(
+            managers: 1,
+            workers,
+            network: network,
+            settings: ["akkaMember=off", "worker.handler=data", "store.segmentSize=1MiB", "store.memory=8MiB", "store.reserve=1MiB", .. settings])
     {
         _seed = seed;
         _proof = settings.FirstOrDefault(setting => setting.StartsWith(SecretSetting, StringComparison.Ordinal)) is { } secret
             ? ["--secret-file", secret[SecretSetting.Length..]]
             : [];
-        _fleet = new VotingFleet(
-            managers: 1,
-            workers,
-            hosts: hosts,
-            settings: ["akkaMember=off", "worker.handler=data", "store.segmentSize=1MiB", "store.memory=8MiB", "store.reserve=1MiB", .. settings]);
     }
 
-    public FleetMember Manager => _fleet.Voters[0];
-
-    public IReadOnlyList<FleetMember> Workers => _fleet.Workers;
+    public FleetMember Manager => Voters[0];
 
     /// <summary>The worker whose data is looked at.</summary>
     public FleetMember Owner => Workers[0];
-
-    public IEnumerable<FleetMember> All => _fleet.All;
 
     public History History { get; } = new();
 
     /// <summary>Where clients find the data of the first worker, while that has it.</summary>
     public DataPlace Place => new(Owner.Address.Host, Owner.BusinessPort);
 
-    /// <summary>What to say of a fault.</summary>
-    public string Context => $"seed {_seed}, round {_round}\n{string.Join("\n\n", All.Select(member => $"{member.Node}: {member.Output}"))}";
-
-    /// <summary>Makes every server run, and waits until all is served.</summary>
-    public Task HealAsync() => _fleet.HealAsync();
+    public override string Context() => $"seed {_seed}, round {_round}\n{base.Context()}";
 
     /// <summary>Clients of the first worker, until they are disposed of.</summary>
     public Task<DataLoad> LoadAsync(DataPlace? place = null, LoadShape? shape = null) => DataLoad.StartAsync(place ?? Place, History, (_seed * 1000) + ++_round, shape);
@@ -69,7 +63,7 @@ public sealed class DataFleet : IAsyncDisposable
                 History.Restarted();
             }
 
-            await Task.WhenAll(lost.Select(worker => worker.StartAsync()));
+            await StartAsync(lost);
             if (!lost.Contains(Owner))
                 await load.HasWrittenAsync(load.Written + 100);
             await load.FinishAsync();
@@ -79,7 +73,7 @@ public sealed class DataFleet : IAsyncDisposable
     }
 
     /// <summary>Another client reads everything back.</summary>
-    public Task ReadBackAsync() => Readback.AssertAsync(Place, History, $"r{++_round}", Context);
+    public Task ReadBackAsync() => Readback.AssertAsync(Place, History, $"r{++_round}", Context());
 
     /// <summary>Waits until a write is acknowledged at a level.</summary>
     public async Task AcknowledgesAsync(AckLevel level)
@@ -87,8 +81,8 @@ public sealed class DataFleet : IAsyncDisposable
         const string Key = "probe";
         await using var client = await DataClient.ConnectAsync(Place);
         DataReply? last = null;
-        await Fleet.HoldsAsync(async () => (last = await client.PutAsync(Key, "value")) is { IsOk: true } && last.Acks == level, () => $"writes are acknowledged by {level}; last {last}\n{Context}");
-        await Fleet.HoldsAsync(async () => (await client.RemoveAsync(Key)) is { IsOk: true } or { Code: DataCode.NotFound }, () => $"{Key} is removed again\n{Context}");
+        await Fleet.HoldsAsync(async () => (last = await client.PutAsync(Key, "value")) is { IsOk: true } && last.Acks == level, () => $"writes are acknowledged by {level}; last {last}\n{Context()}");
+        await Fleet.HoldsAsync(async () => (await client.RemoveAsync(Key)) is { IsOk: true } or { Code: DataCode.NotFound }, () => $"{Key} is removed again\n{Context()}");
     }
 
     /// <summary>What the manager hears of the data of a worker from one that tells of it.</summary>
@@ -108,10 +102,62 @@ public sealed class DataFleet : IAsyncDisposable
                 output = call.Output;
                 return code == 0;
             },
-            () => $"{string.Join(' ', arguments)} succeeds:\n{output}\n{Context}");
+            () => $"{string.Join(' ', arguments)} succeeds:\n{output}\n{Context()}");
     }
 
-    public ValueTask DisposeAsync() => _fleet.DisposeAsync();
+    /// <summary>Starts the manager and the first workers, and waits until each local store has its replica.</summary>
+    public async Task StartAsync(int workers)
+    {
+        await StartAsync(Workers.Take(workers).Prepend(Manager));
+        await ShowsAsync(data => data.LocalStores.Count(store => store.State == OriginState.Serving) == workers, "every store has its replica");
+    }
+
+    /// <summary>Waits until the local store of a worker meets a condition.</summary>
+    public async Task<StoreView> ShowsAsync(FleetMember origin, Func<StoreView, bool> condition, string expectation) =>
+        (await ShowsAsync(data => data.LocalStores.Any(store => store.Name == origin.Node && condition(store)), expectation))
+        .LocalStores.Single(store => store.Name == origin.Node);
+
+    /// <summary>Runs an operator's command in this process, with the real clock.</summary>
+    public async Task<(int Code, string Output)> RunAsync(params string[] arguments)
+    {
+        var captured = CapturedConsole.WithRealTime(width: 400);
+        var console = captured.Console with { WatchInterval = TimeSpan.FromMilliseconds(100) };
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        var code = await Node.Operator.CommandLine.RunAsync(
+            [.. arguments, "--manager", Manager.Address.ToString()], console, (_, _) => throw new InvalidOperationException(), limit.Token);
+        return (code, captured.Output + captured.Errors);
+    }
+
+    /// <summary>Runs a command, and checks its exit code and a part of its output.</summary>
+    public async Task ExpectAsync(int code, string text, params string[] arguments)
+    {
+        var result = await RunAsync(arguments);
+        Assert.True(result.Code == code && result.Output.Contains(text, StringComparison.Ordinal), $"{string.Join(' ', arguments)}: {result}\n{Context()}");
+    }
+
+    /// <summary>
+    /// Repeats a command that changes nothing until it succeeds with a text, and returns its output. A store is degraded whenever a replica is late.
+    /// </summary>
+    public async Task<string> ReportsAsync(string text, params string[] arguments)
+    {
+        var result = (Code: 0, Output: "");
+        await Fleet.HoldsAsync(
+            async () => (result = await RunAsync(arguments)).Code == 0 && result.Output.Contains(text, StringComparison.Ordinal),
+            () => $"{string.Join(' ', arguments)}: {result}\n{Context()}");
+        return result.Output;
+    }
+
+    /// <summary>Writes to the store of the first worker, and records the history.</summary>
+    public async Task FillAsync()
+    {
+        await using var load = await LoadAsync();
+        await load.HasWrittenAsync(100);
+        await load.FinishAsync();
+    }
+
+    /// <summary>Checks that a worker serves every acknowledged write to the store of the first worker.</summary>
+    public Task ReadBackAtAsync(FleetMember primary) => Readback.AssertAsync(
+        new DataPlace(primary.Address.Host, primary.BusinessPort, Owner.Node), History, $"at-{primary.Node}", Context());
 
     private async Task EndAsync(Loss loss)
     {
@@ -120,7 +166,7 @@ public sealed class DataFleet : IAsyncDisposable
         var code = await worker.EndAsync();
         Assert.True(code == 0 || !loss.Leaves, $"{worker.Node} left with {code}\n{worker.Newest}");
         if (loss.Disk == DiskEnd.Deleted)
-            Directory.Delete(worker.Folder, recursive: true);
+            worker.LoseDisk();
         else if (loss.Disk == DiskEnd.Damaged)
             StoredLog.Of(Path.Combine(worker.Folder, worker.Node, worker == Owner ? "origin" : Path.Combine("copies", Owner.Node))).FlipSynced();
     }

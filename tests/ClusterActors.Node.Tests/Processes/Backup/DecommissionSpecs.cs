@@ -41,7 +41,7 @@ public sealed class DecommissionSpecs
         await using var fleet = new DataFleet(workers: 3, seed: 24, null, "worker.handler=store", "fleetStore.partitions=3");
         await fleet.HealAsync();
         await using var client = await Data.DataClient.ConnectAsync(fleet.Workers[1].BusinessPort);
-        await Fleet.HoldsAsync(async () => (await client.PutAsync("key", "value")).IsOk, () => $"the fleet store accepts a write\n{fleet.Context}");
+        await Fleet.HoldsAsync(async () => (await client.PutAsync("key", "value")).IsOk, () => $"the fleet store accepts a write\n{fleet.Context()}");
         await fleet.ShowsAsync(data => data.Partitions.Count(partition => partition is { State: OriginState.Serving, Move: null }) == 3, "every partition has its replica");
         await fleet.ReportsAsync("of 3, serving", "locate", "key");
 

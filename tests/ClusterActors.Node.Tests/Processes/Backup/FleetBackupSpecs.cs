@@ -9,7 +9,7 @@ namespace ClusterActors.Node.Tests.Processes.Backup;
 [Trait("Category", "Slow")]
 public sealed class FleetBackupSpecs
 {
-    private static readonly string[] Settings = ["authority.lease=2s", "akkaMember=off", "worker.handler=data", "worker.threads=2", "store.reserve=1MiB"];
+    private static readonly string[] Settings = ["akkaMember=off", "worker.handler=data", "worker.threads=2", "store.reserve=1MiB"];
 
     [Fact]
     public async Task A_fleet_is_backed_up_while_a_worker_dies_and_restored_into_a_fleet_of_another_shape()
@@ -26,7 +26,7 @@ public sealed class FleetBackupSpecs
         ];
         await WriteStoreAsync(local, "retired", entries);
 
-        await using (var manager = await NodeProcess.RunManagerAsync("authority.lease=2s", "akkaMember=off", "fleetStore.partitions=4"))
+        await using (var manager = await NodeProcess.RunManagerAsync("akkaMember=off", "fleetStore.partitions=4"))
         {
             await using var first = await NodeProcess.RunWorkerAsync("old-1", [manager.ClusterPort], [.. Settings, "fleetStore.partitions=4"]);
             await using var second = await NodeProcess.RunWorkerAsync("old-2", [manager.ClusterPort], [.. Settings, "fleetStore.partitions=4"]);

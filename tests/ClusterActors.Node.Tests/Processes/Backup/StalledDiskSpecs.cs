@@ -20,7 +20,7 @@ public sealed class StalledDiskSpecs
             await Fleet.HoldsAsync(
                 async () => (await fleet.ViewAsync(fleet.Owner, fleet.Owner))?.Why?.Contains("is stalled", StringComparison.Ordinal) == true
                     && fleet.Owner.Output.Contains("is stalled", StringComparison.Ordinal),
-                () => $"the report and the log name the stall\n{fleet.Context}");
+                () => $"the report and the log name the stall\n{fleet.Context()}");
         });
 
         await Fleet.SeesAsync(fleet.Manager.Address, fleet.Owner.Node, ServerState.Up);
@@ -37,7 +37,7 @@ public sealed class StalledDiskSpecs
         await using var client = await DataClient.ConnectAsync(fleet.Place);
         await Fleet.HoldsAsync(
             async () => await client.PutAsync("acknowledged", "value") is { IsOk: true, Acks: AckLevel.One },
-            () => $"the replica confirms a write\n{fleet.Context}");
+            () => $"the replica confirms a write\n{fleet.Context()}");
         Task<DataReply>? blocked = null;
 
         await disk.WhileFrozenAsync(async () =>
@@ -51,7 +51,7 @@ public sealed class StalledDiskSpecs
 
         await Fleet.HoldsAsync(
             async () => (await fleet.ViewAsync(fleet.Owner, fleet.Owner))?.State == OriginState.Elsewhere,
-            () => $"the old primary learns that it was replaced\n{fleet.Context}");
+            () => $"the old primary learns that it was replaced\n{fleet.Context()}");
         await ((Task)blocked!).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
         // The blocked write may have reached the replica first. It must not be acknowledged otherwise.

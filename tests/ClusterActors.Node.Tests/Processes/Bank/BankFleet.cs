@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
 using ClusterActors.Client;
-using ClusterActors.Node.Tests.Processes.Authority;
 using ClusterActors.Node.Tests.Processes.PostgreSql;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.TestBank;
@@ -69,15 +68,7 @@ internal sealed class BankFleet(Safeguard without) : IAsyncDisposable
     }
 
     /// <summary>Drops all packets between an instance and the others. The load balancer and the databases still reach it.</summary>
-    public async Task CutOffAsync(BankInstance instance)
-    {
-        var place = Array.IndexOf(_instances, instance);
-        foreach (var other in Enumerable.Range(0, _instances.Length).Where(other => other != place))
-        {
-            await _network!.CutAsync(place, other);
-            await _network.CutAsync(other, place);
-        }
-    }
+    public Task CutOffAsync(BankInstance instance) => _network!.IsolateAsync(Array.IndexOf(_instances, instance));
 
     public Task MendAsync() => _network!.MendAsync();
 

@@ -10,14 +10,14 @@ public sealed class AdoptedDataSpecs
 {
     private const int Entries = 1200;
 
-    private static readonly string[] Settings = ["authority.lease=2s", "worker.handler=data", "worker.threads=2", "store.reserve=1MiB"];
+    private static readonly string[] Settings = ["worker.handler=data", "worker.threads=2", "store.reserve=1MiB"];
 
     [Fact]
     public async Task The_store_of_a_lost_worker_is_adopted_served_under_its_name_exported_and_imported()
     {
         using var folder = new ScratchFolder();
         var file = Path.Combine(folder.Path, "worker-1.entries");
-        await using var manager = await NodeProcess.RunManagerAsync("authority.lease=2s");
+        await using var manager = await NodeProcess.RunManagerAsync();
         var workers = await Task.WhenAll(Enumerable.Range(1, 2).Select(i => NodeProcess.RunWorkerAsync($"worker-{i}", [manager.ClusterPort], Settings)));
         await using var heir = workers[1];
         await using (workers[0])

@@ -14,7 +14,7 @@ public sealed class DatabaseBackupSpecs(PostgreSqlServer server) : IClassFixture
     private const string Room = "{a}/100%é";
 
     private static readonly string[] Counters = ["port=[0]", $"worker.handler=\"{typeof(CounterHandler).FullName}, ClusterActors.TestRooms\""];
-    private static readonly string[] Embedded = ["node=one", "clustersPort=0", "clustersServer=[]", "akkaPort=0", "authority.lease=2s", "store.reserve=1MiB", "fleetStore.partitions=2", .. Counters];
+    private static readonly string[] Embedded = ["node=one", "clustersPort=0", "clustersServer=[]", "akkaPort=0", "store.reserve=1MiB", "fleetStore.partitions=2", .. Counters];
 
     [SkippableFact]
     public async Task A_fleet_moves_to_PostgreSQL_and_back_with_its_entries_rooms_and_alarms()

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
-using ClusterActors.Node.Tests.Processes.Authority;
 using Xunit.Abstractions;
 
 namespace ClusterActors.Node.Tests.Processes.PostgreSql;
@@ -76,12 +75,7 @@ public sealed class DatabaseIncidentSpecs(ITestOutputHelper output) : IAsyncLife
         await HappenAsync("the leader is cut off from the other instances", async () =>
         {
             var leader = await LeaderAsync();
-            foreach (var other in _instances.Except([leader]))
-            {
-                await network.CutAsync(_instances.IndexOf(leader), _instances.IndexOf(other));
-                await network.CutAsync(_instances.IndexOf(other), _instances.IndexOf(leader));
-            }
-
+            await network.IsolateAsync(_instances.IndexOf(leader));
             await OnlyOthersServeAsync(leader, "but not the leader");
             await network.MendAsync();
         });

@@ -1,13 +1,10 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using ClusterActors.Client;
-using ClusterActors.Node.Tests.Processes.Authority;
 using ClusterActors.Node.Tests.Processes.Rooms;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
-using ClusterActors.TestRooms;
 using ClusterActors.TestSupport;
 using Xunit.Abstractions;
 
@@ -23,17 +20,11 @@ public sealed class SecretRotationSpecs(ITestOutputHelper output) : IAsyncLifeti
     private const int RoomCount = 30;
 
     private readonly TemporaryFiles _files = new();
-    private FleetMember[] _nodes = [];
-
-    private string Logs => string.Join('\n', _nodes.Select(node => $"--- {node.Node}\n{string.Join('\n', node.Output.Split('\n').TakeLast(40))}"));
+    private readonly RoomFleet _fleet = new(["n1", "n2", "n3"], settings: "security.anonymousView=off");
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public async Task DisposeAsync()
-    {
-        foreach (var node in _nodes)
-            await node.DisposeAsync();
-    }
+    public async Task DisposeAsync() => await _fleet.DisposeAsync();
 
     public void Dispose() => _files.Dispose();
 
@@ -44,10 +35,10 @@ public sealed class SecretRotationSpecs(ITestOutputHelper output) : IAsyncLifeti
         await StartAsync(secrets[0]);
         using var stop = new CancellationTokenSource();
         var refusals = Task.Run(() => CountRefusalsAsync(stop.Token));
-        var load = new CounterLoad(_nodes, RoomCount, TimeSpan.FromMilliseconds(20));
+        var load = new CounterLoad(_fleet.Members, RoomCount, TimeSpan.FromMilliseconds(20));
         await using (load)
         {
-            await AllReplyAsync(load);
+            await _fleet.AllReplyAsync(load);
             var errorsOfStart = load.Errors.Count;
             load.TakeSlowest();
 
@@ -61,7 +52,7 @@ public sealed class SecretRotationSpecs(ITestOutputHelper output) : IAsyncLifeti
         }
 
         Assert.Empty(load.Duplicates);
-        Assert.True(_nodes.All(node => !node.Output.Contains("has been withdrawn", StringComparison.Ordinal)), Logs);
+        Assert.True(_fleet.Members.All(node => !node.Output.Contains("has been withdrawn", StringComparison.Ordinal)), _fleet.Context());
         Assert.True(await refusals > 0);
         output.WriteLine($"{load.Acknowledged().Sum(room => room.Count())} calls were acknowledged, and {await refusals} requests without the secret were refused");
     }
@@ -87,25 +78,21 @@ public sealed class SecretRotationSpecs(ITestOutputHelper output) : IAsyncLifeti
 
     private async Task StartAsync(string secret)
     {
-        _nodes = [.. Enumerable.Range(1, 3).Select(number => new FleetMember($"n{number}", "127.0.0.1", _files.Root, () =>
-        [
-            $"clustersServer=[{string.Join(',', _nodes.Select(node => $"\"{node.Address}\""))}]",
-            $"worker.handler=\"{typeof(CounterHandler).FullName}, {typeof(CounterHandler).Assembly.GetName().Name}\"",
-            $"security.secretFile={_files.Write($"n{number}.secret", secret)}",
-            $"security.secondSecretFile={Path.Combine(_files.Root, $"n{number}.second")}",
-            "security.anonymousView=off",
-            "store.reserve=0",
-            "links.redialMax=1s",
-        ]))];
-        await Task.WhenAll(_nodes.Select(node => node.StartAsync()));
-        await using var client = ClientOf(_nodes[0], secret);
-        await Fleet.HoldsAsync(HaveLeasesAsync, () => $"all nodes run rooms\n{Logs}");
+        foreach (var node in _fleet.Members)
+        {
+            node.Settings.Add($"security.secretFile={_files.Write($"{node.Node}.secret", secret)}");
+            node.Settings.Add($"security.secondSecretFile={Path.Combine(_files.Root, $"{node.Node}.second")}");
+        }
+
+        await ProcessFleet.StartAsync(_fleet.Members);
+        await using var client = ClientOf(_fleet[0], secret);
+        await Fleet.HoldsAsync(HaveLeasesAsync, () => $"all nodes run rooms\n{_fleet.Context()}");
 
         async Task<bool> HaveLeasesAsync()
         {
             try
             {
-                return (await client.RoomsAsync(new RoomsRequest(), CancellationToken.None)).Workers.Count(worker => worker.HasLease) == _nodes.Length;
+                return (await client.RoomsAsync(new RoomsRequest(), CancellationToken.None)).Workers.Count(worker => worker.HasLease) == _fleet.Members.Count;
             }
             catch (FleetException)
             {
@@ -116,14 +103,14 @@ public sealed class SecretRotationSpecs(ITestOutputHelper output) : IAsyncLifeti
 
     private async Task RotateAsync(string old, string next, CounterLoad load)
     {
-        foreach (var node in _nodes)
+        foreach (var node in _fleet.Members)
             _files.Write($"{node.Node}.second", next);
-        foreach (var node in _nodes)
-            await Fleet.HoldsAsync(() => AcceptsAsync(node, next), () => $"{node.Node} accepts the new secret\n{Logs}");
-        await AllReplyAsync(load);
+        foreach (var node in _fleet.Members)
+            await Fleet.HoldsAsync(() => AcceptsAsync(node, next), () => $"{node.Node} accepts the new secret\n{_fleet.Context()}");
+        await _fleet.AllReplyAsync(load);
 
         // For a while, the fleet has nodes that no longer accept the old secret, and nodes that still prefer it.
-        foreach (var nodes in new[] { _nodes[..1], _nodes[1..] })
+        foreach (var nodes in new[] { _fleet.Members.Take(1), _fleet.Members.Skip(1) })
         {
             foreach (var node in nodes)
                 File.Move(Path.Combine(_files.Root, $"{node.Node}.second"), Path.Combine(_files.Root, $"{node.Node}.secret"), overwrite: true);
@@ -131,18 +118,12 @@ public sealed class SecretRotationSpecs(ITestOutputHelper output) : IAsyncLifeti
             {
                 // Polling with the old secret would open links that the node has to close.
                 var line = $"security.secretFile: {SecretOf(old).Fingerprint} -> {SecretOf(next).Fingerprint}";
-                await Fleet.HoldsAsync(() => Task.FromResult(node.Output.Contains(line, StringComparison.Ordinal)), () => $"{node.Node} withdraws the old secret\n{Logs}");
+                await _fleet.LogsAsync(node, line);
                 Assert.False(await AcceptsAsync(node, old));
             }
 
-            await AllReplyAsync(load);
+            await _fleet.AllReplyAsync(load);
         }
-    }
-
-    private Task AllReplyAsync(CounterLoad load)
-    {
-        var now = Stopwatch.GetTimestamp();
-        return Fleet.HoldsAsync(() => Task.FromResult(load.UnservedSince(now) == 0), () => $"all rooms reply. {string.Join('\n', load.Errors.TakeLast(3))}\n{Logs}");
     }
 
     /// <summary>Asks every node for the fleet's view and a room's state, without a secret. Any other outcome than a refusal fails the test.</summary>
@@ -151,7 +132,7 @@ public sealed class SecretRotationSpecs(ITestOutputHelper output) : IAsyncLifeti
         var count = 0;
         for (; !stop.IsCancellationRequested; await Task.Delay(20, CancellationToken.None))
         {
-            foreach (var node in _nodes)
+            foreach (var node in _fleet.Members)
             {
                 await using var client = ClientOf(node, secret: null);
                 Func<Task>[] requests =

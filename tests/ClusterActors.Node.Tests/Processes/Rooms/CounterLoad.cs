@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.WebSockets;
 using System.Text;
-using ClusterActors.Node.Tests.Processes.Authority;
 
 namespace ClusterActors.Node.Tests.Processes.Rooms;
 

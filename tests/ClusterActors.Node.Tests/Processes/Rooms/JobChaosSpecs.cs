@@ -4,7 +4,6 @@ using System.Globalization;
 using System.Net.WebSockets;
 using System.Text;
 using ClusterActors.Client;
-using ClusterActors.Node.Tests.Processes.Authority;
 using ClusterActors.Node.Tests.Processes.Data;
 using ClusterActors.Node.Tests.Processes.PostgreSql;
 using ClusterActors.Protocol.Rooms;
@@ -24,33 +23,28 @@ public sealed class JobChaosSpecs(ITestOutputHelper output) : IAsyncLifetime, ID
 
     private static readonly string[] Schedules = [nameof(Reminders), nameof(Billing)];
 
-    private readonly ScratchFolder _folder = new();
     private readonly DatabaseServer _database = new();
     private readonly ConcurrentDictionary<string, int> _failuresByInvoice = new();
-    private FleetMember[] _members = [];
+    private RoomFleet _fleet = null!;
     private SmallDisk? _disk;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
     {
-        foreach (var member in _members)
-            await member.DisposeAsync();
+        if (_fleet is not null)
+            await _fleet.DisposeAsync();
         await _database.DisposeAsync();
     }
 
-    public void Dispose()
-    {
-        _disk?.Dispose();
-        _folder.Dispose();
-    }
+    public void Dispose() => _disk?.Dispose();
 
     [SkippableFact]
     public async Task On_the_embedded_store_each_job_ends_finished_or_set_aside_and_the_schedules_go_on()
     {
         Skip.If(await SmallDisk.WhyNotAsync() is not null, await SmallDisk.WhyNotAsync());
         var disk = _disk = await SmallDisk.MountAsync(192);
-        await StartAsync(EmbeddedStore);
+        await StartAsync(database: null);
         await AskAsync("append deleted");
         await AskAsync("append trimmed");
 
@@ -60,7 +54,7 @@ public sealed class JobChaosSpecs(ITestOutputHelper output) : IAsyncLifetime, ID
             await UntilAsync("the disks are full", async () =>
             {
                 disk.Fill(Reserve - (1 << 20));
-                return _members.All(member => member.Newest.Contains("fleet is full", StringComparison.Ordinal))
+                return _fleet.Members.All(member => member.Newest.Contains("fleet is full", StringComparison.Ordinal))
                     && (await TryAskAsync("append refused")).Contains("the disk of this server is full", StringComparison.Ordinal);
             });
             await AskAsync("delete deleted");
@@ -75,7 +69,7 @@ public sealed class JobChaosSpecs(ITestOutputHelper output) : IAsyncLifetime, ID
     {
         Requires.Linux("signals");
         await _database.CreateAsync();
-        await StartAsync(() => [$"postgreSql.connectionString=\"Host=127.0.0.1;Port={_database.Port};Username=postgres;Database=postgres\""]);
+        await StartAsync($"Host=127.0.0.1;Port={_database.Port};Username=postgres;Database=postgres");
 
         await RunIncidentsAsync(async () =>
         {
@@ -93,8 +87,8 @@ public sealed class JobChaosSpecs(ITestOutputHelper output) : IAsyncLifetime, ID
     public async Task An_instance_whose_thread_pool_is_starved_cancels_its_jobs_and_leaves_its_partitions_to_the_others()
     {
         Requires.Linux("signals");
-        await StartAsync(EmbeddedStore);
-        var starved = _members[2];
+        await StartAsync(database: null);
+        var starved = _fleet[2];
         var orders = 0;
         await UntilAsync("it runs a job", async () =>
         {
@@ -108,52 +102,43 @@ public sealed class JobChaosSpecs(ITestOutputHelper output) : IAsyncLifetime, ID
         await AskAsync("invoices");
     }
 
-    private string[] EmbeddedStore() =>
-    [
-        $"clustersServer=[{string.Join(',', _members.Select(member => $"\"{member.Address}\""))}]",
-        $"store.reserve={Reserve >> 20}MiB", "fleetStore.memory=8MiB", "fleetStore.partitions=6",
-    ];
-
-    private async Task StartAsync(Func<string[]> storage)
+    private async Task StartAsync(string? database)
     {
-        string[] settings =
-        [
-            "clustersRole=3", "http.enabled=off", "authority.lease=3s", "links.redialMax=1s",
-            $"worker.handler=\"{typeof(InvoiceHandler).FullName}, {typeof(InvoiceHandler).Assembly.GetName().Name}\"",
-        ];
-        var folder = _disk?.Path ?? _folder.Path;
-        var within = _disk?.Within ?? [];
-        _members =
-        [
-            .. Enumerable.Range(0, 3).Select(index => new FleetMember($"app-{index}", "127.0.0.1", folder, () => [.. settings, .. storage()])
-            {
-                Outer = index == 0 ? [.. within, "env", "BILLING=on"] : within,
-            }),
-        ];
-        await Task.WhenAll(_members.Select(member => member.StartAsync()));
-        await IsWholeAsync();
+        string[] storage = database is null ? [$"store.reserve={Reserve >> 20}MiB", "fleetStore.memory=8MiB", "fleetStore.partitions=6"] : [];
+        _fleet = new RoomFleet(
+            ["app-0", "app-1", "app-2"],
+            database: database,
+            settings: [RoomFleet.HandlerSetting(typeof(InvoiceHandler)), "http.enabled=off", "authority.lease=3s", .. storage]);
+        if (_disk is not null)
+        {
+            foreach (var member in _fleet.Members)
+                (member.Outer, member.Folder) = (_disk.Within, _disk.Path);
+        }
+
+        _fleet[0].Outer = [.. _fleet[0].Outer, "env", "BILLING=on"];
+        await ProcessFleet.StartAsync(_fleet.Members);
+        await _fleet.IsWholeAsync();
     }
 
     private async Task RunIncidentsAsync(Func<Task> fillDisk)
     {
         await HappenAsync("kill", async () =>
         {
-            await _members[1].KillAsync();
-            await _members[1].StartAsync();
+            await _fleet[1].KillAsync();
+            await _fleet[1].StartAsync();
         });
         await HappenAsync("freeze", async () =>
         {
-            await _members[2].PauseAsync();
-            await UntilAsync("the others remove it", async () => await ListRoomsAsync() is { Silent: [], Workers.Count: 2 });
-            _members[2].Send(Signal.Continue);
+            await _fleet[2].PauseAsync();
+            await UntilAsync("the others remove it", async () => await _fleet.AskAsync(new RoomsRequest()) is { Silent: [], Workers.Count: 2 });
+            _fleet[2].Send(Signal.Continue);
         });
         await HappenAsync("full", fillDisk);
-        foreach (var member in _members)
+        foreach (var member in _fleet.Members)
         {
             await HappenAsync($"rollout-{member.Node}", async () =>
             {
-                member.Send(Signal.Terminate);
-                Assert.Equal(0, await member.EndAsync());
+                await member.StopAsync();
                 await member.StartAsync();
             });
         }
@@ -174,7 +159,7 @@ public sealed class JobChaosSpecs(ITestOutputHelper output) : IAsyncLifetime, ID
             return AskAsync($"order {incident}-{number} {failures}");
         }));
         await cause();
-        await IsWholeAsync();
+        await _fleet.IsWholeAsync();
         output.WriteLine($"{incident}: {watch.Elapsed.TotalSeconds:0.0} s");
     }
 
@@ -201,7 +186,7 @@ public sealed class JobChaosSpecs(ITestOutputHelper output) : IAsyncLifetime, ID
         Assert.Equal(_failuresByInvoice.Keys.Order(), outcomes.Keys.Order());
         Assert.All(outcomes, outcome => Assert.Contains(outcome.Value, (string[])(_failuresByInvoice[outcome.Key] == Hopeless ? ["0:1"] : ["1:0", "0:1"])));
         Assert.Contains("1:0", outcomes.Values);
-        await using var client = new ManagerClient([_members[0].Address]);
+        await using var client = new ManagerClient([_fleet[0].Address]);
         var listed = await client.JobsAsync(new JobsRequest { Type = "invoice", Count = JobsRequest.MaxCount }, CancellationToken.None);
         Assert.Equal(
             outcomes.Where(outcome => outcome.Value == "0:1").Select(outcome => $"{outcome.Key} set-aside").Order(),
@@ -209,34 +194,17 @@ public sealed class JobChaosSpecs(ITestOutputHelper output) : IAsyncLifetime, ID
     }
 
     private IEnumerable<long> TimesOf(string what, string schedule) =>
-        from member in _members
+        from member in _fleet.Members
         from line in member.Output.Split('\n')
         where line.StartsWith($"{what} {schedule} ", StringComparison.Ordinal)
         select long.Parse(line.Split(' ')[2], CultureInfo.InvariantCulture);
-
-    private Task IsWholeAsync() => UntilAsync(
-        "all instances run rooms",
-        async () => await ListRoomsAsync() is { Silent: [] } view && view.Workers.Count(worker => worker.HasLease) == _members.Length);
-
-    private async Task<RoomsView?> ListRoomsAsync()
-    {
-        await using var client = new ManagerClient([_members[0].Address]);
-        try
-        {
-            return await client.RoomsAsync(new RoomsRequest(), CancellationToken.None);
-        }
-        catch (FleetException)
-        {
-            return null;
-        }
-    }
 
     /// <summary>Repeats a command until it succeeds, and returns its result.</summary>
     private async Task<string> AskAsync(string command)
     {
         var reply = "";
         await Fleet.HoldsAsync(
-            async () => (reply = await TryAskAsync(command)).StartsWith("ok ", StringComparison.Ordinal), () => $"{command}: {reply}\n{Context()}");
+            async () => (reply = await TryAskAsync(command)).StartsWith("ok ", StringComparison.Ordinal), () => $"{command}: {reply}\n{_fleet.Context()}");
         return reply[3..];
     }
 
@@ -246,7 +214,7 @@ public sealed class JobChaosSpecs(ITestOutputHelper output) : IAsyncLifetime, ID
         using var socket = new ClientWebSocket { Options = { Proxy = null } };
         try
         {
-            await socket.ConnectAsync(new Uri($"ws://127.0.0.1:{(through ?? _members[0]).BusinessPort}/"), limit.Token);
+            await socket.ConnectAsync(new Uri($"ws://127.0.0.1:{(through ?? _fleet[0]).BusinessPort}/"), limit.Token);
             await socket.SendAsync(Encoding.UTF8.GetBytes(command), WebSocketMessageType.Text, endOfMessage: true, limit.Token);
             using var reader = new StreamReader(WebSocketStream.CreateReadableMessageStream(socket));
             return await reader.ReadToEndAsync(limit.Token);
@@ -257,7 +225,5 @@ public sealed class JobChaosSpecs(ITestOutputHelper output) : IAsyncLifetime, ID
         }
     }
 
-    private Task UntilAsync(string what, Func<Task<bool>> condition) => Fleet.HoldsAsync(condition, () => $"{what}\n{Context()}");
-
-    private string Context() => string.Join('\n', _members.Select(member => $"--- {member.Node}\n{string.Join('\n', member.Output.Split('\n').TakeLast(60))}"));
+    private Task UntilAsync(string what, Func<Task<bool>> condition) => Fleet.HoldsAsync(condition, () => $"{what}\n{_fleet.Context()}");
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json;
-using ClusterActors.Node.Tests.Processes.Authority;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.TestRooms;
 using Xunit.Abstractions;
@@ -43,12 +42,12 @@ public sealed class RoomChaosSpecs(ITestOutputHelper output)
         Skip.If(await IsolatedNetwork.WhyNotAsync() is not null, await IsolatedNetwork.WhyNotAsync());
         await using var network = await IsolatedNetwork.CreateAsync(4);
         await using var fleet = new RoomFleet(["b1", "b2", "b3", "w4"], network);
-        await Task.WhenAll(fleet.Members.Take(3).Select(member => member.StartAsync()));
+        await ProcessFleet.StartAsync(fleet.Members.Take(3));
         await fleet.IsWholeAsync();
         var load = new CounterLoad(fleet.Members, RoomCount, TimeSpan.FromMilliseconds(IsFull ? 10 : 50));
         await using (load)
         {
-            await AllReplyAsync(fleet, load);
+            await fleet.AllReplyAsync(load);
             foreach (var (fault, victim) in Steps)
                 await RunAsync(fleet, network, load, fault, victim);
             await AddWorkerAsync(fleet, load);
@@ -57,18 +56,9 @@ public sealed class RoomChaosSpecs(ITestOutputHelper output)
         await CheckAsync(fleet, load);
     }
 
-    /// <summary>Waits until every room has acknowledged a new call.</summary>
-    private static Task AllReplyAsync(RoomFleet fleet, CounterLoad load)
-    {
-        var now = Stopwatch.GetTimestamp();
-        return Fleet.HoldsAsync(
-            () => Task.FromResult(load.UnservedSince(now) == 0),
-            () => $"all rooms reply; {load.UnservedSince(now)} do not. {string.Join('\n', load.Errors.TakeLast(3))}\n{fleet.Output}");
-    }
-
     private async Task RunAsync(RoomFleet fleet, IsolatedNetwork network, CounterLoad load, Fault fault, Victim victim)
     {
-        var (coordinator, leader) = (await fleet.IsWholeAsync(), await fleet.LeaderAsync());
+        var (coordinator, leader) = (await fleet.IsWholeAsync(), (await fleet.HolderAsync()).Member);
         var member = victim switch
         {
             Victim.Leader => leader,
@@ -85,10 +75,10 @@ public sealed class RoomChaosSpecs(ITestOutputHelper output)
             _ => StopAsync(member),
         });
 
-        await AllReplyAsync(fleet, load);
+        await fleet.AllReplyAsync(load);
         output.WriteLine($"{fault} {member.Node} (leader {leader.Node}, coordinator {coordinator.Node}): slowest call {load.TakeSlowest().TotalSeconds:0.0} s");
         if (fault == Fault.Stop)
-            Assert.True(load.Errors.Count == errors, $"{string.Join('\n', load.Errors.Skip(errors).Take(3))}\n{fleet.Output}");
+            Assert.True(load.Errors.Count == errors, $"{string.Join('\n', load.Errors.Skip(errors).Take(3))}\n{fleet.Context()}");
         if (fault == Fault.Freeze && watch.Elapsed < MinFreeze)
             await Task.Delay(MinFreeze - watch.Elapsed);
 
@@ -98,12 +88,11 @@ public sealed class RoomChaosSpecs(ITestOutputHelper output)
         await fleet.IsWholeAsync();
         output.WriteLine($"  rejoined after {watch.Elapsed.TotalSeconds:0.0} s; {load.Errors.Count - errors} calls failed");
         await TakesItsShareAsync(fleet, member);
-        await AllReplyAsync(fleet, load);
+        await fleet.AllReplyAsync(load);
 
         static async Task StopAsync(FleetMember member)
         {
-            member.Send(Signal.Terminate);
-            Assert.Equal(0, await member.EndAsync());
+            await member.StopAsync();
             Assert.Contains("has handed over its rooms", member.Output, StringComparison.Ordinal);
         }
     }
@@ -115,7 +104,7 @@ public sealed class RoomChaosSpecs(ITestOutputHelper output)
         await fleet["w4"].StartAsync();
         await fleet.IsWholeAsync();
         await TakesItsShareAsync(fleet, fleet["w4"]);
-        await AllReplyAsync(fleet, load);
+        await fleet.AllReplyAsync(load);
         output.WriteLine($"Add w4: slowest call {load.TakeSlowest().TotalSeconds:0.0} s");
         Assert.Empty(load.Errors.Skip(errors));
     }
@@ -123,7 +112,7 @@ public sealed class RoomChaosSpecs(ITestOutputHelper output)
     private static Task TakesItsShareAsync(RoomFleet fleet, FleetMember member) => Fleet.HoldsAsync(
         async () => await fleet.AskAsync(new RoomsRequest()) is { Workers.Count: > 0 } view
             && view.Workers.Where(worker => worker.Node == member.Node).Sum(worker => worker.Types[0].Live) > view.Workers.Average(worker => worker.Types[0].Live) / 3,
-        () => $"{member.Node} runs its share of the rooms\n{fleet.Output}");
+        () => $"{member.Node} runs its share of the rooms\n{fleet.Context()}");
 
     /// <summary>Reads the stored states. That starts no room, so the alarms have to fire by themselves.</summary>
     private async Task CheckAsync(RoomFleet fleet, CounterLoad load)
@@ -138,7 +127,7 @@ public sealed class RoomChaosSpecs(ITestOutputHelper output)
                 async () => (await fleet.AskAsync(request))?.Stored is { Problem: null } stored
                     && (counter = JsonSerializer.Deserialize<Counter>(stored.State.Span, JsonSerializerOptions.Web)!).AlarmsFired == counter.AlarmsSet
                     && stored.Alarms.Count == 0,
-                () => $"every alarm of {request.Id} has fired once: {counter}\n{fleet.Output}");
+                () => $"every alarm of {request.Id} has fired once: {counter}\n{fleet.Context()}");
             var calls = acknowledged[room].Count();
             Assert.InRange(counter.Value, Math.Max(calls, acknowledged[room].Max()), calls + load.UnknownOf(room));
             Assert.True(counter.AlarmsFired > 0);

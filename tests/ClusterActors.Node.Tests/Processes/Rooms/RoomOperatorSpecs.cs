@@ -17,12 +17,12 @@ public sealed class RoomOperatorSpecs
     public async Task Operators_see_and_delete_rooms_without_starting_them_and_rooms_outlive_the_only_manager()
     {
         await using var fleet = new RoomFleet(["m", "w1", "w2"]);
-        await Task.WhenAll(fleet.Members.Select(member => member.StartAsync()));
+        await ProcessFleet.StartAsync(fleet.Members);
         await fleet.IsWholeAsync();
         var load = new CounterLoad(fleet.Members.Skip(1), rooms: 8, TimeSpan.FromMilliseconds(50));
         await using (load)
         {
-            await Fleet.HoldsAsync(() => Task.FromResult(load.UnservedSince(0) == 0), () => $"all rooms reply\n{fleet.Output}");
+            await Fleet.HoldsAsync(() => Task.FromResult(load.UnservedSince(0) == 0), () => $"all rooms reply\n{fleet.Context()}");
             Assert.Matches(@"counter +room-7 +w[12]", (await RunAsync(0, "list", "counter")).Output);
             Assert.Matches(@"counter/room-7  running on w[12]", (await RunAsync(0, "show", "counter", "room-7")).Output);
             Assert.Contains("is not running and has saved nothing", (await RunAsync(1, "show", "counter", "other")).Errors, StringComparison.Ordinal);
@@ -32,18 +32,18 @@ public sealed class RoomOperatorSpecs
             // Calls that are sent after the last lease from the manager has run out.
             await fleet["m"].KillAsync();
             var lapsed = System.Diagnostics.Stopwatch.GetTimestamp() + (5 * System.Diagnostics.Stopwatch.Frequency);
-            await Fleet.HoldsAsync(() => Task.FromResult(load.UnservedSince(lapsed) == 0), () => $"all rooms reply without a leader\n{fleet.Output}");
+            await Fleet.HoldsAsync(() => Task.FromResult(load.UnservedSince(lapsed) == 0), () => $"all rooms reply without a leader\n{fleet.Context()}");
             await fleet["m"].StartAsync();
         }
 
         await fleet.IsWholeAsync();
         var show = new RoomsRequest { Type = "counter", Id = "room-7" };
-        await Fleet.HoldsAsync(async () => await fleet.AskAsync(show) is { Running: [], Stored.Alarms.Count: 0 }, () => $"the room stops\n{fleet.Output}");
+        await Fleet.HoldsAsync(async () => await fleet.AskAsync(show) is { Running: [], Stored.Alarms.Count: 0 }, () => $"the room stops\n{fleet.Context()}");
         var shown = JsonElement.Parse((await RunAsync(0, "show", "counter", "room-7", "--json")).Output);
         Assert.Equal(load.Acknowledged()[7].Count(), shown.GetProperty("state").GetProperty("value").GetInt32());
         Assert.Equal(JsonValueKind.Null, shown.GetProperty("node").ValueKind);
         var list = new RoomsRequest { Type = "counter", Prefix = "", After = "room-5" };
-        await Fleet.HoldsAsync(async () => await fleet.AskAsync(list) is { Saved: { Ids: ["room-6", "room-7"], Next: null } }, () => $"the saved rooms are listed\n{fleet.Output}");
+        await Fleet.HoldsAsync(async () => await fleet.AskAsync(list) is { Saved: { Ids: ["room-6", "room-7"], Next: null } }, () => $"the saved rooms are listed\n{fleet.Context()}");
 
         Assert.Equal((0, 0), (shown.GetProperty("waitingCount").GetInt32(), shown.GetProperty("setAside").GetArrayLength()));
         Assert.Contains("Name either one call", (await RunAsync(2, "retry", "counter", "room-7")).Errors, StringComparison.Ordinal);
@@ -62,7 +62,7 @@ public sealed class RoomOperatorSpecs
         Assert.Equal(7, JsonElement.Parse((await RunAsync(0, "delete", "counter", "--all", "--yes", "--json")).Output).GetProperty("deleted").GetInt32());
         Assert.Null((await fleet.AskAsync(show with { Id = "room-1" }))!.Stored);
         await Fleet.HoldsAsync(
-            () => Task.FromResult(fleet.Output.Contains("audit: rooms delete counter --all by", StringComparison.Ordinal)), () => $"the deletion is logged\n{fleet.Output}");
+            () => Task.FromResult(fleet.Context().Contains("audit: rooms delete counter --all by", StringComparison.Ordinal)), () => $"the deletion is logged\n{fleet.Context()}");
 
         async Task<(string Output, string Errors)> RunAsync(int exitCode, params string[] arguments)
         {

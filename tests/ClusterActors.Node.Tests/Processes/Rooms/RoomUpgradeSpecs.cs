@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using ClusterActors.Protocol.Rooms;
 
@@ -64,10 +63,10 @@ public sealed class RoomUpgradeSpecs
         using var folder = new ScratchFolder();
         var libraries = Directory.GetFiles(Path.GetDirectoryName(PreviousRelease.Node)!, "ClusterActors.*.dll");
         var handler = UserCode.Compile(Path.Combine(folder.Path, "Relay.dll"), Source, libraries);
-        await using var fleet = new RoomFleet(["b1", "b2", "b3"]) { Handler = $"RelayHandler, {handler}" };
+        await using var fleet = new RoomFleet(["b1", "b2", "b3"], settings: $"worker.handler=\"RelayHandler, {handler}\"");
         foreach (var member in fleet.Members)
             member.Outer = PreviousRelease.Outer;
-        await Task.WhenAll(fleet.Members.Select(member => member.StartAsync()));
+        await ProcessFleet.StartAsync(fleet.Members);
 
         var load = new CounterLoad(fleet.Members, RoomCount, TimeSpan.FromMilliseconds(50));
         await using (load)
@@ -75,15 +74,14 @@ public sealed class RoomUpgradeSpecs
             await ServesAsync(fleet, load);
             foreach (var member in fleet.Members)
             {
-                member.Send(Signal.Terminate);
-                Assert.Equal(0, await member.EndAsync());
+                await member.StopAsync();
                 member.Outer = [];
                 await member.StartAsync();
                 await ServesAsync(fleet, load);
             }
         }
 
-        Assert.True(load.Errors.Count == 0, $"{string.Join('\n', load.Errors.Take(3))}\n{fleet.Output}");
+        Assert.True(load.Errors.Count == 0, $"{string.Join('\n', load.Errors.Take(3))}\n{fleet.Context()}");
         Assert.Empty(load.Duplicates);
         var acknowledged = load.Acknowledged();
         for (var room = 0; room < RoomCount; room++)
@@ -93,7 +91,7 @@ public sealed class RoomUpgradeSpecs
             await Fleet.HoldsAsync(
                 async () => (counts = await Task.WhenAll(Enumerable.Range(0, 4).Select(step => CountAsync(fleet, id + new string('+', step))))) is [> 0, ..]
                     && counts[0] <= counts[1] && counts[1] <= counts[2] && counts[2] == counts[3],
-                () => $"the calls of {id} have reached all rooms behind it: {string.Join(", ", counts)}\n{fleet.Output}");
+                () => $"the calls of {id} have reached all rooms behind it: {string.Join(", ", counts)}\n{fleet.Context()}");
             Assert.InRange(counts[0], acknowledged[room].Count(), acknowledged[room].Count() + load.UnknownOf(room));
             Assert.InRange(counts[2] - counts[0], 0, load.UnknownOf(room));
         }
@@ -106,10 +104,8 @@ public sealed class RoomUpgradeSpecs
         await Fleet.HoldsAsync(
             async () => await fleet.AskAsync(new RoomsRequest()) is { Workers.Count: 3 } view
                 && view.Workers.All(worker => worker.Types.Sum(type => type.Live) > RoomCount / 3),
-            () => $"each node runs its share of the rooms\n{fleet.Output}");
-        var now = Stopwatch.GetTimestamp();
-        await Fleet.HoldsAsync(
-            () => Task.FromResult(load.UnservedSince(now) == 0), () => $"all rooms reply: {string.Join('\n', load.Errors.TakeLast(3))}\n{fleet.Output}");
+            () => $"each node runs its share of the rooms\n{fleet.Context()}");
+        await fleet.AllReplyAsync(load);
     }
 
     private static async Task<long> CountAsync(RoomFleet fleet, string id) =>

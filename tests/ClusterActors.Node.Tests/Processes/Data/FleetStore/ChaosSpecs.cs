@@ -1,5 +1,5 @@
 using System.Globalization;
-using ClusterActors.Node.Tests.Processes.Authority;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.TestSupport;
 using Xunit.Abstractions;
 
@@ -39,12 +39,10 @@ public sealed class ChaosSpecs(ITestOutputHelper output)
         await using var network = await IsolatedNetwork.CreateAsync(Nodes);
         using var files = new TemporaryFiles();
         var secret = files.Write("fleet.secret", "the secret of these nodes");
-        await using var fleet = new StoreFleet(output, $"security.secretFile={secret}", "links.timeout=2s", "akkaMember=off", "http.enabled=off");
-        var nodes = network.Hosts.Select((host, index) => fleet.Add($"node-{index + 1}", role: 3, host)).ToList();
-        foreach (var (index, node) in nodes.Index())
-            node.Outer = network.Within(index);
+        await using var fleet = new StoreFleet(output, network, $"security.secretFile={secret}", "links.timeout=2s", "akkaMember=off", "http.enabled=off");
+        var nodes = Enumerable.Range(1, Nodes).Select(number => fleet.Add($"node-{number}", NodeRole.Both)).ToList();
         fleet.Step($"{SeedVariable}={seed}");
-        await Task.WhenAll(nodes.Select(node => fleet.StartAsync(node, asksReadyz: false)));
+        await Task.WhenAll(nodes.Select(node => fleet.ServeAsync(node, asksReadyz: false)));
 
         await using (var load = new StoreLoad(fleet.History, seed, () => fleet.Serving))
         {
@@ -85,7 +83,7 @@ public sealed class ChaosSpecs(ITestOutputHelper output)
                 await fleet.EndAsync(victim, fault == Fault.Terminate ? Signal.Terminate : Signal.Kill, loseDisk: fault == Fault.LoseDisk);
                 if (fault == Fault.Kill)
                     await OthersTakeOverAsync();
-                await fleet.StartAsync(victim, asksReadyz: false);
+                await fleet.ServeAsync(victim, asksReadyz: false);
                 break;
             case Fault.Freeze or Fault.ShortFreeze:
                 await victim.PauseAsync();

@@ -2,7 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using ClusterActors.Protocol.Data;
 using Xunit.Abstractions;
-using static ClusterActors.Node.Tests.Processes.Data.FleetStore.IncidentFleet;
+using static ClusterActors.Node.Tests.Processes.ProcessFleet;
 
 namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
 
@@ -14,17 +14,17 @@ public sealed class DiskIncidentSpecs(ITestOutputHelper output)
     public async Task A_single_instance_without_a_log_file_refuses_the_store_until_the_file_is_back()
     {
         Requires.Linux("signals");
-        await using var fleet = new IncidentFleet(output, workers: 1, voters: 1, hosts: null, "clustersSwitch=0");
-        var (node, place) = (fleet[0], fleet.Store.PlaceOf(fleet[0]));
+        await using var fleet = StoreFleet.OfWorkers(output, workers: 1, voters: 1, network: null, "clustersSwitch=0");
+        var (node, place) = (fleet[0], fleet.PlaceOf(fleet[0]));
         await node.StartAsync();
         await using (var client = await DataClient.ConnectAsync(place))
         {
-            await fleet.Store.AllPartitionsServeAsync(place, isReplicated: false, "first");
+            await fleet.AllPartitionsServeAsync(place, isReplicated: false, "first");
             for (var i = 0; i < 2; i++)
                 Assert.True((await client.PutAsync("large", new string('x', 600_000))).IsOk);
         }
 
-        await fleet.Store.AllPartitionsServeAsync(place, isReplicated: false, "second");
+        await fleet.AllPartitionsServeAsync(place, isReplicated: false, "second");
         await KillAsync(node);
         var newest = Directory.GetFiles(Path.Combine(node.Folder, node.Node, "fleet", "engine", "log"), "*.log").Max(StringComparer.Ordinal)!;
         var aside = Path.Combine(node.Folder, "aside");
@@ -43,9 +43,9 @@ public sealed class DiskIncidentSpecs(ITestOutputHelper output)
     {
         Skip.If(await SmallDisk.WhyNotAsync() is not null, await SmallDisk.WhyNotAsync());
         using var disk = await SmallDisk.MountAsync(32);
-        await using var fleet = new IncidentFleet(output, workers: 3, voters: 1);
+        await using var fleet = StoreFleet.OfWorkers(output, workers: 3, voters: 1);
         (fleet[2].Outer, fleet[2].Folder) = (disk.Within, disk.Path);
-        await fleet.StartAsync();
+        await fleet.StartWholeAsync();
         await KillAsync(fleet[2]);
         disk.Fill(0);
 
@@ -64,12 +64,12 @@ public sealed class DiskIncidentSpecs(ITestOutputHelper output)
         const int Reserve = 32 << 20;
         Skip.If(await SmallDisk.WhyNotAsync() is not null, await SmallDisk.WhyNotAsync());
         using var disk = await SmallDisk.MountAsync(192);
-        await using var fleet = new IncidentFleet(
-            output, workers: 3, voters: 1, hosts: null, $"store.reserve={Reserve >> 20}MiB", "fleetStore.memory=8MiB");
-        foreach (var node in fleet.Nodes)
+        await using var fleet = StoreFleet.OfWorkers(
+            output, workers: 3, voters: 1, network: null, $"store.reserve={Reserve >> 20}MiB", "fleetStore.memory=8MiB");
+        foreach (var node in fleet.Members)
             (node.Outer, node.Folder) = (disk.Within, disk.Path);
-        await fleet.StartAsync();
-        await using var client = await DataClient.ConnectAsync(fleet.Store.PlaceOf(fleet[0]));
+        await fleet.StartWholeAsync();
+        await using var client = await DataClient.ConnectAsync(fleet.PlaceOf(fleet[0]));
         for (var i = 0; i < Entries; i++)
             await RepeatAsync(async () => (await client.PutAsync($"key-{i}", Convert.ToBase64String(RandomNumberGenerator.GetBytes(75_000)))).IsOk, "a put");
 
@@ -86,16 +86,16 @@ public sealed class DiskIncidentSpecs(ITestOutputHelper output)
         await fleet.WriteAsync(fleet[0], "second");
         await fleet.IsWholeAsync();
 
-        Task RepeatAsync(Func<Task<bool>> step, string what) => Fleet.HoldsAsync(step, () => $"{what}\n{fleet.Store.Context()}");
+        Task RepeatAsync(Func<Task<bool>> step, string what) => Fleet.HoldsAsync(step, () => $"{what}\n{fleet.Context()}");
     }
 
     [SkippableFact]
     public async Task A_node_with_a_stalled_or_failing_disk_gives_up_its_partitions_and_is_not_ready_until_the_disk_works()
     {
         using var disk = await FreezableDisk.MountOrSkipAsync();
-        await using var fleet = new IncidentFleet(output, workers: 3, voters: 1, hosts: null, "store.stallTimeout=3s", "http.enabled=on");
+        await using var fleet = StoreFleet.OfWorkers(output, workers: 3, voters: 1, network: null, "store.stallTimeout=3s", "http.enabled=on");
         (fleet[2].Outer, fleet[2].Folder) = (disk.Within, disk.Path);
-        await fleet.StartAsync();
+        await fleet.StartWholeAsync();
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
 
         await disk.WhileFrozenAsync(async () =>
@@ -121,9 +121,9 @@ public sealed class DiskIncidentSpecs(ITestOutputHelper output)
         Task ReadinessIsAsync(HttpStatusCode status, string text) => Fleet.HoldsAsync(
             async () =>
             {
-                using var reply = await http.GetAsync(fleet.Store.ReadyzOf(fleet[2]));
+                using var reply = await http.GetAsync(fleet.ReadyzOf(fleet[2]));
                 return reply.StatusCode == status && (await reply.Content.ReadAsStringAsync()).Contains(text, StringComparison.Ordinal);
             },
-            () => $"/readyz replies {status} with '{text}'\n{fleet.Store.Context()}");
+            () => $"/readyz replies {status} with '{text}'\n{fleet.Context()}");
     }
 }

@@ -1,7 +1,6 @@
-using ClusterActors.Node.Tests.Processes.Authority;
 using ClusterActors.Protocol.Messages;
 using Xunit.Abstractions;
-using static ClusterActors.Node.Tests.Processes.Data.FleetStore.IncidentFleet;
+using static ClusterActors.Node.Tests.Processes.ProcessFleet;
 
 namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
 
@@ -15,14 +14,14 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
     public async Task No_write_is_lost_when_the_disk_of_a_worker_or_manager_reverts_to_a_snapshot(int voters)
     {
         Requires.Linux("signals");
-        await using var fleet = new IncidentFleet(output, workers: 3, voters);
-        await fleet.StartAsync();
-        await Task.WhenAll(SnapshotAsync(fleet[0]), SnapshotAsync(fleet[1]));
+        await using var fleet = StoreFleet.OfWorkers(output, workers: 3, voters);
+        await fleet.StartWholeAsync();
+        await Task.WhenAll(fleet[0].SnapshotAsync(), fleet[1].SnapshotAsync());
         await fleet.WriteAsync(fleet[0], "second");
 
         // The old disk starts before the other workers.
-        await KillAsync(fleet.Nodes);
-        RestoreSnapshot(fleet[1]);
+        await KillAsync(fleet.Members);
+        fleet[1].RestoreSnapshot();
         await StartAsync(fleet[0], fleet[1]);
         await StartAsync(fleet[2]);
         await fleet.ReadsAsync(fleet[1], "second");
@@ -35,8 +34,8 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
         await fleet.IsWholeAsync();
         await fleet.WriteAsync(fleet[1], "third");
         await fleet.ShowsAsync(data => data.Partitions.All(partition => partition.Replicas.All(replica => replica.BehindEntries == 0)), "no replica is behind");
-        await KillAsync(fleet.Nodes);
-        RestoreSnapshot(fleet[0]);
+        await KillAsync(fleet.Members);
+        fleet[0].RestoreSnapshot();
         await StartAsync(fleet[0], fleet[2]);
         await StartAsync(fleet[1]);
         await fleet.ReadsAsync(fleet[2], "third");
@@ -47,13 +46,13 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
     public async Task A_worker_with_an_outdated_disk_waits_for_the_only_other_worker()
     {
         Requires.Linux("signals");
-        await using var fleet = new IncidentFleet(output, workers: 2, voters: 1);
-        await fleet.StartAsync();
-        await SnapshotAsync(fleet[0]);
+        await using var fleet = StoreFleet.OfWorkers(output, workers: 2, voters: 1);
+        await fleet.StartWholeAsync();
+        await fleet[0].SnapshotAsync();
         await fleet.WriteAsync(fleet[0], "second");
 
-        await KillAsync(fleet.Nodes);
-        RestoreSnapshot(fleet[0]);
+        await KillAsync(fleet.Members);
+        fleet[0].RestoreSnapshot();
         await StartAsync(fleet[0]);
 
         await fleet.ShowsAsync(
@@ -67,20 +66,20 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
     public async Task The_machine_of_the_only_manager_is_replaced_and_a_store_that_it_creates_yields_to_the_old_one()
     {
         Requires.Linux("signals");
-        await using var fleet = new IncidentFleet(output, workers: 3, voters: 1);
-        await fleet.StartAsync();
+        await using var fleet = StoreFleet.OfWorkers(output, workers: 3, voters: 1);
+        await fleet.StartWholeAsync();
 
         await KillAsync(fleet[0]);
-        LoseDisk(fleet[0]);
+        fleet[0].LoseDisk();
         await StartAsync(fleet[0]);
         await fleet.ReadsAsync(fleet[1], "first");
         await fleet.HasStoredRegistersAsync();
 
         // Alone, the new machine cannot know that the fleet is not new.
-        await KillAsync(fleet.Nodes);
-        LoseDisk(fleet[0]);
+        await KillAsync(fleet.Members);
+        fleet[0].LoseDisk();
         await StartAsync(fleet[0]);
-        await fleet.Store.AllPartitionsServeAsync(fleet.Store.PlaceOf(fleet[0]), isReplicated: false, "in a new store");
+        await fleet.AllPartitionsServeAsync(fleet.PlaceOf(fleet[0]), isReplicated: false, "in a new store");
         await StartAsync(fleet[1], fleet[2]);
         await fleet.LogsAsync(fleet[0], "was moved to");
         await fleet.ReadsAsync(fleet[0], "first");
@@ -91,14 +90,14 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
     public async Task Three_workers_acknowledge_no_write_on_one_disk_and_survive_the_loss_of_any_disk()
     {
         Requires.Linux("signals");
-        await using var fleet = new IncidentFleet(output, workers: 3, voters: 1, hosts: null, "fleetStore.timeout=6s");
-        await fleet.StartAsync();
+        await using var fleet = StoreFleet.OfWorkers(output, workers: 3, voters: 1, network: null, "fleetStore.timeout=6s");
+        await fleet.StartWholeAsync();
         await KillAsync(fleet[1]);
         await fleet.WriteAsync(fleet[0], "second");
 
         await KillAsync(fleet[2]);
-        LoseDisk(fleet[2]);
-        await using (var client = await DataClient.ConnectAsync(fleet.Store.PlaceOf(fleet[0])))
+        fleet[2].LoseDisk();
+        await using (var client = await DataClient.ConnectAsync(fleet.PlaceOf(fleet[0])))
             Assert.DoesNotContain(await Task.WhenAll(StoreFleet.Probes.Select(key => client.PutAsync($"{{{key}}}/alone", ""))), reply => reply.IsOk);
         await StartAsync(fleet[1]);
 
@@ -108,7 +107,7 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
         // After an outage, two of three machines are enough.
         await StartAsync(fleet[2]);
         await fleet.IsWholeAsync();
-        await KillAsync(fleet.Nodes);
+        await KillAsync(fleet.Members);
         await StartAsync(fleet[0], fleet[2]);
         await fleet.ReadsAsync(fleet[2], "third");
     }
@@ -118,9 +117,9 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
     {
         Skip.If(await SmallDisk.WhyNotAsync() is not null, await SmallDisk.WhyNotAsync());
         using var disk = await SmallDisk.MountAsync(256);
-        await using var fleet = new IncidentFleet(output, workers: 3, voters: 1, hosts: null, "store.reserve=8MiB");
+        await using var fleet = StoreFleet.OfWorkers(output, workers: 3, voters: 1, network: null, "store.reserve=8MiB");
         (fleet[2].Outer, fleet[2].Folder) = (disk.Within, disk.Path);
-        await fleet.StartAsync();
+        await fleet.StartWholeAsync();
 
         // The worker may still be deleting files, which frees space again.
         await fleet.LogsAsync(fleet[2], "is full", meanwhile: () => disk.Fill(4 << 20));
@@ -129,10 +128,10 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
         await fleet.IsWholeAsync();
 
         // All nodes restart, so that the others cannot replace this worker's copies while it is away.
-        await KillAsync(fleet.Nodes);
+        await KillAsync(fleet.Members);
         var folder = Path.Combine(fleet[1].Folder, fleet[1].Node, "fleet");
         await File.WriteAllTextAsync(Path.Combine(folder, "placement.json"), "damaged");
-        await StartAsync(fleet.Nodes);
+        await StartAsync(fleet.Members);
         await fleet.ReadsAsync(fleet[1], "second");
         await fleet.IsWholeAsync();
         Assert.False(Directory.Exists(folder + "~damaged-1"), "the leader's table identifies the partitions");
@@ -155,19 +154,17 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
         await using var network = await IsolatedNetwork.CreateAsync(3);
 
         // The cuts depend on which node is the leader, so a short stall must not elect another one.
-        var lease = voters == 1 ? "authority.lease=2s" : "authority.lease=5s";
-        await using var fleet = new IncidentFleet(
-            output, workers: 3, voters, network.Hosts, lease, "security.insecure=on", "links.timeout=2s", "connection.handshakeTimeout=2s");
-        foreach (var (index, node) in fleet.Nodes.Index())
-            node.Outer = network.Within(index);
-        await fleet.StartAsync();
+        var lease = voters == 1 ? "authority.lease=3s" : "authority.lease=5s";
+        await using var fleet = StoreFleet.OfWorkers(
+            output, workers: 3, voters, network, lease, "security.insecure=on", "links.timeout=2s", "connection.handshakeTimeout=2s");
+        await fleet.StartWholeAsync();
         var name = (await fleet.IsWholeAsync()).Leader;
-        var leader = Array.FindIndex(fleet.Nodes, node => node.Node == name);
+        var leader = fleet.Members.Index().Single(node => node.Item.Node == name).Index;
         var (one, other) = ((leader + 1) % 3, (leader + 2) % 3);
 
         await Task.WhenAll(network.CutAsync(one, other), network.CutAsync(other, one));
         await fleet.ShowsAsync(data => fleet.HasAllReplicas(data) && data.Partitions.All(partition => partition.Primary == name), "the store has three copies despite the cut");
-        await Task.WhenAll(fleet.Nodes.Select(node => fleet.WriteAsync(node, "second")));
+        await Task.WhenAll(fleet.Members.Select(node => fleet.WriteAsync(node, "second")));
         await network.MendAsync();
         await fleet.IsWholeAsync();
 
@@ -182,23 +179,23 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
     public async Task A_local_store_returns_from_its_replica_after_its_disk_went_back_or_was_lost_with_the_only_manager()
     {
         Requires.Linux("signals");
-        await using var fleet = new IncidentFleet(output, workers: 2, voters: 1, hosts: null, "authority.lease=5s");
-        fleet.Store.Handler = "data";
-        await StartAsync(fleet.Nodes);
+        await using var fleet = StoreFleet.OfWorkers(output, workers: 2, voters: 1, network: null, "authority.lease=5s");
+        fleet.Settings.Add("worker.handler=data");
+        await StartAsync(fleet.Members);
         await fleet.WriteAsync(fleet[0], "first");
         await fleet.WriteAsync(fleet[1], "of the other worker");
-        await SnapshotAsync(fleet[0]);
+        await fleet[0].SnapshotAsync();
         await fleet.WriteAsync(fleet[0], "second");
 
-        await KillAsync(fleet.Nodes);
-        RestoreSnapshot(fleet[0]);
-        await StartAsync(fleet.Nodes);
+        await KillAsync(fleet.Members);
+        fleet[0].RestoreSnapshot();
+        await StartAsync(fleet.Members);
         await IsServedAsync();
         await fleet.ReadsAsync(fleet[0], "second");
         Assert.Contains("copied from a replica", fleet[0].Newest, StringComparison.Ordinal);
 
         await KillAsync(fleet[0]);
-        LoseDisk(fleet[0]);
+        fleet[0].LoseDisk();
         await StartAsync(fleet[0]);
         await IsServedAsync();
         await fleet.ReadsAsync(fleet[0], "second");

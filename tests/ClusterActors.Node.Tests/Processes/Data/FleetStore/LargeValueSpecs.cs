@@ -17,10 +17,10 @@ public sealed class LargeValueSpecs(ITestOutputHelper output)
     [Fact]
     public async Task A_worker_that_stops_reading_its_links_under_load_catches_up_and_loses_nothing()
     {
-        await using var fleet = new IncidentFleet(output, workers: 3, voters: 3);
-        await fleet.StartAsync();
+        await using var fleet = StoreFleet.OfWorkers(output, workers: 3, voters: 3);
+        await fleet.StartWholeAsync();
         using var stop = new CancellationTokenSource();
-        var clients = Task.WhenAll(Enumerable.Range(0, Clients).Select(number => WriteAsync(fleet.Store.PlaceOf(fleet[number % 2]), $"large-{number}", stop.Token)));
+        var clients = Task.WhenAll(Enumerable.Range(0, Clients).Select(number => WriteAsync(fleet.PlaceOf(fleet[number % 2]), $"large-{number}", stop.Token)));
 
         await WritesContinueAsync();
         await fleet[2].PauseAsync();
@@ -32,14 +32,14 @@ public sealed class LargeValueSpecs(ITestOutputHelper output)
 
         await fleet.IsWholeAsync();
         await fleet.WriteAsync(fleet[2], "last");
-        await using var reader = await DataClient.ConnectAsync(fleet.Store.PlaceOf(fleet[2]));
+        await using var reader = await DataClient.ConnectAsync(fleet.PlaceOf(fleet[2]));
         foreach (var (key, round) in _acknowledged)
             Assert.InRange(BitConverter.ToInt32((await reader.GetAsync(key)).Value.Span), round, int.MaxValue);
 
         Task WritesContinueAsync()
         {
             var wanted = Volatile.Read(ref _writes) + WritesPerPhase;
-            return Fleet.HoldsAsync(() => Task.FromResult(Volatile.Read(ref _writes) >= wanted), () => $"{wanted} writes are acknowledged\n{fleet.Store.Context()}");
+            return Fleet.HoldsAsync(() => Task.FromResult(Volatile.Read(ref _writes) >= wanted), () => $"{wanted} writes are acknowledged\n{fleet.Context()}");
         }
     }
 

@@ -1,4 +1,4 @@
-using ClusterActors.Node.Tests.Processes.Authority;
+using ClusterActors.Actors.Configuration;
 using Xunit.Abstractions;
 
 namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
@@ -10,21 +10,19 @@ public sealed class LeaseChangeSpecs(ITestOutputHelper output)
     [Fact]
     public async Task A_rolling_restart_shortens_the_lease_of_the_voters_and_the_replicas_and_loses_no_write()
     {
-        // A node reads these when it starts.
-        string[] settings = ["authority.lease=3s"];
-        await using var fleet = new StoreFleet(output, settings);
-        var nodes = Enumerable.Range(1, 3).Select(number => fleet.Add($"node-{number}", role: 3)).ToList();
-        await Task.WhenAll(nodes.Select(node => fleet.StartAsync(node)));
+        await using var fleet = new StoreFleet(output, settings: "authority.lease=3s");
+        var nodes = Enumerable.Range(1, 3).Select(number => fleet.Add($"node-{number}", NodeRole.Both)).ToList();
+        await Task.WhenAll(nodes.Select(node => fleet.ServeAsync(node)));
         await fleet.AllPartitionsServeAsync(fleet.Serving[0], isReplicated: true);
 
-        settings[0] = "authority.lease=2s";
+        fleet.Settings.Add("authority.lease=2s");
         await using (var load = new StoreLoad(fleet.History, seed: 1, () => fleet.Serving))
         {
             foreach (var node in nodes)
             {
                 Assert.DoesNotContain("with a lease of 2 s", node.Output, StringComparison.Ordinal);
                 await fleet.EndAsync(node, Signal.Terminate, loseDisk: false);
-                await fleet.StartAsync(node);
+                await fleet.ServeAsync(node);
             }
 
             await Fleet.HoldsAsync(

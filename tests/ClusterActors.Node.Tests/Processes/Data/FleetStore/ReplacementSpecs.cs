@@ -1,3 +1,4 @@
+using ClusterActors.Actors.Configuration;
 using Xunit.Abstractions;
 
 namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
@@ -10,9 +11,9 @@ public sealed class ReplacementSpecs(ITestOutputHelper output)
     public async Task No_write_is_lost_when_every_worker_is_replaced_and_one_then_loses_its_disk()
     {
         await using var fleet = new StoreFleet(output);
-        var manager = fleet.Add("manager", role: 2);
-        var workers = Enumerable.Range(1, 3).Select(number => fleet.Add($"old-{number}", role: 1)).ToList();
-        await Task.WhenAll([manager.StartAsync(), .. workers.Select(worker => fleet.StartAsync(worker))]);
+        var manager = fleet.Add("manager", NodeRole.Manager);
+        var workers = Enumerable.Range(1, 3).Select(number => fleet.Add($"old-{number}", NodeRole.Worker)).ToList();
+        await Task.WhenAll([manager.StartAsync(), .. workers.Select(worker => fleet.ServeAsync(worker))]);
 
         await using (var load = new StoreLoad(fleet.History, seed: 1, () => fleet.Serving))
         {
@@ -20,7 +21,7 @@ public sealed class ReplacementSpecs(ITestOutputHelper output)
             for (var i = 0; i < workers.Count; i++)
             {
                 var old = workers[i];
-                await fleet.StartAsync(workers[i] = fleet.Add($"new-{i + 1}", role: 1));
+                await fleet.ServeAsync(workers[i] = fleet.Add($"new-{i + 1}", NodeRole.Worker));
                 await fleet.EndAsync(old, Signal.Terminate, loseDisk: true);
             }
 

@@ -2,8 +2,11 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Text;
-using ClusterActors.Node.Tests.Processes.Authority;
+using System.Text.Json.Nodes;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Protocol.Inventory;
+using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.TestSupport;
 using Xunit.Abstractions;
@@ -11,49 +14,51 @@ using Xunit.Abstractions;
 namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
 
 /// <summary>Node processes that serve the fleet store, and the history of their clients.</summary>
-/// <param name="output">Receives the steps of the test.</param>
-/// <param name="settings">Settings of all nodes.</param>
-internal sealed class StoreFleet(ITestOutputHelper output, params string[] settings) : IAsyncDisposable
+internal sealed class StoreFleet : ProcessFleet
 {
     /// <summary>Names a directory that receives the logs of all nodes and the history.</summary>
     public const string LogsVariable = "CLUSTERACTORS_CHAOS_LOGS";
 
     private const int Partitions = 16;
-    private const int LinesPerNode = 60;
 
     /// <summary>One key of each partition.</summary>
     public static readonly string[] Probes =
         [.. Enumerable.Range(0, 1000).Select(n => $"probe-{n}").DistinctBy(key => FleetPartitions.Of(Encoding.UTF8.GetBytes(key), Partitions))];
 
-    private readonly ScratchFolder _folder = new();
-    private readonly List<FleetMember> _nodes = [];
-    private readonly List<FleetMember> _managers = [];
+    private readonly ITestOutputHelper _output;
     private readonly Dictionary<FleetMember, (DataPlace Clients, int Http)> _ports = [];
     private readonly ConcurrentQueue<string> _steps = new();
     private ImmutableList<DataPlace> _serving = [];
 
-    public History History { get; } = new();
+    /// <summary>Creates a fleet without nodes. Its lease is short, because each failover waits for one.</summary>
+    /// <param name="output">Receives the steps of the test.</param>
+    /// <param name="network">Has a namespace for each node.</param>
+    /// <param name="settings">More settings of every node.</param>
+    public StoreFleet(ITestOutputHelper output, IsolatedNetwork? network = null, params string[] settings)
+        : base(network, ["worker.handler=store", "authority.lease=3s", "worker.threads=2", "store.segmentSize=1MiB", "store.reserve=1MiB", .. settings]) =>
+        _output = output;
 
-    /// <summary>The handler of the nodes that start from now on.</summary>
-    public string Handler { get; set; } = "store";
+    public History History { get; } = new();
 
     /// <summary>The workers that clients connect to, as a load balancer would list them.</summary>
     public IReadOnlyList<DataPlace> Serving => Volatile.Read(ref _serving);
 
-    /// <summary>Adds a node without starting it. Add all managers before you start the first node.</summary>
-    public FleetMember Add(string name, int role, string host = "127.0.0.1")
+    /// <summary>Creates workers with six partitions, of which the first ones are voters too.</summary>
+    public static StoreFleet OfWorkers(ITestOutputHelper output, int workers, int voters, IsolatedNetwork? network = null, params string[] settings)
     {
-        var (port, http) = (FreePort.Next(), FreePort.Next());
-        var node = new FleetMember(name, host, _folder.Path, () =>
-        [
-            $"clustersRole={role}", $"port=[{port}]", $"http.port={http}", $"worker.handler={Handler}",
-            $"clustersServer=[{string.Join(',', _managers.Select(manager => $"\"{manager.Address}\""))}]",
-            "authority.lease=2s", "worker.threads=2", "links.redialMax=500ms", "store.segmentSize=1MiB", "store.reserve=1MiB", .. settings,
-        ]);
-        _nodes.Add(node);
-        _ports[node] = (new DataPlace(host, port), http);
-        if (role != 1)
-            _managers.Add(node);
+        var fleet = new StoreFleet(output, network, ["akkaMember=off", "http.enabled=off", "fleetStore.partitions=6", .. settings]);
+        for (var index = 0; index < workers; index++)
+            fleet.Add($"node-{index + 1}", index < voters ? NodeRole.Both : NodeRole.Worker);
+        return fleet;
+    }
+
+    /// <summary>Adds a node without starting it. Add all managers before you start the first node.</summary>
+    public FleetMember Add(string name, NodeRole role)
+    {
+        var (node, port, http) = (AddMember(name, role), FreePort.Next(), FreePort.Next());
+        node.Settings.Add($"port=[{port}]");
+        node.Settings.Add($"http.port={http}");
+        _ports[node] = (new DataPlace(node.Address.Host, port), http);
         return node;
     }
 
@@ -64,7 +69,7 @@ internal sealed class StoreFleet(ITestOutputHelper output, params string[] setti
     /// <summary>Starts a worker and gives it clients.</summary>
     /// <param name="worker">The worker.</param>
     /// <param name="asksReadyz">Whether to wait for <c>/readyz</c>, which is on loopback, instead of the log line.</param>
-    public async Task StartAsync(FleetMember worker, bool asksReadyz = true)
+    public async Task ServeAsync(FleetMember worker, bool asksReadyz = true)
     {
         if (asksReadyz)
         {
@@ -90,7 +95,7 @@ internal sealed class StoreFleet(ITestOutputHelper output, params string[] setti
         var code = await worker.EndAsync();
         Assert.True(code == 0 || signal == Signal.Kill, $"{worker.Node} exited with {code}\n{Context()}");
         if (loseDisk)
-            Directory.Delete(worker.Folder, recursive: true);
+            worker.LoseDisk();
         Step($"{worker.Node} has exited");
     }
 
@@ -108,6 +113,57 @@ internal sealed class StoreFleet(ITestOutputHelper output, params string[] setti
         Step($"all partitions accept writes{(isReplicated ? " and have a replica" : "")}");
 
         bool IsGood(DataReply reply) => reply.IsOk && (!isReplicated || reply.Acks != AckLevel.Local);
+    }
+
+    /// <summary>Starts all nodes, and waits until the store exists with all its replicas and every worker has stored the registers (rule B14).</summary>
+    public async Task StartWholeAsync()
+    {
+        await StartAsync(Members);
+        await WriteAsync(Members[0], "first");
+        await HasStoredRegistersAsync();
+    }
+
+    /// <summary>Waits until the store is at full strength, and every worker has stored the registers of its last moves (rule B14).</summary>
+    public async Task HasStoredRegistersAsync()
+    {
+        await IsWholeAsync();
+        await ShowsAsync(
+            data => HasAllReplicas(data) && Members.All(node => StoredPrimaries(node).SequenceEqual(data.Partitions.Select(partition => partition.Primary))),
+            "all workers have stored the registers");
+    }
+
+    /// <summary>Writes a value to keys of each partition, until two disks have confirmed each write.</summary>
+    public Task WriteAsync(FleetMember through, string value) => AllPartitionsServeAsync(PlaceOf(through), isReplicated: true, value);
+
+    /// <summary>Reads those keys. A read may fail for a while, but must never return anything else.</summary>
+    public async Task ReadsAsync(FleetMember through, string value)
+    {
+        await using var client = await DataClient.ConnectAsync(PlaceOf(through));
+        await Fleet.HoldsAsync(
+            async () =>
+            {
+                var replies = await Task.WhenAll(Probes.Select(client.GetAsync)).WaitAsync(Eventually.Limit);
+                var read = replies.Where(reply => reply.Code != DataCode.Unavailable).Select(reply => reply.IsOk ? DataClient.TextOf(reply) : reply.Code).ToArray();
+                Assert.True(read.All(one => one == value), $"expected {value}, but read {string.Join(", ", read)}\n{Context()}");
+                return read.Length == replies.Length;
+            },
+            () => $"all keys can be read\n{Context()}");
+        Step($"all keys are {value}");
+    }
+
+    /// <summary>Waits until every partition has a replica in sync on each other worker, and the primaries are spread evenly.</summary>
+    public Task<DataView> IsWholeAsync() => ShowsAsync(
+        data => HasAllReplicas(data) && data.Partitions.CountBy(partition => partition.Primary!).All(held => held.Value <= (data.Partitions.Count + Members.Count - 1) / Members.Count),
+        "the store is at full strength");
+
+    public bool HasAllReplicas(DataView data) => data.Partitions.Any() && data.Partitions.All(partition =>
+        partition is { State: OriginState.Serving, Move: null } && partition.Replicas.Count(replica => replica is { Counts: true, IsThere: true }) == Members.Count - 1);
+
+    public override async Task<DataView> ShowsAsync(Func<DataView, bool> condition, string expectation)
+    {
+        var data = await base.ShowsAsync(condition, expectation);
+        Step(expectation);
+        return data;
     }
 
     /// <summary>Reads every key through the workers in turn, lists all keys, and checks the whole history.</summary>
@@ -137,28 +193,29 @@ internal sealed class StoreFleet(ITestOutputHelper output, params string[] setti
     {
         var line = $"{DateTime.UtcNow:HH:mm:ss.fff} ({History.Now()}) {text}";
         _steps.Enqueue(line);
-        output.WriteLine(line);
+        _output.WriteLine(line);
     }
 
-    /// <summary>The end of each node's log.</summary>
-    public string Context() =>
-        string.Join("\n\n", _nodes.Select(node => $"{node.Node}:\n{string.Join('\n', node.Output.Split('\n').TakeLast(LinesPerNode))}"));
-
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         if (Environment.GetEnvironmentVariable(LogsVariable) is { Length: > 0 } logs)
         {
             var folder = Directory.CreateDirectory(Path.Combine(logs, $"{DateTime.UtcNow:HHmmss}-{Stopwatch.GetTimestamp() % 1000}")).FullName;
             await File.WriteAllLinesAsync(Path.Combine(folder, "steps.txt"), _steps);
             await File.WriteAllLinesAsync(Path.Combine(folder, "history.txt"), History.Deeds.OrderBy(deed => deed.Sent).Select(deed => deed.ToString()));
-            foreach (var node in _nodes)
+            foreach (var node in Members)
                 await File.WriteAllTextAsync(Path.Combine(folder, $"{node.Node}.log"), node.Output);
-            output.WriteLine($"The logs are in {folder}");
+            _output.WriteLine($"The logs are in {folder}");
         }
 
-        foreach (var node in _nodes)
-            await node.DisposeAsync();
-        _folder.Dispose();
+        await base.DisposeAsync();
+    }
+
+    // The path leads through the process, because a node may have a disk that only it has mounted.
+    private static IEnumerable<string?> StoredPrimaries(FleetMember node)
+    {
+        var file = JsonNode.Parse(File.ReadAllText($"/proc/{node.Process.Id}/root{Path.Combine(node.Folder, node.Node, "fleet", "placement.json")}"))!;
+        return JsonNode.Parse(file["table"]!.GetValue<string>())!["rows"]!.AsArray().Select(row => row!["register"] is null ? null : (string?)row["primary"]);
     }
 
     private async Task<bool> IsReadyAsync(HttpClient http, FleetMember worker)

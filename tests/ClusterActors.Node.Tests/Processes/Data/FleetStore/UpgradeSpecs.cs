@@ -1,4 +1,4 @@
-using ClusterActors.Node.Tests.Processes.Authority;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Protocol.Data;
 using Xunit.Abstractions;
 
@@ -14,12 +14,12 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     public async Task An_upgrade_keeps_the_local_stores_intact_and_the_fleet_store_works_afterwards()
     {
         var previous = PreviousRelease.Outer;
-        await using var fleet = new StoreFleet(output) { Handler = "data" };
-        var nodes = Enumerable.Range(1, 3).Select(number => fleet.Add($"node-{number}", role: 3)).ToList();
+        await using var fleet = new StoreFleet(output, settings: "worker.handler=data");
+        var nodes = Enumerable.Range(1, 3).Select(number => fleet.Add($"node-{number}", NodeRole.Both)).ToList();
         var histories = nodes.ToDictionary(node => node, _ => new History());
         foreach (var node in nodes)
             node.Outer = previous;
-        await Task.WhenAll(nodes.Select(node => fleet.StartAsync(node)));
+        await Task.WhenAll(nodes.Select(node => fleet.ServeAsync(node)));
 
         foreach (var (round, upgraded) in nodes.Index())
         {
@@ -30,7 +30,7 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
             foreach (var load in loads)
                 await load.DisposeAsync();
             upgraded.Outer = [];
-            await fleet.StartAsync(upgraded);
+            await fleet.ServeAsync(upgraded);
             foreach (var node in nodes)
             {
                 await IsReplicatedAsync(fleet, node);
@@ -38,11 +38,11 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
             }
         }
 
-        fleet.Handler = "store";
+        fleet.Settings.Add("worker.handler=store");
         foreach (var node in nodes)
         {
             await fleet.EndAsync(node, Signal.Terminate, loseDisk: false);
-            await fleet.StartAsync(node);
+            await fleet.ServeAsync(node);
         }
 
         await using (var load = new StoreLoad(fleet.History, seed: 1, () => fleet.Serving))
@@ -60,51 +60,51 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     public async Task The_fleet_store_serves_throughout_an_upgrade(int first)
     {
         var previous = PreviousRelease.Outer;
-        await using var fleet = new IncidentFleet(output, workers: 3, voters: 1);
-        foreach (var node in fleet.Nodes)
+        await using var fleet = StoreFleet.OfWorkers(output, workers: 3, voters: 1);
+        foreach (var node in fleet.Members)
             node.Outer = previous;
-        await Task.WhenAll(fleet.Nodes.Select(node => fleet.Store.StartAsync(node, asksReadyz: false)));
+        await Task.WhenAll(fleet.Members.Select(node => fleet.ServeAsync(node, asksReadyz: false)));
 
-        await using (var load = new StoreLoad(fleet.Store.History, seed: 1, () => fleet.Store.Serving))
+        await using (var load = new StoreLoad(fleet.History, seed: 1, () => fleet.Serving))
         {
-            foreach (var upgraded in fleet.Nodes.Skip(first).Concat(fleet.Nodes.Take(first)))
+            foreach (var upgraded in fleet.Members.Skip(first).Concat(fleet.Members.Take(first)))
             {
                 await fleet.IsWholeAsync();
-                await load.WritesThroughAsync(fleet.Store.Serving, fleet.Store.Context);
-                await fleet.Store.EndAsync(upgraded, Signal.Terminate, loseDisk: false);
+                await load.WritesThroughAsync(fleet.Serving, fleet.Context);
+                await fleet.EndAsync(upgraded, Signal.Terminate, loseDisk: false);
                 upgraded.Outer = [];
-                await fleet.Store.StartAsync(upgraded, asksReadyz: false);
+                await fleet.ServeAsync(upgraded, asksReadyz: false);
             }
 
             await fleet.IsWholeAsync();
-            await load.WritesThroughAsync(fleet.Store.Serving, fleet.Store.Context);
+            await load.WritesThroughAsync(fleet.Serving, fleet.Context);
         }
 
         await fleet.WriteAsync(fleet[0], "probe");
-        await fleet.Store.AssertHistoryAsync();
+        await fleet.AssertHistoryAsync();
     }
 
     [SkippableFact]
     public async Task Partitions_that_a_crash_of_the_last_release_left_are_opened_and_a_worker_can_go_back()
     {
         var previous = PreviousRelease.Outer;
-        await using var fleet = new IncidentFleet(output, workers: 3, voters: 1);
-        foreach (var node in fleet.Nodes)
+        await using var fleet = StoreFleet.OfWorkers(output, workers: 3, voters: 1);
+        foreach (var node in fleet.Members)
             node.Outer = previous;
-        await fleet.StartAsync();
+        await fleet.StartWholeAsync();
         await fleet.WriteAsync(fleet[0], "before");
-        await IncidentFleet.KillAsync(fleet.Nodes);
+        await ProcessFleet.KillAsync(fleet.Members);
 
-        foreach (var node in fleet.Nodes)
+        foreach (var node in fleet.Members)
             node.Outer = [];
-        await IncidentFleet.StartAsync(fleet.Nodes);
+        await ProcessFleet.StartAsync(fleet.Members);
         await fleet.ReadsAsync(fleet[1], "before");
         await fleet.IsWholeAsync();
         await fleet.WriteAsync(fleet[0], "after");
 
-        await IncidentFleet.KillAsync(fleet[2]);
+        await ProcessFleet.KillAsync(fleet[2]);
         fleet[2].Outer = previous;
-        await IncidentFleet.StartAsync(fleet[2]);
+        await ProcessFleet.StartAsync(fleet[2]);
         await fleet.IsWholeAsync();
         await fleet.ReadsAsync(fleet[2], "after");
     }
@@ -113,31 +113,31 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     public async Task Partitions_of_version_0_7_are_converted_and_a_worker_can_go_back()
     {
         var previous = PreviousRelease.OuterOfVersion07;
-        await using var fleet = new IncidentFleet(output, workers: 3, voters: 1, hosts: null, "backup.copies=2");
-        foreach (var node in fleet.Nodes)
+        await using var fleet = StoreFleet.OfWorkers(output, workers: 3, voters: 1, network: null, "backup.copies=2");
+        foreach (var node in fleet.Members)
             node.Outer = previous;
-        await IncidentFleet.StartAsync(fleet.Nodes);
+        await ProcessFleet.StartAsync(fleet.Members);
         await fleet.WriteAsync(fleet[0], "first");
         await fleet.IsWholeAsync();
         await fleet.WriteAsync(fleet[0], "by 0.7");
-        await IncidentFleet.KillAsync(fleet.Nodes);
+        await ProcessFleet.KillAsync(fleet.Members);
 
-        foreach (var node in fleet.Nodes)
+        foreach (var node in fleet.Members)
             node.Outer = [];
-        await IncidentFleet.StartAsync(fleet.Nodes);
+        await ProcessFleet.StartAsync(fleet.Members);
         await fleet.ReadsAsync(fleet[1], "by 0.7");
         await fleet.IsWholeAsync();
         var folder = Path.Combine(fleet[2].Folder, fleet[2].Node, "fleet");
         Assert.Equal(["engine"], Directory.GetDirectories(folder).Select(Path.GetFileName));
         await fleet.WriteAsync(fleet[0], "converted");
 
-        await IncidentFleet.KillAsync(fleet[2]);
+        await ProcessFleet.KillAsync(fleet[2]);
         fleet[2].Outer = previous;
-        await IncidentFleet.StartAsync(fleet[2]);
+        await ProcessFleet.StartAsync(fleet[2]);
         await fleet.LogsAsync(fleet[2], "was written by a newer version");
-        await IncidentFleet.KillAsync(fleet[2]);
+        await ProcessFleet.KillAsync(fleet[2]);
         Directory.Move(folder, folder + ".converted");
-        await IncidentFleet.StartAsync(fleet[2]);
+        await ProcessFleet.StartAsync(fleet[2]);
         await fleet.IsWholeAsync();
         await fleet.ReadsAsync(fleet[2], "converted");
     }

@@ -1,21 +1,28 @@
 using System.Text.Json;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Client;
 using ClusterActors.TestSupport;
 
-namespace ClusterActors.Node.Tests.Processes.Authority;
+namespace ClusterActors.Node.Tests.Processes;
 
 /// <summary>A server whose name, ports and folder stay its own, however often it is started and killed.</summary>
 /// <param name="node">Its node id.</param>
+/// <param name="role">Its role.</param>
 /// <param name="host">The address others are told.</param>
 /// <param name="folder">Holds the folders of all.</param>
-/// <param name="settings">What else it is configured with; asked at each start.</param>
-public sealed class FleetMember(string node, string host, string folder, Func<IEnumerable<string>> settings) : IAsyncDisposable
+/// <param name="settings">Returns the settings of the fleet, at each start.</param>
+public sealed class FleetMember(string node, NodeRole role, string host, string folder, Func<IEnumerable<string>> settings) : IAsyncDisposable
 {
     private readonly List<NodeProcess> _ended = [];
     private NodeProcess? _process;
     private bool _isStopped;
 
     public string Node { get; } = node;
+
+    public NodeRole Role => role;
+
+    /// <summary>Settings of its next starts, which override those of the fleet.</summary>
+    public IList<string> Settings { get; } = [];
 
     public int Port { get; } = FreePort.Next();
 
@@ -45,7 +52,8 @@ public sealed class FleetMember(string node, string host, string folder, Func<IE
     /// <summary>What it wrote in all its runs.</summary>
     public string Output => string.Join('\n', _ended.Append(_process).OfType<NodeProcess>().Select(process => process.Output));
 
-    public int ProcessId => _process!.Id;
+    /// <summary>The process of this run.</summary>
+    public NodeProcess Process => _process!;
 
     /// <summary>What it wrote in this run.</summary>
     public string Newest => (_process ?? _ended[^1]).Output;
@@ -61,8 +69,8 @@ public sealed class FleetMember(string node, string host, string folder, Func<IE
     public NodeProcess Launch()
     {
         Assert.Null(_process);
-        return _process = NodeProcess.StartWithin(
-            Outer, NodeProcess.Call([$"node={Node}", $"host={host}", $"clustersPort={Port}", "port=[0]", $"dataDirectory=\"{Folder}\"", .. settings()]));
+        string[] identity = [$"node={Node}", $"clustersRole={(int)role}", $"host={host}", $"clustersPort={Port}", $"dataDirectory=\"{Folder}\""];
+        return _process = NodeProcess.StartWithin(Outer, NodeProcess.Call([.. identity, "port=[0]", .. settings(), .. Settings]));
     }
 
     /// <summary>Sends a signal; it is known to sleep after <see cref="Signal.Stop"/>.</summary>
@@ -86,6 +94,14 @@ public sealed class FleetMember(string node, string host, string folder, Func<IE
         await EndAsync();
     }
 
+    /// <summary>Stops it with SIGTERM, and checks its exit code.</summary>
+    public async Task StopAsync()
+    {
+        Send(Signal.Terminate);
+        var code = await EndAsync();
+        Assert.True(code == 0, $"{Node} exited with {code}\n{Newest}");
+    }
+
     /// <summary>Waits until it has ended.</summary>
     /// <returns>Its exit code.</returns>
     public async Task<int> EndAsync()
@@ -104,6 +120,29 @@ public sealed class FleetMember(string node, string host, string folder, Func<IE
             Send(Signal.Continue);
         if (_process is null)
             await StartAsync();
+    }
+
+    /// <summary>Copies its disk as a snapshot of its machine would.</summary>
+    public async Task SnapshotAsync()
+    {
+        await PauseAsync();
+        Assert.Equal((0, ""), await Tools.RunAsync("cp", "/", "-a", "-T", "--sparse=always", Folder, Folder + ".snapshot"));
+        Send(Signal.Continue);
+    }
+
+    public void RestoreSnapshot()
+    {
+        LoseDisk();
+        Directory.Move(Folder + ".snapshot", Folder);
+    }
+
+    public void LoseDisk() => Directory.Delete(Folder, recursive: true);
+
+    /// <summary>Stops it with SIGTERM, and deletes its disk.</summary>
+    public async Task RemoveAsync()
+    {
+        await StopAsync();
+        LoseDisk();
     }
 
     public async ValueTask DisposeAsync()

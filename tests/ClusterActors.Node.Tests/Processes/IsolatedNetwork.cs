@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
 
-namespace ClusterActors.Node.Tests.Processes.Authority;
+namespace ClusterActors.Node.Tests.Processes;
 
 /// <summary>
 /// A network of namespaces, one for each server, around a bridge in a namespace of its own; the tests' own process is linked to it too. Any
@@ -55,6 +55,16 @@ public sealed class IsolatedNetwork : IAsyncDisposable
     {
         _cuts.Add((from, to));
         await IpAsync("-n", Space(from), "route", "add", "blackhole", $"{Hosts[to]}/32");
+    }
+
+    /// <summary>Drops all packets between one server and the others. The test still reaches it.</summary>
+    public async Task IsolateAsync(int server)
+    {
+        foreach (var other in Enumerable.Range(0, Hosts.Count).Where(other => other != server))
+        {
+            await CutAsync(server, other);
+            await CutAsync(other, server);
+        }
     }
 
     /// <summary>Nothing is cut any more.</summary>
