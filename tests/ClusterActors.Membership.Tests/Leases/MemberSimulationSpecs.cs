@@ -17,7 +17,7 @@ public class MemberSimulationSpecs(ITestOutputHelper output)
     public void No_member_is_downed_while_it_holds_a_lease() => RunWithFaults(Enumerable.Range(0, 6));
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public void No_member_is_downed_while_it_holds_a_lease_with_many_more_seeds() => RunWithFaults(Enumerable.Range(6, 200));
 
     [Fact]

@@ -27,7 +27,6 @@ public sealed class LivePageSpecs(ITestOutputHelper output)
     private readonly List<string> _sales = [];
 
     [SkippableTheory]
-    [InlineData("nginx", new[] { Fault.Freeze, Fault.Kill, Fault.Stop, Fault.Drain })]
     [InlineData("haproxy", new[] { Fault.Freeze, Fault.Drain })]
     public async Task After_each_fault_of_its_instance_the_page_is_live_with_the_right_view_and_history(string balancer, Fault[] faults)
     {
@@ -65,6 +64,12 @@ public sealed class LivePageSpecs(ITestOutputHelper output)
             output.WriteLine(machines.Output);
         }
     }
+
+    [SkippableTheory]
+    [Trait("Category", "Soak")]
+    [InlineData("nginx", new[] { Fault.Freeze, Fault.Kill, Fault.Stop, Fault.Drain })]
+    public Task The_page_is_live_after_each_fault_behind_another_balancer(string balancer, Fault[] faults) =>
+        After_each_fault_of_its_instance_the_page_is_live_with_the_right_view_and_history(balancer, faults);
 
     private static Task CauseAsync(Fault fault, ThreeMachines machines, Browser browser, int machine) => fault switch
     {

@@ -16,8 +16,6 @@ public sealed class BreakpointSpecs
     // A test cannot attach a debugger, so ten minutes stand in for the limit that calls then have.
     [Theory]
     [InlineData("", "00:10:00")]
-    [InlineData("", "00:00:05")]
-    [InlineData(FleetOfOne, "00:10:00")]
     public async Task A_pause_inside_a_room_call_that_outlasts_all_timeouts_loses_no_room(string settings, string callTimeout)
     {
         using var folder = new ScratchFolder();
@@ -55,4 +53,11 @@ public sealed class BreakpointSpecs
         Assert.StartsWith(Expected(2), await CountAsync("other"), StringComparison.Ordinal);
         Assert.DoesNotMatch(new Regex("^(fail|crit):", RegexOptions.Multiline), app.Output);
     }
+
+    [Theory]
+    [Trait("Category", "Soak")]
+    [InlineData("", "00:00:05")]
+    [InlineData(FleetOfOne, "00:10:00")]
+    public Task A_pause_loses_no_room_with_a_short_call_timeout_or_in_a_fleet_of_one(string settings, string callTimeout) =>
+        A_pause_inside_a_room_call_that_outlasts_all_timeouts_loses_no_room(settings, callTimeout);
 }

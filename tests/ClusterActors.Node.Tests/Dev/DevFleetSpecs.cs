@@ -64,9 +64,6 @@ public sealed class DevFleetSpecs : IDisposable
     }
 
     [Theory]
-    [InlineData(Signal.Interrupt, "< /dev/null", 0)]
-    [InlineData(Signal.Terminate, "<&-", 0)]
-    [InlineData(Signal.HangUp, "< /dev/null", 0)]
     [InlineData(Signal.Kill, "< /dev/null", 137)]
     public async Task A_signal_leaves_no_node_and_no_data(Signal signal, string input, int exitCode)
     {
@@ -80,6 +77,14 @@ public sealed class DevFleetSpecs : IDisposable
         Assert.Equal(exitCode, await dev.EndAsync());
         await NothingIsLeftAsync(dev);
     }
+
+    [Theory]
+    [Trait("Category", "Soak")]
+    [InlineData(Signal.Interrupt, "< /dev/null", 0)]
+    [InlineData(Signal.Terminate, "<&-", 0)]
+    [InlineData(Signal.HangUp, "< /dev/null", 0)]
+    public Task Another_signal_leaves_no_node_and_no_data(Signal signal, string input, int exitCode) =>
+        A_signal_leaves_no_node_and_no_data(signal, input, exitCode);
 
     [Fact]
     public async Task A_handler_that_cannot_be_loaded_stops_the_fleet()

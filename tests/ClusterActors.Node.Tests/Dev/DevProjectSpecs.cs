@@ -105,8 +105,6 @@ public sealed class DevProjectSpecs : IClassFixture<PostgreSqlServer>, IDisposab
 
     [Theory]
     [InlineData("Microsoft.NET.Sdk.Web", "WebApplication.Create().Run();", 2, @"did not start the node app-1\. Call .*AddClusterActors\(\)")]
-    [InlineData("Microsoft.NET.Sdk.Web", "Missing.Run();", 1, @"error CS0103(.|\n)*The build of Shop\.csproj failed")]
-    [InlineData("Microsoft.NET.Sdk", "class Library;", 2, @"Shop\.csproj cannot be run")]
     public async Task A_project_that_cannot_form_a_fleet_is_reported(string sdk, string program, int exitCode, string error)
     {
         var shop = Directory.CreateDirectory(Path.Combine(_folder.Path, "Shop")).FullName;
@@ -119,6 +117,13 @@ public sealed class DevProjectSpecs : IClassFixture<PostgreSqlServer>, IDisposab
         Assert.Matches(new Regex(error), dev.Output);
         Assert.Empty(Directory.GetDirectories(_temporary, "clusteractors-*"));
     }
+
+    [Theory]
+    [Trait("Category", "Soak")]
+    [InlineData("Microsoft.NET.Sdk.Web", "Missing.Run();", 1, @"error CS0103(.|\n)*The build of Shop\.csproj failed")]
+    [InlineData("Microsoft.NET.Sdk", "class Library;", 2, @"Shop\.csproj cannot be run")]
+    public Task A_project_that_cannot_be_built_or_run_is_reported(string sdk, string program, int exitCode, string error) =>
+        A_project_that_cannot_form_a_fleet_is_reported(sdk, program, exitCode, error);
 
     // If the killed instance had the room, its subscribers are closed because of the gap. They then join again, as the sample's page does.
     private async Task TalkAsync(ChatClient[] clients, string topic)

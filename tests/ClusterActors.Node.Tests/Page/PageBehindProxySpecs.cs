@@ -25,7 +25,6 @@ public sealed partial class PageBehindProxySpecs : IDisposable
 
     [SkippableTheory]
     [InlineData(true)] // the location block of docs/operate/dashboard.md
-    [InlineData(false)] // nothing but proxy_pass
     public async Task An_operator_signs_in_sees_events_and_drains_a_worker(bool isDocumented)
     {
         Skip.IfNot(Browser.IsThere && Tools.Has("nginx"), "needs chromium and nginx");
@@ -64,6 +63,12 @@ public sealed partial class PageBehindProxySpecs : IDisposable
             await proxy.WaitForExitAsync();
         }
     }
+
+    [SkippableTheory]
+    [Trait("Category", "Soak")]
+    [InlineData(false)] // nothing but proxy_pass
+    public Task The_dashboard_works_behind_a_minimal_proxy_configuration(bool isDocumented) =>
+        An_operator_signs_in_sees_events_and_drains_a_worker(isDocumented);
 
     private static async Task<bool> IsOpenAsync(int port)
     {

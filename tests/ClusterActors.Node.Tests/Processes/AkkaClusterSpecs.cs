@@ -42,6 +42,7 @@ public static class AkkaClusterSpecs
         }
 
         [Fact]
+        [Trait("Category", "Soak")]
         public async Task A_killed_worker_is_marked_unreachable()
         {
             await using var fleet = new AkkaFleet("m", "w1", "w2");
@@ -59,7 +60,7 @@ public static class AkkaClusterSpecs
             string.Join('\n', node.Output.Split('\n').Where(line => line.Contains(part, StringComparison.Ordinal)));
     }
 
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public class ServersThatShareASecret
     {
         [Fact]
@@ -116,7 +117,7 @@ public static class AkkaClusterSpecs
         private static string Behind(Relay relay) => $"akka.remote.dot-netty.tcp.public-port={relay.Port}";
     }
 
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public class FiveNodes
     {
         [Fact]
@@ -146,7 +147,7 @@ public static class AkkaClusterSpecs
         }
     }
 
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public class AWorkerThatWasPutOut
     {
         [Fact]
@@ -196,7 +197,7 @@ public static class AkkaClusterSpecs
     public class AWorkerThatStaysOut
     {
         [Fact]
-        [Trait("Category", "Slow")]
+        [Trait("Category", "Soak")]
         public async Task A_worker_with_akkaMember_off_is_tracked_and_allocated_through_its_link()
         {
             await using var fleet = new AkkaFleet("m", "w1");

@@ -231,7 +231,7 @@ public static class CommandSpecs
     public sealed class AServerThatIsUnknownPausedOrGone(ManagerAndWorker servers) : IClassFixture<ManagerAndWorker>
     {
         [Fact]
-        [Trait("Category", "Slow")]
+        [Trait("Category", "Soak")]
         public async Task A_command_to_an_unknown_paused_or_killed_worker_fails_with_the_matching_code()
         {
             await servers.CallAsync(1, FailureCode.UnknownNode, "command", "nobody", "add-workers", "1");
@@ -280,6 +280,7 @@ public static class CommandSpecs
         }
 
         [Fact]
+        [Trait("Category", "Soak")]
         public async Task Changes_are_not_saved_when_keepChanges_is_off()
         {
             using var folder = new ScratchFolder();

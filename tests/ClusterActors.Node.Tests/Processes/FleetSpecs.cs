@@ -75,7 +75,7 @@ public static class FleetSpecs
         }
 
         [Fact]
-        [Trait("Category", "Slow")]
+        [Trait("Category", "Soak")]
         public async Task A_paused_worker_is_not_allocated_and_is_up_again_when_it_resumes()
         {
             // The worker must be late well before Akka.Cluster finds it unreachable.
@@ -94,7 +94,7 @@ public static class FleetSpecs
         }
 
         [Fact]
-        [Trait("Category", "Slow")]
+        [Trait("Category", "Soak")]
         public async Task A_worker_that_shut_down_is_shown_as_gone()
         {
             await using var manager = await NodeProcess.RunManagerAsync();
@@ -110,7 +110,7 @@ public static class FleetSpecs
         }
     }
 
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public class SeveralManagers
     {
         [Fact]

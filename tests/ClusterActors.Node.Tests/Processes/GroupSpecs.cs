@@ -13,7 +13,7 @@ public static class GroupSpecs
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public static async Task A_chat_client_whose_worker_is_killed_receives_the_missed_messages_from_another_worker()
     {
         await using var manager = await NodeProcess.RunManagerAsync();

@@ -169,10 +169,7 @@ public sealed class HandlerLoadingSpecs : IDisposable
     }
 
     [Theory]
-    [InlineData("UNRELATED=1", "Production basis basis")]
     [InlineData("DOTNET_ENVIRONMENT=Staging", "Staging staging basis")]
-    [InlineData("ASPNETCORE_ENVIRONMENT=Staging", "Staging staging basis")]
-    [InlineData("Shop__Name=variable", "Production variable basis")]
     public async Task The_file_of_the_environment_overrides_appsettings(string variable, string expected)
     {
         _files.Write("appsettings.json", """{ "Shop": { "Name": "basis", "City": "basis" }, "Logging": { "LogLevel": { "Handler": "Warning" } } }""");
@@ -183,6 +180,14 @@ public sealed class HandlerLoadingSpecs : IDisposable
 
         Assert.Equal(expected, (await AskAsync("-u", "DOTNET_ENVIRONMENT", "-u", "ASPNETCORE_ENVIRONMENT", variable)).Answer);
     }
+
+    [Theory]
+    [Trait("Category", "Soak")]
+    [InlineData("UNRELATED=1", "Production basis basis")]
+    [InlineData("ASPNETCORE_ENVIRONMENT=Staging", "Staging staging basis")]
+    [InlineData("Shop__Name=variable", "Production variable basis")]
+    public Task Other_variables_select_and_override_appsettings(string variable, string expected) =>
+        The_file_of_the_environment_overrides_appsettings(variable, expected);
 
     [Fact]
     public async Task An_error_in_appsettings_stops_the_start_with_line_and_cause()

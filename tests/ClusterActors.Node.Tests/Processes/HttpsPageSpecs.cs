@@ -63,7 +63,6 @@ public sealed class HttpsPageSpecs : IDisposable
 
     [SkippableTheory]
     [InlineData("nginx")]
-    [InlineData("haproxy")]
     public async Task An_HTTPS_page_reaches_its_allocated_worker_through_a_proxy(string program)
     {
         Skip.IfNot(Browser.IsThere && Tools.Has(program), $"needs chromium and {program}");
@@ -96,6 +95,12 @@ public sealed class HttpsPageSpecs : IDisposable
             await proxy.WaitForExitAsync();
         }
     }
+
+    [SkippableTheory]
+    [Trait("Category", "Soak")]
+    [InlineData("haproxy")]
+    public Task An_HTTPS_page_reaches_its_worker_through_another_proxy(string program) =>
+        An_HTTPS_page_reaches_its_allocated_worker_through_a_proxy(program);
 
     private string Nginx(int port, int manager, int worker) => $$"""
         daemon off;

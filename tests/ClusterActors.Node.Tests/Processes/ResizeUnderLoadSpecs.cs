@@ -18,9 +18,14 @@ public sealed class ResizeUnderLoadSpecs
     [Theory]
     [Trait("Category", "Slow")]
     [InlineData("epoll", 200)]
-    [InlineData("sockets", 100)]
     public Task No_reply_is_lost_wrong_or_out_of_order_during_resizes(string engine, int resizes) =>
         RunAsync(engine, seed: 1, done => done < resizes);
+
+    [Theory]
+    [Trait("Category", "Soak")]
+    [InlineData("sockets", 100)]
+    public Task No_reply_is_lost_during_resizes_with_the_portable_engine(string engine, int resizes) =>
+        No_reply_is_lost_wrong_or_out_of_order_during_resizes(engine, resizes);
 
     [Fact]
     [Trait("Category", "Soak")]

@@ -15,6 +15,7 @@ public sealed class RollingRestartSpecs : IAsyncLifetime
     private NodeProcess _manager = null!;
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Short_lived_clients_are_not_disconnected_by_a_rolling_restart()
     {
         for (var i = 0; i < Comers; i++)

@@ -11,6 +11,7 @@ public sealed class SourceSpecs : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public async Task The_source_builds_in_the_solution_of_another_project()
     {
         await WriteAsync("Shop/Greeter.cs", """

@@ -6,7 +6,7 @@ namespace ClusterActors.Replication.Tests.Simulation;
 public class SimulationSpecs(ITestOutputHelper output)
 {
     private const int Seeds = 1_000;
-    private const int SlowSeeds = 5_000;
+    private const int SoakSeeds = 5_000;
 
     /// <summary>Environment variable with another number of seeds.</summary>
     private const string SeedsVariable = "CLUSTERACTORS_BACKUP_SEEDS";
@@ -29,8 +29,8 @@ public class SimulationSpecs(ITestOutputHelper output)
 
     /// <summary>The seeds that the other spec leaves out.</summary>
     [Fact]
-    [Trait("Category", "Slow")]
-    public void Random_faults_cause_no_lost_write_or_stale_read_and_service_recovers_with_many_seeds() => Run(Seeds, SlowSeeds, Bend.None);
+    [Trait("Category", "Soak")]
+    public void Random_faults_cause_no_lost_write_or_stale_read_and_service_recovers_with_many_seeds() => Run(Seeds, SoakSeeds, Bend.None);
 
     private static int SeedCount => int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds;
 

@@ -12,14 +12,14 @@ public static class LeaseElectionSpecs
     public static void Faults_never_lead_to_two_leaders_and_afterwards_one_leader_claims_every_worker() => RunWithFaults(Enumerable.Range(0, 25));
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public static void Faults_never_lead_to_two_leaders_with_many_more_seeds() => RunWithFaults(Enumerable.Range(25, 300));
 
     [Fact]
     public static void Faults_never_lead_to_two_leaders_while_the_nodes_have_different_leases() => RunWithFaults(Enumerable.Range(0, 6), mixesLeases: true);
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public static void Faults_never_lead_to_two_leaders_while_the_nodes_have_different_leases_with_more_seeds() =>
         RunWithFaults(Enumerable.Range(6, 60), mixesLeases: true);
 

@@ -7,7 +7,7 @@ namespace ClusterActors.Manager.Tests.Leadership.Simulation;
 public class SimulationSpecs(ITestOutputHelper output)
 {
     private const int Seeds = 1_000;
-    private const int SlowSeeds = 5_000;
+    private const int SoakSeeds = 5_000;
 
     /// <summary>Environment variable with another number of seeds.</summary>
     private const string SeedsVariable = "CLUSTERACTORS_AUTHORITY_SEEDS";
@@ -24,16 +24,16 @@ public class SimulationSpecs(ITestOutputHelper output)
 
     /// <summary>The seeds that the other spec leaves out.</summary>
     [Fact]
-    [Trait("Category", "Slow")]
-    public void At_most_one_leader_acts_and_service_recovers_under_random_faults_with_many_seeds() => Run(Seeds, SlowSeeds);
+    [Trait("Category", "Soak")]
+    public void At_most_one_leader_acts_and_service_recovers_under_random_faults_with_many_seeds() => Run(Seeds, SoakSeeds);
 
     [Fact]
     public void At_most_one_leader_acts_and_service_recovers_while_voters_change() =>
         RunWithChanges(0, int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds / 4);
 
     [Fact]
-    [Trait("Category", "Slow")]
-    public void At_most_one_leader_acts_and_service_recovers_while_voters_change_with_many_seeds() => RunWithChanges(Seeds / 4, SlowSeeds / 4);
+    [Trait("Category", "Soak")]
+    public void At_most_one_leader_acts_and_service_recovers_while_voters_change_with_many_seeds() => RunWithChanges(Seeds / 4, SoakSeeds / 4);
 
     [Fact]
     public void At_most_one_leader_acts_and_service_recovers_with_the_timings_of_the_shortest_lease()

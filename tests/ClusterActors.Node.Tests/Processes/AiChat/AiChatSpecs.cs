@@ -15,7 +15,6 @@ public sealed class AiChatSpecs(PostgreSqlServer server) : IClassFixture<Postgre
 
     [SkippableTheory]
     [InlineData(false)]
-    [InlineData(true)]
     public async Task A_page_ends_with_one_question_and_one_whole_answer_after_a_reload_and_a_kill(bool onPostgreSql)
     {
         Requires.Linux("signals");
@@ -74,4 +73,10 @@ public sealed class AiChatSpecs(PostgreSqlServer server) : IClassFixture<Postgre
                 () => $"the page shows \"{expected}\" and not \"{shown}\"\n{chat.Context}");
         }
     }
+
+    [SkippableTheory]
+    [Trait("Category", "Soak")]
+    [InlineData(true)]
+    public Task A_page_ends_with_one_whole_answer_on_PostgreSQL(bool onPostgreSql) =>
+        A_page_ends_with_one_question_and_one_whole_answer_after_a_reload_and_a_kill(onPostgreSql);
 }

@@ -102,6 +102,7 @@ public sealed class AuctionSpecs
     }
 
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public async Task A_rollout_restarts_the_workers_while_two_pages_keep_bidding_and_neither_shows_an_error()
     {
         SkipWithoutTools();

@@ -20,6 +20,7 @@ public sealed class HandoverSpecs(HandoverSpecs.Fixture fleet) : AuthoritySpecs(
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task A_non_voting_manager_takes_over_and_hands_leadership_back()
     {
         var epoch = await MovesAsync(Cluster.Others[0], Epoch);
@@ -38,6 +39,7 @@ public sealed class HandoverSpecs(HandoverSpecs.Fixture fleet) : AuthoritySpecs(
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task A_manager_becomes_the_leader_when_a_promoted_worker_is_killed()
     {
         var epoch = await MovesAsync(Cluster.Workers[1], Epoch);
@@ -52,6 +54,7 @@ public sealed class HandoverSpecs(HandoverSpecs.Fixture fleet) : AuthoritySpecs(
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Another_leader_is_elected_when_the_handover_target_is_killed()
     {
         var target = Cluster.AnotherThan(Holder);
@@ -65,6 +68,7 @@ public sealed class HandoverSpecs(HandoverSpecs.Fixture fleet) : AuthoritySpecs(
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Another_leader_is_elected_when_the_handover_target_is_paused_and_epochs_stay_in_order()
     {
         var target = Cluster.AnotherThan(Holder);

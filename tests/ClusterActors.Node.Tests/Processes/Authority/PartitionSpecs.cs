@@ -9,9 +9,11 @@ public sealed class PartitionSpecs(PartitionSpecs.Fixture fixture) : IClassFixtu
         RunAsync((holder, other) => [(holder, other), (other, holder)]);
 
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public Task A_leader_that_cannot_send_to_the_other_managers_is_replaced() => RunAsync((holder, other) => [(holder, other)]);
 
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public Task A_leader_that_cannot_receive_from_the_other_managers_is_replaced() => RunAsync((holder, other) => [(other, holder)]);
 
     private async Task RunAsync(Func<int, int, (int From, int To)[]> cuts)

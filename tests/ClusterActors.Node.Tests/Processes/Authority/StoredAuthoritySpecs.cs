@@ -39,6 +39,7 @@ public sealed class StoredAuthoritySpecs(FleetOfThree fleet) : AuthoritySpecs(fl
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task A_voter_whose_ballot_is_missing_is_excluded_until_it_is_readmitted()
     {
         var victim = Cluster.AnotherThan(Holder);
@@ -52,6 +53,7 @@ public sealed class StoredAuthoritySpecs(FleetOfThree fleet) : AuthoritySpecs(fl
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task A_voter_with_an_unusable_data_directory_does_not_start_and_the_others_elect_a_leader()
     {
         var victim = Cluster.AnotherThan(Holder);
@@ -70,6 +72,7 @@ public sealed class StoredAuthoritySpecs(FleetOfThree fleet) : AuthoritySpecs(fl
     }
 
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public async Task The_other_voters_elect_a_leader_when_the_disk_of_one_is_full()
     {
         Skip.If(await IsolatedNetwork.WhyNotAsync() is not null, await IsolatedNetwork.WhyNotAsync());
@@ -87,6 +90,7 @@ public sealed class StoredAuthoritySpecs(FleetOfThree fleet) : AuthoritySpecs(fl
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task A_worker_that_lost_its_fence_queries_the_voters_and_obeys_the_leader_again()
     {
         var worker = Cluster.Workers[0];

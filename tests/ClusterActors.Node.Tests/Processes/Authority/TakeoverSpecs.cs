@@ -23,7 +23,7 @@ public sealed class TakeoverSpecs(FleetOfThree fleet) : AuthoritySpecs(fleet.Fle
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public async Task A_leader_that_restarts_immediately_does_not_resume_its_old_epoch()
     {
         await Holder.KillAsync();
@@ -64,7 +64,7 @@ public sealed class TakeoverSpecs(FleetOfThree fleet) : AuthoritySpecs(fleet.Fle
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public async Task A_briefly_paused_leader_either_keeps_its_epoch_or_logs_the_loss_of_leadership()
     {
         Holder.Send(Signal.Stop);

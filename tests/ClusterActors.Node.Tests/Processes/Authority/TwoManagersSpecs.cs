@@ -30,7 +30,7 @@ public static class TwoManagersSpecs
         }
     }
 
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public sealed class WithoutAWitness
     {
         [Fact]

@@ -46,6 +46,7 @@ public sealed class VoterChangeSpecs(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task A_lost_voter_is_removed_and_its_successor_keeps_the_majority_when_the_leader_dies()
     {
         await using var fleet = new VotingFleet(managers: 3, workers: 1, others: 1, settings: VotingFleet.ShortLease);

@@ -10,7 +10,6 @@ public sealed class CustodySpecs
 {
     [Theory]
     [InlineData("one")]
-    [InlineData("local")]
     public async Task Replacing_every_worker_keeps_their_stores_until_they_are_adopted_or_retired(string acks)
     {
         await using var fleet = new DataFleet(workers: 4, seed: 21, null, $"backup.acks={acks}");
@@ -45,7 +44,14 @@ public sealed class CustodySpecs
         await fleet.ReportsAsync("3 origins: 3 serving", "backup", "status");
     }
 
+    [Theory]
+    [Trait("Category", "Soak")]
+    [InlineData("local")]
+    public Task Replacing_every_worker_keeps_their_stores_at_another_acks_level(string acks) =>
+        Replacing_every_worker_keeps_their_stores_until_they_are_adopted_or_retired(acks);
+
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task A_worker_that_returns_late_gets_its_store_back_from_the_custodian()
     {
         await using var fleet = new DataFleet(workers: 3, seed: 22);

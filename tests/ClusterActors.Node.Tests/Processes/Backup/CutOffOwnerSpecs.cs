@@ -8,7 +8,7 @@ namespace ClusterActors.Node.Tests.Processes.Backup;
 /// An owner that its clients still reach, and nobody else does: its data is adopted, and given back to it. The servers are on machines of their own, and
 /// prove to each other that they share a secret.
 /// </summary>
-[Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
 public sealed class CutOffOwnerSpecs
 {
     private const int Servers = 4;

@@ -7,6 +7,7 @@ namespace ClusterActors.Node.Tests.Processes.Backup;
 public sealed class DecommissionSpecs
 {
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task A_decommissioned_worker_gives_up_all_data_and_can_be_used_again_or_deleted()
     {
         await using var fleet = new DataFleet(workers: 3, seed: 23, null, "backup.whenShort=refuse");

@@ -6,7 +6,7 @@ using static ClusterActors.Node.Tests.Operator.Backups.Files.ExportFiles;
 
 namespace ClusterActors.Node.Tests.Processes.Backup;
 
-[Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
 public sealed class FleetBackupSpecs
 {
     private static readonly string[] Settings = ["akkaMember=off", "worker.handler=data", "worker.threads=2", "store.reserve=1MiB"];

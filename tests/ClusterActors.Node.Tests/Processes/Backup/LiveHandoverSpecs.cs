@@ -33,6 +33,7 @@ public sealed class LiveHandoverSpecs
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task In_a_fleet_of_two_the_old_primary_becomes_the_replica_without_a_full_transfer()
     {
         // A new primary that cannot reach a replica waits 1.5 leases and then serves alone.

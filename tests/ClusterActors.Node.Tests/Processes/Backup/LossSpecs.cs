@@ -23,7 +23,7 @@ public sealed class LossSpecs
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public async Task Acknowledged_writes_survive_kills_of_primary_and_replica_and_the_loss_of_one_disk_at_a_time()
     {
         await using var fleet = new DataFleet(2, 1, null, Refuse);
@@ -39,7 +39,7 @@ public sealed class LossSpecs
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public async Task With_acks_all_acknowledged_writes_survive_the_loss_of_two_of_three_disks()
     {
         await using var fleet = new DataFleet(3, 2, null, Refuse, "backup.copies=2", "backup.acks=all");

@@ -9,6 +9,7 @@ namespace ClusterActors.Node.Tests.Processes.Backup;
 public sealed class StalledDiskSpecs
 {
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public async Task An_idle_worker_with_a_stalled_disk_drains_and_returns_when_the_disk_recovers()
     {
         using var disk = await FreezableDisk.MountOrSkipAsync();

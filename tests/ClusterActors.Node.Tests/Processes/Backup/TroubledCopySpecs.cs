@@ -4,7 +4,7 @@ using ClusterActors.Protocol.Data;
 namespace ClusterActors.Node.Tests.Processes.Backup;
 
 /// <summary>A copy that does not keep up: its owner does without it, says so, and takes it in again.</summary>
-[Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
 public sealed class TroubledCopySpecs
 {
     private const int Reserve = 8 * 1024 * 1024;

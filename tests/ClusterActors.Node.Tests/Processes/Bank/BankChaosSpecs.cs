@@ -28,7 +28,6 @@ public sealed class BankChaosSpecs(ITestOutputHelper output)
 
     [SkippableTheory]
     [Trait("Category", "Slow")]
-    [InlineData(false)]
     [InlineData(true)]
     public async Task The_bank_keeps_its_promises_through_every_fault(bool isOnPostgreSql)
     {
@@ -38,6 +37,12 @@ public sealed class BankChaosSpecs(ITestOutputHelper output)
 
         Assert.Empty(await RunAsync(isOnPostgreSql, Safeguard.None, faults, random));
     }
+
+    [SkippableTheory]
+    [Trait("Category", "Soak")]
+    [InlineData(false)]
+    public Task The_bank_keeps_its_promises_on_the_embedded_store(bool isOnPostgreSql) =>
+        The_bank_keeps_its_promises_through_every_fault(isOnPostgreSql);
 
     [SkippableTheory]
     [Trait("Category", "Soak")]

@@ -25,11 +25,11 @@ public sealed class CrashSpecs : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public Task Acknowledged_writes_survive_a_graceful_shutdown_under_load() => RunAsync(2, done => done < 2, server => server.LeaveAsync());
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public Task Acknowledged_writes_survive_kills_during_constant_log_segment_rotation() =>
         RunAsync(
             3,
@@ -45,7 +45,7 @@ public sealed class CrashSpecs : IDisposable
             "connection.maxMessageBytes=1100000");
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public async Task Another_client_reads_a_write_that_was_acknowledged_just_before_the_kill()
     {
         await using var server = new DataServer(_folder.Path);

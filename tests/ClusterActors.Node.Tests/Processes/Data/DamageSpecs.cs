@@ -21,7 +21,7 @@ public sealed class DamageSpecs(KilledStore store) : IClassFixture<KilledStore>
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public async Task A_flipped_byte_in_a_log_segment_header_fails_startup_with_exit_code_4()
     {
         using var folder = store.Copy();
@@ -32,7 +32,7 @@ public sealed class DamageSpecs(KilledStore store) : IClassFixture<KilledStore>
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public async Task A_missing_log_fails_startup_with_exit_code_4()
     {
         using var folder = store.Copy();
@@ -55,7 +55,7 @@ public sealed class DamageSpecs(KilledStore store) : IClassFixture<KilledStore>
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public async Task A_damaged_origin_file_fails_startup_with_exit_code_4()
     {
         using var folder = store.Copy();
@@ -66,7 +66,7 @@ public sealed class DamageSpecs(KilledStore store) : IClassFixture<KilledStore>
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public async Task A_missing_origin_file_fails_startup_with_exit_code_4()
     {
         using var folder = store.Copy();
@@ -77,7 +77,7 @@ public sealed class DamageSpecs(KilledStore store) : IClassFixture<KilledStore>
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     [InlineData("CURRENT")]
     [InlineData("MANIFEST-*")]
     public async Task Damaged_entries_fail_startup_with_exit_code_4(string pattern)

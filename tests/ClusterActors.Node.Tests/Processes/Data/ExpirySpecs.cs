@@ -47,6 +47,7 @@ public sealed class ExpirySpecs
     }
 
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public async Task A_watcher_is_notified_when_an_entry_from_before_a_restart_expires()
     {
         using var folder = new ScratchFolder();

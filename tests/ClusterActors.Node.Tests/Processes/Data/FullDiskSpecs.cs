@@ -101,6 +101,7 @@ public sealed class FullDiskSpecs
     }
 
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public async Task Removing_entries_from_a_full_disk_makes_room_for_new_ones()
     {
         await SkipUnlessItCanBeMadeAsync();

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace ClusterActors.Node.Tests.Processes.Data;
 
 /// <summary>What a crash leaves behind the last durable mark is cut, and that is all that is cut.</summary>
-[Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
 public sealed class TornTailSpecs(KilledStore store) : IClassFixture<KilledStore>
 {
     public static TheoryData<string> Tails => ["garbage", "half a record", "zeros and then garbage"];

@@ -34,6 +34,7 @@ public sealed class WatchSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Writes_that_were_pushed_to_a_watcher_survive_a_kill()
     {
         await using var server = new DataServer(_folder.Path);

@@ -92,6 +92,7 @@ public sealed class DatabaseFleetSpecs(PostgreSqlServer server) : IClassFixture<
     }
 
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public async Task In_a_fleet_of_eight_a_young_node_has_few_links_and_still_shows_reaches_and_leads_all()
     {
         var database = await server.CreateSchemaAsync();

@@ -11,8 +11,6 @@ public sealed class DatabaseUpgradeSpecs(PostgreSqlServer server) : IClassFixtur
 
     [SkippableTheory]
     [InlineData(true, true)]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
     public async Task Both_versions_see_all_writes_in_one_order_and_the_previous_one_continues_alone(bool isPreviousFirst, bool mayMigrate)
     {
         var outer = PreviousRelease.Outer;
@@ -40,6 +38,13 @@ public sealed class DatabaseUpgradeSpecs(PostgreSqlServer server) : IClassFixtur
         await using var survivor = await TextClient.ConnectAsync(isPreviousFirst ? first : second);
         await survivor.AskAllAsync(["op=get&key=before", "op=put&key=after&value=1&if=none", "op=remove&key=shared/0"]);
     }
+
+    [SkippableTheory]
+    [Trait("Category", "Soak")]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public Task Both_versions_agree_in_another_start_order_and_without_the_right_to_migrate(bool isPreviousFirst, bool mayMigrate) =>
+        Both_versions_see_all_writes_in_one_order_and_the_previous_one_continues_alone(isPreviousFirst, mayMigrate);
 
     private static Task<NodeProcess> StartAsync(string[] outer, string database, string schema) => NodeProcess.ReadyAsync(NodeProcess.StartWithin(
         outer, NodeProcess.Call([$"postgreSql.connectionString=\"{database}\"", $"postgreSql.schema={schema}", "port=[0]", "worker.handler=store"])));

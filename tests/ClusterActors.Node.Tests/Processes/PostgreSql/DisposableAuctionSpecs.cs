@@ -9,6 +9,7 @@ namespace ClusterActors.Node.Tests.Processes.PostgreSql;
 public sealed class DisposableAuctionSpecs(PostgreSqlServer server, ITestOutputHelper output) : IClassFixture<PostgreSqlServer>
 {
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public Task No_bid_is_lost_or_doubled_and_every_lot_closes_once_while_instances_and_the_database_restart() => ReplaceInstancesAsync();
 
     [SkippableFact]

@@ -65,6 +65,7 @@ public sealed class JobChaosSpecs(ITestOutputHelper output) : IAsyncLifetime, ID
     }
 
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public async Task On_PostgreSQL_each_job_ends_finished_or_set_aside_and_the_schedules_go_on()
     {
         Requires.Linux("signals");

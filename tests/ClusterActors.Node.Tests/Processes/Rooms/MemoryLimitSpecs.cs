@@ -45,6 +45,7 @@ public sealed class MemoryLimitSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     [Trait("Subject", "PostgreSQL")]
     public async Task On_PostgreSQL_it_serves_more_rooms_than_fit()
     {

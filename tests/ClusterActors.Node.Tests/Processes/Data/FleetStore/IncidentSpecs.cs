@@ -9,7 +9,6 @@ namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
 public sealed class IncidentSpecs(ITestOutputHelper output)
 {
     [SkippableTheory]
-    [InlineData(1)]
     [InlineData(3)]
     public async Task No_write_is_lost_when_the_disk_of_a_worker_or_manager_reverts_to_a_snapshot(int voters)
     {
@@ -42,7 +41,14 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
         await fleet.IsWholeAsync();
     }
 
+    [SkippableTheory]
+    [Trait("Category", "Soak")]
+    [InlineData(1)]
+    public Task No_write_is_lost_when_a_disk_reverts_in_a_fleet_with_one_manager(int voters) =>
+        No_write_is_lost_when_the_disk_of_a_worker_or_manager_reverts_to_a_snapshot(voters);
+
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public async Task A_worker_with_an_outdated_disk_waits_for_the_only_other_worker()
     {
         Requires.Linux("signals");
@@ -146,7 +152,6 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
     }
 
     [SkippableTheory]
-    [InlineData(1)]
     [InlineData(3)]
     public async Task A_single_cut_link_leaves_the_store_writable_through_the_workers_that_reach_the_leader(int voters)
     {
@@ -175,7 +180,14 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
         await fleet.ReadsAsync(fleet[one], "third");
     }
 
+    [SkippableTheory]
+    [Trait("Category", "Soak")]
+    [InlineData(1)]
+    public Task A_single_cut_link_leaves_a_fleet_with_one_manager_writable(int voters) =>
+        A_single_cut_link_leaves_the_store_writable_through_the_workers_that_reach_the_leader(voters);
+
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public async Task A_local_store_returns_from_its_replica_after_its_disk_went_back_or_was_lost_with_the_only_manager()
     {
         Requires.Linux("signals");

@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
 
 /// <summary>Changes <c>authority.lease</c> of a fleet with voters, one node at a time and under load.</summary>
-[Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
 public sealed class LeaseChangeSpecs(ITestOutputHelper output)
 {
     [Fact]

@@ -56,7 +56,6 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
 
     [SkippableTheory]
     [InlineData(0)] // the only manager is upgraded first
-    [InlineData(1)] // and last
     public async Task The_fleet_store_serves_throughout_an_upgrade(int first)
     {
         var previous = PreviousRelease.Outer;
@@ -83,6 +82,12 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
         await fleet.WriteAsync(fleet[0], "probe");
         await fleet.AssertHistoryAsync();
     }
+
+    [SkippableTheory]
+    [Trait("Category", "Soak")]
+    [InlineData(1)] // the only manager is upgraded last
+    public Task The_fleet_store_serves_throughout_an_upgrade_in_another_order(int first) =>
+        The_fleet_store_serves_throughout_an_upgrade(first);
 
     [SkippableFact]
     public async Task Partitions_that_a_crash_of_the_last_release_left_are_opened_and_a_worker_can_go_back()
