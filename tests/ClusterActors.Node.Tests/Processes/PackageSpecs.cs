@@ -21,7 +21,11 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
 
         public async Task InitializeAsync()
         {
-            await DotnetAsync(NodeProcess.Root, "pack", "-o", Within("packages"), "--artifacts-path", Within("build"), Tools.WithCompilerServer);
+            // CI has already packed them.
+            if (Environment.GetEnvironmentVariable("CLUSTERACTORS_PACKAGES") is { Length: > 0 } packed)
+                Directory.CreateSymbolicLink(Within("packages"), packed);
+            else
+                await DotnetAsync(NodeProcess.Root, "pack", "-o", Within("packages"), "--artifacts-path", Within("build"), Tools.WithCompilerServer);
             await File.WriteAllTextAsync(Within("nuget.config"), """
                 <configuration>
                   <config><add key="globalPackagesFolder" value="cache" /></config>

@@ -44,9 +44,9 @@ internal sealed class MemoryCgroup : IDisposable
         File.ReadLines(Path.Combine(_path, "memory.stat")).Select(line => line.Split(' ')).First(line => line[0] == (_isVersion2 ? "anon" : "total_rss"))[1],
         CultureInfo.InvariantCulture);
 
-    /// <summary>Removes the cgroup. Its processes must have ended.</summary>
     public void SetLimit(long limit) => Write(_isVersion2 ? "memory.max" : "memory.limit_in_bytes", limit);
 
+    /// <summary>Removes the cgroup. Its processes must have ended.</summary>
     public void Dispose()
     {
         if (Directory.Exists(_path))
