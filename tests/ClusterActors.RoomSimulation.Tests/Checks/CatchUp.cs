@@ -26,17 +26,12 @@ internal static class CatchUp
         }
         select $"An effect is lost: {run} is durable, and {child} has not happened.";
 
-    public static IEnumerable<string> StaleRows(World world)
-    {
-        // A fleet without any room removes no rows, because it may have been started with the wrong store.
-        var hasRooms = world.Settings.Rooms.Any(room => world.Ledger[room].Head is not null);
-        return
-            from room in world.Settings.Rooms
-            where room.Type == AccountRoom.Type && world.Operator.Release.HasProjection && (hasRooms || !world.Operator.HasRestored)
-            let head = world.Ledger[room].Head
-            where world.Table.RunOf(room.Id) != head?.Id
-            select $"A row stays behind: {room} has {(object?)head ?? "no state"}, and its row has run {(object?)world.Table.RunOf(room.Id) ?? "none"}.";
-    }
+    public static IEnumerable<string> StaleRows(World world) =>
+        from room in world.Settings.Rooms
+        where room.Type == AccountRoom.Type && world.Operator.Release.HasProjection && !world.Ledger[room].NeedsRebuild
+        let head = world.Ledger[room].Head
+        where world.Table.RunOf(room.Id) != head?.Id
+        select $"A row stays behind: {room} has {(object?)head ?? "no state"}, and its row has run {(object?)world.Table.RunOf(room.Id) ?? "none"}.";
 
     public static IEnumerable<string> LateSchedule(World world, long since) =>
         world.Operator.Release.HasSchedule && world.Sweeps.LastBegunAt < since ? ["The schedule no longer runs."] : [];

@@ -34,7 +34,9 @@ internal sealed class Ledger(World world)
 
     public void NoteAlarm(Instance instance, Plan plan, long now)
     {
-        if (!instance.IsDead && !world.Clocks.WereWrong && !plan.HasFailed && plan.Parent!.Runs.TrueForAll(run => now < run.Time + plan.Delay))
+        // The clock can be set back between the room's look at it and the handler's.
+        var latest = now + world.Clocks.LargestStep;
+        if (!instance.IsDead && !world.Clocks.WereWrong && !plan.HasFailed && plan.Parent!.Runs.TrueForAll(run => latest < run.Time + plan.Delay))
             Fail($"An alarm fires early: {plan}.");
     }
 
@@ -186,8 +188,8 @@ internal sealed class Ledger(World world)
             Fail($"One-way calls arrive out of order: {send} has overtaken {overtaken}.");
     }
 
-    /// <summary>Whether a key may have expired early, which the manual permits under a wrong clock.</summary>
+    /// <summary>Whether the manual permits a repeat: a wrong clock lets keys expire early, and two of them can make a room forget any call.</summary>
     private bool MayRepeat(Plan plan) =>
-        (plan.Way is Way.Command or Way.KeyedCall or Way.InnerCall && world.Clocks.WereWrongSince(plan.IssuedAt))
+        (world.Clocks.WereWrongSince(plan.IssuedAt) && (plan.Way is Way.Command or Way.KeyedCall or Way.InnerCall || world.Clocks.Errors > 1))
         || (plan.Parent is { } parent && MayRepeat(parent));
 }

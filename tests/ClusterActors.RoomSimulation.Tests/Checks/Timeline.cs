@@ -21,6 +21,9 @@ internal sealed class Timeline
     /// <summary>Whether an operator has ordered to drop or cancel its work.</summary>
     public bool MayHaveDroppedWork { get; set; }
 
+    /// <summary>Whether a write of an instance without the projection has arrived after that instance had gone.</summary>
+    public bool NeedsRebuild { get; set; }
+
     public IEnumerable<Run> Runs => _changes.Select(change => change.Run).OfType<Run>();
 
     /// <summary>The runs since the last deletion.</summary>

@@ -10,13 +10,23 @@ internal sealed class Clocks(World world)
     /// <summary>Whether a clock has been wrong at any time of the run.</summary>
     public bool WereWrong => WereWrongSince(0);
 
+    /// <summary>How often a clock has been set wrong.</summary>
+    public int Errors { get; private set; }
+
+    /// <summary>By how many milliseconds a right clock may have been set back at once.</summary>
+    public int LargestStep { get; private set; }
+
     public bool WereWrongSince(long time) => _wrongUntil >= time;
 
     /// <summary>Returns the error of a clock that has just been synchronized.</summary>
     public long NextError() => _fleetError + world.Dice.Between(-_maxSkew, _maxSkew);
 
     /// <summary>Steps a clock a little, in either direction.</summary>
-    public void Synchronize(Instance instance) => instance.Clock.Error = NextError();
+    public void Synchronize(Instance instance)
+    {
+        LargestStep = 2 * _maxSkew;
+        instance.Clock.Error = NextError();
+    }
 
     /// <summary>Steps one clock or all of them by seconds, hours or days, in either direction.</summary>
     public void SetWrong(Instance instance)
@@ -26,6 +36,7 @@ internal sealed class Clocks(World world)
         var isFleetWide = dice.Chance(0.5);
         world.Journal.Note($"fault: the clock of {(isFleetWide ? "every instance" : instance.Name)} is off by {error} ms");
         _wrongUntil = long.MaxValue;
+        Errors++;
         if (isFleetWide)
             SetAll(error);
         else

@@ -68,7 +68,7 @@ internal sealed class Instance : IRoomRouter, IDisposable
             .AddSingleton<RoomClock>(new StepClock(Clock, world.Scheduler, Machine))
             .BuildServiceProvider();
         Runtime = Services.GetRequiredService<RoomRuntime>();
-        Runtime.Attach(new RoomNode(new StoreConnection(world, world.Store, Machine, name), new NoAudience(), Clock), Host.System, _meter);
+        Runtime.Attach(new RoomNode(new StoreConnection(world, world.Store, this), new NoAudience(), Clock), Host.System, _meter);
         Runtime.Monitor!.OnFailure = OnFailure;
         Runtime.Start(this);
         _ = PeriodicWork.Start(Runtime);

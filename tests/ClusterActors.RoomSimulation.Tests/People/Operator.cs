@@ -23,8 +23,6 @@ internal sealed class Operator(World world)
     /// <summary>The release that new instances get.</summary>
     public Release Release { get; private set; } = world.Dice.Pick(Release.All);
 
-    public bool HasRestored { get; private set; }
-
     /// <summary>Whether a deployment or a restore is in progress.</summary>
     public bool IsBusy { get; private set; }
 
@@ -122,7 +120,7 @@ internal sealed class Operator(World world)
             return;
         }
 
-        (IsBusy, _isRestoring, HasRestored) = (true, true, true);
+        (IsBusy, _isRestoring) = (true, true);
         Cluster.Instances.ToList().ForEach(instance => Cluster.Kill(instance, isExpected: true));
         world.Users.Pages.ForEach(page => page.Disconnect());
         await world.Scheduler.DelayAsync(world.Dice.Between(2000, 4000));
@@ -130,9 +128,11 @@ internal sealed class Operator(World world)
         world.UseStore(data.Copy());
         world.Ledger.NoteRestored(step);
 
-        // The manual asks for both: rows can have versions from the future, and a page cannot always notice that it is ahead.
-        if (world.Clocks.WereWrong)
+        // Rows can have versions from the future, and a fleet without rooms removes none. The manual leaves both to the operator.
+        if (world.Clocks.WereWrong || world.Settings.Rooms.All(room => world.Ledger[room].Head is null))
             world.Table.Clear();
+
+        // A page cannot always notice that it is ahead.
         foreach (var reader in world.Users.Readers)
             reader.Reload();
         _isRestoring = false;
