@@ -169,6 +169,8 @@
       href: contribute/postgresql-rules.md
     - name: Tests
       href: contribute/guarantee-tests.md
+    - name: The simulation of rooms
+      href: contribute/room-simulation.md
     - name: Running the benchmarks
       href: contribute/benchmarking.md
     - name: Performance of the parts
