@@ -1,9 +1,9 @@
 using System.Text.Json;
+using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Types;
-using ClusterActors.Actors.Rooms;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
