@@ -188,8 +188,9 @@ internal sealed class Ledger(World world)
             Fail($"One-way calls arrive out of order: {send} has overtaken {overtaken}.");
     }
 
-    /// <summary>Whether the manual permits a repeat: a wrong clock lets keys expire early, and two of them can make a room forget any call.</summary>
+    /// <summary>Whether the manual permits a repeat: a wrong clock lets keys expire early, and one that swings makes a room forget any call.</summary>
     private bool MayRepeat(Plan plan) =>
-        (world.Clocks.WereWrongSince(plan.IssuedAt) && (plan.Way is Way.Command or Way.KeyedCall or Way.InnerCall || world.Clocks.Errors > 1))
+        (plan.Way is Way.Command or Way.KeyedCall or Way.InnerCall && world.Clocks.WereWrongSince(plan.IssuedAt))
+        || world.Clocks.WereAheadThenBehindSince(plan.IssuedAt)
         || (plan.Parent is { } parent && MayRepeat(parent));
 }

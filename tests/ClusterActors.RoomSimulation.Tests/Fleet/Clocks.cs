@@ -6,17 +6,19 @@ internal sealed class Clocks(World world)
     private readonly int _maxSkew = world.Dice.Pick(0, 50, 500);
     private long _fleetError;
     private long _wrongUntil = -1;
+    private long _aheadUntil = -1;
+    private long _aheadBeforeBehindUntil = -1;
 
     /// <summary>Whether a clock has been wrong at any time of the run.</summary>
     public bool WereWrong => WereWrongSince(0);
-
-    /// <summary>How often a clock has been set wrong.</summary>
-    public int Errors { get; private set; }
 
     /// <summary>By how many milliseconds a right clock may have been set back at once.</summary>
     public int LargestStep { get; private set; }
 
     public bool WereWrongSince(long time) => _wrongUntil >= time;
+
+    /// <summary>Whether a clock has been ahead since a time, and one was set behind after that.</summary>
+    public bool WereAheadThenBehindSince(long time) => _aheadBeforeBehindUntil >= time;
 
     /// <summary>Returns the error of a clock that has just been synchronized.</summary>
     public long NextError() => _fleetError + world.Dice.Between(-_maxSkew, _maxSkew);
@@ -36,7 +38,10 @@ internal sealed class Clocks(World world)
         var isFleetWide = dice.Chance(0.5);
         world.Journal.Note($"fault: the clock of {(isFleetWide ? "every instance" : instance.Name)} is off by {error} ms");
         _wrongUntil = long.MaxValue;
-        Errors++;
+        if (error > 0)
+            _aheadUntil = long.MaxValue;
+        else
+            _aheadBeforeBehindUntil = Math.Min(_aheadUntil, world.Scheduler.Now);
         if (isFleetWide)
             SetAll(error);
         else
@@ -49,6 +54,7 @@ internal sealed class Clocks(World world)
             return;
         world.Journal.Note($"all clocks are corrected");
         _wrongUntil = world.Scheduler.Now;
+        _aheadUntil = Math.Min(_aheadUntil, _wrongUntil);
         SetAll(0);
     }
 
