@@ -1,4 +1,7 @@
+using System.Collections.Immutable;
 using ClusterActors.Rooms;
+using ClusterActors.SignalR;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.SignalR;
 
 namespace ClusterActors.Benchmarks.Application;
@@ -8,14 +11,33 @@ internal static class FleetSite
 {
     public static WebApplication Build(WebApplicationBuilder builder)
     {
-        builder.Services.AddSignalR().AddClusterActors().WithoutStickySessions();
+        var hasOwnTransport = builder.Configuration.GetValue<bool>("ownTransport");
+        if (hasOwnTransport)
+        {
+            builder.Services.AddClusterActorsHubs(builder.Configuration, hubs =>
+            {
+                hubs.MapHub<RoomHub>("/hubs/auction");
+                hubs.MapHub<LotRoomHub>("/hubs/lot");
+            });
+        }
+        else
+        {
+            builder.Services.AddSignalR().AddClusterActors().WithoutStickySessions();
+        }
+
         builder.Services.AddRoom<AuctionRoom>();
+        builder.Services.AddRoom<LotRoom>();
         builder.Services.AddHealthChecks().AddClusterActors();
         if (builder.Configuration["fleet"] is { } connectionString)
             builder.Services.AddClusterActorsPostgreSql(connectionString);
 
         var app = builder.Build();
-        app.MapHub<RoomHub>("/hubs/auction");
+        if (!hasOwnTransport)
+        {
+            app.MapHub<RoomHub>("/hubs/auction");
+            app.MapHub<LotRoomHub>("/hubs/lot");
+        }
+
         return app;
     }
 }
@@ -45,4 +67,40 @@ internal sealed class AuctionRoom : Room<decimal>, IRoomView<decimal>
     }
 
     protected override decimal Initial() => 0;
+}
+
+[Authorize]
+internal sealed class LotRoomHub(IRooms rooms) : Hub
+{
+    /// <summary>Makes each user a viewer of its own, as the template does.</summary>
+    public IAsyncEnumerable<RoomChange> Watch(string lot, CancellationToken cancel) => RoomOf(lot).WatchChangesAsync(cancellation: cancel);
+
+    /// <summary>Names one viewer for all users, as the manual advises when they see the same.</summary>
+    public IAsyncEnumerable<RoomChange> WatchAsOne(string lot, CancellationToken cancel) => RoomOf(lot).WatchChangesAsync("all", cancel);
+
+    public Task<decimal> Bid(string lot, decimal amount, string key) => RoomOf(lot).CallOnceAsync(new Bid(amount), key);
+
+    private IRoomRef RoomOf(string lot) => rooms.Get<LotRoom>(lot).As(Context.UserIdentifier);
+}
+
+internal sealed record Offer(long Id, string Bidder, decimal Amount, DateTimeOffset At);
+
+internal sealed record Lot(string Title, string Description, decimal Price, ImmutableArray<Offer> Offers);
+
+[Room("lot")]
+internal sealed class LotRoom : Room<Lot>, IRoomView<Lot>
+{
+    public Lot View(string? viewer) => State;
+
+    public decimal Handle(Bid bid)
+    {
+        if (bid.Amount <= 0)
+            throw Refuse("Bid more than 0.");
+        var offer = new Offer(State.Offers[0].Id + 1, Caller!, State.Price + bid.Amount, Now);
+        Save(State with { Price = offer.Amount, Offers = [offer, .. State.Offers[..^1]] });
+        return State.Price;
+    }
+
+    protected override Lot Initial() =>
+        new(Catalog.Title, Catalog.Description, 0, [.. Catalog.Offers((id, bidder, amount, at) => new Offer(id, bidder, amount, at))]);
 }

@@ -33,6 +33,7 @@ internal static class OrleansSite
 
         var app = builder.Build();
         app.MapHub<GrainHub>("/hubs/auction");
+        app.MapHub<LotGrainHub>("/hubs/lot");
         return app;
     }
 }

@@ -52,7 +52,7 @@ source "$here/store.sh"
 source "$here/fleet-store/parts.sh"
 source "$here/rooms.sh"
 source "$here/hubs.sh"
-source "$here/application.sh"
+source "$here/application/parts.sh"
 source "$here/weight.sh"
 source "$here/baseline.sh"
 
@@ -405,6 +405,7 @@ build_project() { # FOLDER : at most once per run
 
 build() { # SCENARIO...
   local scenario
+  [[ $* != application ]] || return 0 # it builds all that it needs
   # Without libssl-dev only scenario wss cannot be measured.
   gcc -O2 -DTLS -o "$work/wireload" "$here/wire/wireload.c" -lssl -lcrypto 2>"$work/gcc.log" || gcc -O2 -o "$work/wireload" "$here/wire/wireload.c" || return 1
   gcc -O2 -pthread -o "$work/refserver" "$here/wire/refserver.c" \

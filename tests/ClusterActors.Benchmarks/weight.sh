@@ -1,5 +1,5 @@
 # Part of run.sh: the start of tests/ClusterActors.Benchmarks.Weight beside the same application with plain SignalR, and how its idle CPU
-# grows with the fleet. application.sh compares memory and idle CPU with the peer.
+# grows with the fleet. The scenario application compares memory and idle CPU with the peer.
 # shellcheck shell=bash disable=SC2034,SC2154
 
 WEIGHT_PARTS=${WEIGHT_PARTS:-start many}       # parts of weight

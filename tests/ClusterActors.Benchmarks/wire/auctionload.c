@@ -2,9 +2,10 @@
  * auctionload.c - the pages of an auction site: hub connections that watch a price and raise it.
  *
  * Build:  gcc -O2 -Wall -Wextra -o auctionload auctionload.c -lm
- * Usage:  auctionload rooms|grains|plain PAGES AUCTIONS PORT...
+ * Usage:  auctionload rooms|grains|plain price|list|shared-list PAGES AUCTIONS PORT...
  *
- * Opens the pages, spread over the ports. With plain, the pages of an auction share a port.
+ * Opens the pages of new auctions, spread over the ports. With plain, the pages of an auction share a port.
+ * With list, each page signs in as another user and shows a list of offers, whose newest is the price. With shared-list, rooms have one viewer for all.
  * It prints a line when each page shows its price. Then it answers each line of its input with one of key=value:
  *   run RATE SECONDS   random pages click at random times, RATE times a second
  *   crash RATE PID     the same, but it kills PID after two seconds, and clicks until a newer bid has reached every page
@@ -18,6 +19,7 @@
 #include <errno.h>
 #include <math.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -29,12 +31,14 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { MAX_SERVERS = 16, BUFFER = 4096, MAX_MESSAGE = 512, SEPARATOR = 0x1e, NONE = -1 };
+enum { MAX_SERVERS = 16, BUFFER = 16384, MAX_REQUEST = 512, IDLE_TICK_MS = 100, SEPARATOR = 0x1e, NONE = -1 };
 
 /* In seconds. The loop sleeps between ticks, so that no server pays for waking it. */
 static const double TICK = 0.001, TIMER_INTERVAL = 0.01, PING_INTERVAL = 15, MAX_BACKLOG = 0.5, KILL_AFTER = 2, TIMEOUT = 90;
 
 enum hub { ROOMS, GRAINS, PLAIN };
+
+enum workload { PRICE, LIST, SHARED_LIST };
 
 enum phase { DISCONNECTED, UPGRADING, CONNECTED };
 
@@ -61,7 +65,7 @@ struct page {
     double *shown_at; /* by price above the base */
     int first_click, last_click;
     size_t wire_length, text_length;
-    char text[MAX_MESSAGE], wire[BUFFER];
+    char text[BUFFER], wire[BUFFER];
 };
 
 struct click {
@@ -74,9 +78,11 @@ static struct auction *auctions;
 static struct click *clicks;
 static int page_count, auction_count, ports[MAX_SERVERS], server_count, poller;
 static enum hub hub;
+static enum workload workload;
+static unsigned session; /* in the names of auctions and pages, so that a fleet can serve one generator after another */
 static long waiting, messages, failures;
 static double now, killed_at;
-static char last_failure[MAX_MESSAGE];
+static char last_failure[MAX_REQUEST];
 
 __attribute__((format(printf, 1, 2), noreturn)) static void die(const char *format, ...)
 {
@@ -112,7 +118,7 @@ static void retry(struct request *request, const char *reason)
 {
     request->due = now + drand48() * fmin(5, ldexp(0.5, request->failures++));
     failures++;
-    snprintf(last_failure, sizeof last_failure, "%s", reason);
+    snprintf(last_failure, sizeof last_failure, "%.500s", reason);
 }
 
 static void disconnect(struct page *page, const char *reason)
@@ -132,8 +138,8 @@ static void send_bytes(struct page *page, const void *bytes, size_t length)
 __attribute__((format(printf, 2, 3))) static void send_message(struct page *page, const char *format, ...)
 {
     static const unsigned char mask[4] = { 0x3a, 0xc5, 0x69, 0x17 };
-    unsigned char frame[MAX_MESSAGE] = { 0x81 };
-    char text[MAX_MESSAGE - 8];
+    unsigned char frame[MAX_REQUEST] = { 0x81 };
+    char text[MAX_REQUEST - 8];
     va_list arguments;
     va_start(arguments, format);
     size_t length = (size_t)vsnprintf(text, sizeof text, format, arguments), at = 2;
@@ -153,8 +159,11 @@ __attribute__((format(printf, 2, 3))) static void send_message(struct page *page
 /* Passes over a server that refuses the connection, as a load balancer does. */
 static void send_upgrade(struct page *page)
 {
-    static const char upgrade[] = "GET /hubs/auction HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
-                                  "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: YXVjdGlvbmxvYWQgcGFnZQ==\r\n\r\n";
+#define UPGRADE "HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n" \
+                "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: YXVjdGlvbmxvYWQgcGFnZQ==\r\n"
+    char upgrade[MAX_REQUEST];
+    int length = workload == PRICE ? sprintf(upgrade, "GET /hubs/auction " UPGRADE "\r\n")
+                                   : sprintf(upgrade, "GET /hubs/lot " UPGRADE "Authorization: Bearer user-%04d@example.com\r\n\r\n", number_of(page));
     for (int tries = 0, on = 1; tries < server_count; tries++, page->server = (page->server + 1 + number_of(page) % 2) % server_count) {
         struct sockaddr_in address = { .sin_family = AF_INET, .sin_port = htons((uint16_t)ports[page->server]), .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
         if ((page->fd = socket(AF_INET, SOCK_STREAM, 0)) < 0) die("socket: %s", strerror(errno));
@@ -164,7 +173,7 @@ static void send_upgrade(struct page *page)
             page->phase = UPGRADING;
             page->connect.due = INFINITY;
             page->wire_length = page->text_length = 0;
-            send_bytes(page, upgrade, sizeof upgrade - 1);
+            send_bytes(page, upgrade, (size_t)length);
             return;
         }
         close(page->fd);
@@ -176,20 +185,21 @@ static void send_watch(struct page *page)
 {
     page->watch.due = INFINITY;
     page->streamed = NONE;
-    send_message(page, "{\"type\":%d,\"invocationId\":\"w\",\"target\":\"Watch\",\"arguments\":[\"lot-%d\"]}", hub == ROOMS ? 4 : 1, lot_of(page));
+    send_message(page, "{\"type\":%d,\"invocationId\":\"w\",\"target\":\"%s\",\"arguments\":[\"%x-%d\"]}", hub == ROOMS ? 4 : 1,
+                 hub == ROOMS && workload == SHARED_LIST ? "WatchAsOne" : "Watch", session, lot_of(page));
 }
 
 static void send_bid(struct page *page)
 {
-#define BID "{\"type\":1,\"invocationId\":\"b\",\"target\":\"Bid\",\"arguments\":[\"lot-%d\",1"
+#define BID "{\"type\":1,\"invocationId\":\"b\",\"target\":\"Bid\",\"arguments\":[\"%x-%d\",1"
     page->bid.due = INFINITY;
     if (page->phase != CONNECTED || page->first_click == NONE) return;
     if (hub == ROOMS)
-        send_message(page, BID ",\"command(%016x%016x,%ld,%ld)\"]}", lot_of(page), getpid(), number_of(page), page->bid_number, page->bid_number);
+        send_message(page, BID ",\"command(%016x%016x,%ld,%ld)\"]}", session, lot_of(page), session, number_of(page), page->bid_number, page->bid_number);
     else if (hub == GRAINS)
-        send_message(page, BID ",\"%016x%016x\",%ld]}", lot_of(page), getpid(), number_of(page), page->bid_number);
+        send_message(page, BID ",\"%016x%016x\",%ld]}", session, lot_of(page), session, number_of(page), page->bid_number);
     else
-        send_message(page, BID "]}", lot_of(page));
+        send_message(page, BID "]}", session, lot_of(page));
 }
 
 /* ------------------------------------------------------------ receiving */
@@ -199,8 +209,18 @@ static long number_after(const char *message, const char *name)
     const char *found = strstr(message, name);
     char *end = NULL;
     long number = found ? strtol(found + strlen(name), &end, 10) : 0;
-    if (!found || (*end != '}' && *end != ']')) die("expected a price after %s in %s", name, message);
+    if (!found || !*end || !strchr("}],", *end)) die("expected a price after %s in %s", name, message);
     return number;
+}
+
+/* A snapshot, a patch and an offer of the peer all name the newest offer, whose amount is the price. */
+static long price_in(const char *message, const char *name)
+{
+    long price = 0;
+    if (workload == PRICE) return number_after(message, name);
+    for (const char *offer = message; (offer = strstr(offer + 1, "\"amount\":"));) price = (long)fmax((double)price, (double)number_after(offer, ":"));
+    if (price == 0 && !strstr(message, "\"price\":0,")) die("expected an offer in %s", message);
+    return price;
 }
 
 static void show(struct page *page, long price)
@@ -235,15 +255,15 @@ static int begins(const char *text, const char *start) { return strncmp(text, st
 static void receive_message(struct page *page, const char *message)
 {
     if (begins(message, "{\"type\":2,")) {
-        show(page, number_after(message, "[{\"op\":\"replace\",\"path\":\"\",\"value\":"));
+        show(page, price_in(message, "[{\"op\":\"replace\",\"path\":\"\",\"value\":"));
     } else if (begins(message, "{\"type\":1,")) {
-        show(page, number_after(message, "\"arguments\":["));
+        show(page, price_in(message, "\"arguments\":["));
     } else if (begins(message, "{\"type\":3,\"invocationId\":\"b\"")) {
         if (strstr(message, "\"error\":")) retry(&page->bid, message);
         else confirm(page, number_after(message, "\"result\":"));
     } else if (begins(message, "{\"type\":3,\"invocationId\":\"w\"")) {
         if (hub == ROOMS || strstr(message, "\"error\":")) retry(&page->watch, message);
-        else show(page, number_after(message, "\"result\":"));
+        else show(page, price_in(message, "\"result\":"));
     } else if (strcmp(message, "{}") == 0) {
         page->phase = CONNECTED;
         page->connect.failures = page->watch.failures = 0;
@@ -258,10 +278,16 @@ static void receive_message(struct page *page, const char *message)
 
 static void receive_text(struct page *page, const char *text, size_t length)
 {
-    for (size_t i = 0; i < length && page->phase != DISCONNECTED; i++) {
-        if (page->text_length == MAX_MESSAGE) die("a message has more than %d bytes: %.100s", MAX_MESSAGE, page->text);
-        page->text[page->text_length++] = text[i] == SEPARATOR ? '\0' : text[i];
-        if (text[i] != SEPARATOR) continue;
+    while (length > 0 && page->phase != DISCONNECTED) {
+        const char *separator = memchr(text, SEPARATOR, length);
+        size_t count = separator ? (size_t)(separator + 1 - text) : length;
+        if (page->text_length + count > BUFFER) die("a message has more than %d bytes: %.100s", BUFFER, page->text);
+        memcpy(page->text + page->text_length, text, count);
+        page->text_length += count;
+        text += count;
+        length -= count;
+        if (!separator) return;
+        page->text[page->text_length - 1] = '\0';
         page->text_length = 0;
         receive_message(page, page->text);
     }
@@ -439,23 +465,33 @@ static void open_pages(void)
     printf("pages=%d\n", page_count);
 }
 
+/* Keeps the pages connected while another side is measured. */
+static void await_command(void)
+{
+    while (poll(&(struct pollfd){ .fd = STDIN_FILENO, .events = POLLIN }, 1, IDLE_TICK_MS) == 0) tick();
+}
+
 int main(int argc, char **argv)
 {
     struct rlimit files;
-    char command[16];
+    char line[128], command[16];
     double rate, argument;
-    if (argc < 5 || argc > 4 + MAX_SERVERS || (auction_count = atoi(argv[3])) < 1 || (page_count = atoi(argv[2])) < auction_count)
-        die("usage: auctionload rooms|grains|plain PAGES AUCTIONS PORT..., with at least one page for each auction");
+    if (argc < 6 || argc > 5 + MAX_SERVERS || (auction_count = atoi(argv[4])) < 1 || (page_count = atoi(argv[3])) < auction_count)
+        die("usage: auctionload rooms|grains|plain price|list|shared-list PAGES AUCTIONS PORT..., with at least one page for each auction");
     hub = strcmp(argv[1], "rooms") == 0 ? ROOMS : strcmp(argv[1], "grains") == 0 ? GRAINS : PLAIN;
-    for (int i = 4; i < argc; i++) ports[server_count++] = atoi(argv[i]);
+    workload = strcmp(argv[2], "list") == 0 ? LIST : strcmp(argv[2], "shared-list") == 0 ? SHARED_LIST : PRICE;
+    session = (unsigned)getpid();
+    for (int i = 5; i < argc; i++) ports[server_count++] = atoi(argv[i]);
     getrlimit(RLIMIT_NOFILE, &files);
     files.rlim_cur = files.rlim_max;
     setrlimit(RLIMIT_NOFILE, &files);
     setlinebuf(stdout);
+    setbuf(stdin, NULL); /* poll does not see a command in the buffer */
     srand48(1);
 
     open_pages();
-    while (scanf("%15s %lf %lf", command, &rate, &argument) == 3) {
+    for (await_command(); fgets(line, sizeof line, stdin); await_command()) {
+        if (sscanf(line, "%15s %lf %lf", command, &rate, &argument) != 3) die("expected a command and two numbers, but got %s", line);
         if (strcmp(command, "run") == 0 && rate > 0 && rate * argument >= 1) run(rate, argument, 0);
         else if (strcmp(command, "crash") == 0 && rate >= 1 && argument > 1) run(rate, TIMEOUT, (pid_t)argument);
         else die("expected \"run RATE SECONDS\" or \"crash RATE PID\", but got \"%s %g %g\"", command, rate, argument);
