@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
+using ClusterActors.Rooms.Watching;
 
 namespace ClusterActors.SignalR;
 
@@ -84,7 +85,12 @@ internal abstract class ObservedStream
         return new Reader<T>(empty.Reader, this);
     }
 
-    private IAsyncEnumerable<T> WrapEnumerable<T>(object? result) => result is null ? AsyncEnumerable.Empty<T>() : ReadAsync((IAsyncEnumerable<T>)result);
+    private IAsyncEnumerable<T> WrapEnumerable<T>(object? result)
+    {
+        // The method has returned a room's stream as it is, so its items go to the connection without passing the hub's code.
+        (result as IRoomStream)?.ResumeInline();
+        return result is null ? AsyncEnumerable.Empty<T>() : ReadAsync((IAsyncEnumerable<T>)result);
+    }
 
     private async IAsyncEnumerable<T> ReadAsync<T>(IAsyncEnumerable<T> source, [EnumeratorCancellation] CancellationToken cancellation = default)
     {

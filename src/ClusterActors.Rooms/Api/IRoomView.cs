@@ -11,7 +11,7 @@ public interface IRoomView<out TView>
 {
     /// <summary>
     /// Returns what a viewer sees. While there are watchers, it runs once for each distinct viewer after each call, alarm and timer.
-    /// The result leaves when the changes before it are durable.
+    /// If its code never uses the viewer, one run may serve all. The result leaves when the changes before it are durable.
     /// </summary>
     /// <remarks>It can read the state and the room's fields, and cannot change the room. If it throws or refuses, the viewer's watches end.</remarks>
     /// <param name="viewer">What the server has passed to the watch, such as a user's name.</param>

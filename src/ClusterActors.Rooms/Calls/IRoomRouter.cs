@@ -19,7 +19,7 @@ internal interface IRoomRouter
     ProjectionPeers PeersOf(ProjectionClass projection) => ProjectionPeers.Alone;
 
     /// <summary>
-    /// Delivers a request at most once, and its reply at most once. Either may be lost, because the caller sends the request
+    /// Delivers a request at most once, and each reply at most once. Either may be lost, because the caller sends the request
     /// again. Called on any thread, also on event loops. Must not block or throw.
     /// </summary>
     /// <remarks>

@@ -123,6 +123,8 @@ internal abstract class PendingCall : IRoomReplyTarget
     /// <inheritdoc/>
     public void OnReply(RoomReply reply)
     {
+        if (reply is { Status: RoomStatus.InProgress, Json: [_, ..] push })
+            (_body as WatchRequest)?.OnPush?.Invoke(push);
         if (reply.MayHaveEffects)
             _hasNestedEffects = true;
 

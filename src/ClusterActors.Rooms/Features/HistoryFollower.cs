@@ -32,13 +32,13 @@ internal sealed class HistoryFollower<T> : HistoryReader
     /// <inheritdoc cref="IRoomRef.WatchHistoryChangesAsync"/>
     public static IAsyncEnumerable<HistoryChange<T>> ChangesAsync(
         RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
-        FollowAsync(features, type, room, reader, after, withEdits: true, cancellation);
+        new RoomStream<HistoryChange<T>>(watcher => FollowAsync(features, type, room, reader, after, withEdits: true, watcher, cancellation));
 
     /// <inheritdoc cref="IRoomRef.WatchHistoryAsync"/>
     public static IAsyncEnumerable<HistoryEntry<T>> EntriesAsync(
         RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
-        FollowAsync(features, type, room, reader, after, withEdits: false, cancellation)
-            .Select(change => new HistoryEntry<T>(change.Number, change.Value!));
+        new RoomStream<HistoryEntry<T>>(watcher => FollowAsync(features, type, room, reader, after, withEdits: false, watcher, cancellation)
+            .Select(change => new HistoryEntry<T>(change.Number, change.Value!)));
 
     /// <summary>Gives what is new to the reader with each head. The first head decides where a negative position begins.</summary>
     public async IAsyncEnumerable<HistoryChange<T>> FollowAsync(
@@ -117,11 +117,12 @@ internal sealed class HistoryFollower<T> : HistoryReader
         CheckedReader? reader,
         long after,
         bool withEdits,
+        Watcher watcher,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
         var follower = new HistoryFollower<T>(features, type, room, reader);
         var right = reader is not null && type.MustCheck(reader.Caller) ? new ReadRight(reader.Caller.User) : null;
-        var heads = features.Feeds.WatchAsync(room, Topics.History, right, cancellation);
+        var heads = features.Feeds.WatchAsync(room, Topics.History, right, watcher, cancellation);
         await foreach (var change in follower.FollowAsync(heads, right, after, withEdits, cancellation).ConfigureAwait(false))
             yield return change;
     }

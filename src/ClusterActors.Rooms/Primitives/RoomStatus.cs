@@ -15,7 +15,7 @@ internal enum RoomStatus : byte
     /// <summary>This attempt ran, and it is unknown whether its save was committed. The caller tries again to find out.</summary>
     Interrupted = 3,
 
-    /// <summary>This attempt was dropped, because an earlier one is queued or running.</summary>
+    /// <summary>This attempt was dropped, because an earlier one is queued or running. With a result, it is a push to a held poll.</summary>
     InProgress = 4,
 
     /// <summary>The room no longer knows whether an earlier attempt ran.</summary>

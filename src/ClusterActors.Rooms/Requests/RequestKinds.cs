@@ -239,6 +239,9 @@ internal sealed class WatchRequest(WatchPoll poll) : RequestBody
 {
     public WatchPoll Poll => poll;
 
+    /// <summary>Receives what the room pushes while it holds the poll. It is called on any thread, and is not serialized.</summary>
+    public Action<byte[]>? OnPush { get; init; }
+
     public override RequestKind Kind => RequestKind.Watch;
 
     public override bool IsRepeatable => true;

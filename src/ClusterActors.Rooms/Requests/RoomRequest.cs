@@ -40,9 +40,6 @@ internal sealed record RoomRequest(RoomKey Room, RequestBody Body, RoomCallId Id
     /// <summary>The round that the room has stored for the request's key. See <see cref="Keys.ReadRounds"/>. It is not serialized.</summary>
     public ulong OwnRound { get; set; }
 
-    /// <summary>Whether it asks for the next change of a watch.</summary>
-    public bool IsPoll => Body is WatchRequest;
-
     /// <summary>Returns a reply that tells whether those calls may have taken effect.</summary>
     public RoomReply WithEffects(RoomReply reply) => Nested is { MayHaveEffects: true } ? reply with { MayHaveEffects = true } : reply;
 }
@@ -117,6 +114,6 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
 /// <summary>Receives replies.</summary>
 internal interface IRoomReplyTarget
 {
-    /// <summary>Called on any thread, at most once for each attempt. Must not block or throw.</summary>
+    /// <summary>Called on any thread, at most once for each attempt, apart from the pushes to a <see cref="WatchPoll"/>. Must not block or throw.</summary>
     void OnReply(RoomReply reply);
 }

@@ -2,7 +2,11 @@ using System.Text.Json.Serialization;
 
 namespace ClusterActors.Rooms.Requests;
 
-/// <summary>A worker's request for the changes of a room's topics. The room holds it until there are any. It is part of the wire format.</summary>
+/// <summary>A worker's request for the changes of a room's topics. It is part of the wire format.</summary>
+/// <remarks>
+/// The room holds it, and <em>pushes</em> each change as a reply with <see cref="Primitives.RoomStatus.InProgress"/>. The replies to a poll are
+/// numbered, and each builds on the one before. A resend gets the last push again, so a worker also notices a loss that no change follows.
+/// </remarks>
 /// <param name="Feed">A random number that the consecutive polls of one worker share.</param>
 /// <param name="Sequence">Counts them from 1. A room that has missed one replies that the feed must begin again.</param>
 /// <param name="Added">The further topics, by numbers that the feed uses only once.</param>
@@ -14,6 +18,16 @@ internal sealed record WatchPoll(long Feed, long Sequence, Dictionary<long, stri
 
     /// <summary>How many milliseconds a worker waits for the reply, and a room for the next poll.</summary>
     public const long Timeout = 30_000;
+
+    /// <summary>The least that a push takes from the <see cref="Credit"/>.</summary>
+    public const int MinPushBytes = 1024;
+
+    /// <summary>
+    /// How many bytes the room may push before it must end the poll, which bounds what waits for a slow worker. A worker of version 0.10 gives
+    /// no credit, and a room of that version ignores it. The first change then ends the poll.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Credit { get; init; }
 
     /// <summary>Whether the worker takes a value in several replies. One of version 0.9 does not.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -18,34 +18,24 @@ internal sealed record RoutedRequest(RoomRequest Request, Address? Origin) : IRo
 internal sealed record LinkBatch(byte[] Bytes) : IRoomMessage, IDeadLetterSuppression;
 
 /// <summary>Sends a room's reply back to the caller's worker, through this worker's <see cref="RoomLinkActor"/>.</summary>
-internal sealed class ReturnPath(IActorRef link, Address origin, int shard, bool isForPoll) : IRoomReplyTarget, INoSerializationVerificationNeeded
+internal sealed class ReturnPath(LinkOutbox link, Address origin, int shard) : IRoomReplyTarget
 {
     public Address Origin => origin;
 
     public int Shard => shard;
 
-    /// <summary>Whether the request is the poll of a watch.</summary>
-    public bool IsForPoll => isForPoll;
-
-    /// <summary>The reply, once there is one. The path itself is the message to the link, which saves an allocation.</summary>
-    public RoomReply? Reply { get; private set; }
-
-    public void OnReply(RoomReply reply)
-    {
-        Reply = reply;
-        link.Tell(this, ActorRefs.NoSender);
-    }
+    public void OnReply(RoomReply reply) => link.Return(this, reply);
 }
 
 /// <summary>Tells Akka.Cluster.Sharding the entity and the shard of a request.</summary>
-/// <param name="link">The actor through which replies return to other workers.</param>
-internal sealed class RoomExtractor(IActorRef link) : IMessageExtractor
+/// <param name="link">Returns the replies to other workers.</param>
+internal sealed class RoomExtractor(LinkOutbox link) : IMessageExtractor
 {
     private static readonly string[] Names = [.. Enumerable.Range(0, RoomShards.Count).Select(shard => FormattableString.Invariant($"{shard}"))];
 
     /// <summary>Returns the request with a target for its reply, if its caller expects one.</summary>
-    public static RoomRequest Replyable(RoutedRequest routed, IActorRef link) => routed is { Request.ReplyTo: null, Origin: { } origin }
-        ? routed.Request with { ReplyTo = new ReturnPath(link, origin, RoomShards.Of(routed.Request.Room), routed.Request.IsPoll) }
+    public static RoomRequest Replyable(RoutedRequest routed, LinkOutbox link) => routed is { Request.ReplyTo: null, Origin: { } origin }
+        ? routed.Request with { ReplyTo = new ReturnPath(link, origin, RoomShards.Of(routed.Request.Room)) }
         : routed.Request;
 
     public string? EntityId(object message) => (message as RoutedRequest)?.Request.Room.ToString();

@@ -26,7 +26,7 @@ namespace ClusterActors.Rooms.Sharding;
 internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
 {
     private sealed record Running(
-        IActorRef Link, MemberLease Lease, IActorRef Region, IActorRef Departure, Func<RoomHosts> Hosts, Akka.Cluster.Cluster Cluster);
+        LinkOutbox Link, MemberLease Lease, IActorRef Region, IActorRef Departure, Func<RoomHosts> Hosts, Akka.Cluster.Cluster Cluster);
 
     private sealed class Parent(MemberLease lease, RoomHosting hosting) : IRoomParent
     {
@@ -88,7 +88,7 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
         // The caller's thread writes the JSON, because all calls of this worker share the link.
         _ = request.Body.Wire;
         if (Volatile.Read(ref _running) is { Lease.IsHeld: true } running)
-            running.Link.Tell(request, ActorRefs.NoSender);
+            running.Link.Send(request);
         else
             request.ReplyTo?.OnReply(RoomReply.Of(
                 request,
@@ -136,7 +136,8 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
     private async Task StartAsync(ActorSystem system)
     {
         var lease = MemberLease.Of(system);
-        var link = system.ActorOf(RoomLinkActor.Props(_context.Caller, _context.Caller.TryDeliver, OnWorkerLost, _context.Clock.Provider), RoomLinkActor.Name);
+        var outbox = new LinkOutbox(new Beat(), _context.Clock.Provider);
+        var link = system.ActorOf(RoomLinkActor.Props(outbox, _context.Caller, _context.Caller.TryDeliver, OnWorkerLost), RoomLinkActor.Name);
         var stopping = new StoppingHosts();
         var cluster = Akka.Cluster.Cluster.Get(system);
         var departure = system.ActorOf(RoomDepartureActor.Props(stopping), RoomDepartureActor.Name);
@@ -148,7 +149,7 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
         var parent = new Parent(lease, _context.Hosting);
         var delegation = system.ActorOf(RoomDelegationActor.Props(() => lease.Remaining, hosts), RoomDelegationActor.Name);
         var host = new GuestRoomsActor.Worker(
-            BootClock.Instance, parent, sublease => RoomActor.Props(features, sublease), link, type => hosts().MustMove(type, cluster.State));
+            BootClock.Instance, parent, sublease => RoomActor.Props(features, sublease), outbox, type => hosts().MustMove(type, cluster.State));
         var guests = system.ActorOf(GuestRoomsActor.Props(host), GuestRoomsActor.Name);
         var sharding = ClusterSharding.Get(system);
         var own = ConfigurationFactory.ParseString(Region);
@@ -156,7 +157,7 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
         var settings = ClusterShardingSettings.Create(
             own.WithFallback(all.GetConfig("akka.cluster.sharding")), own.WithFallback(all.GetConfig("akka.cluster.singleton")));
         var region = await sharding
-            .StartAsync(TypeName, EntityProps(parent, delegation, cluster), settings, new RoomExtractor(link), placement, StopRoom.Instance)
+            .StartAsync(TypeName, EntityProps(parent, delegation, cluster), settings, new RoomExtractor(outbox), placement, StopRoom.Instance)
             .ConfigureAwait(false);
         link.Tell(new RoomLinkActor.UseRegion(region));
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "bypass-the-room-region", () =>
@@ -172,6 +173,6 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
             await stopped.Task.ConfigureAwait(false);
             return Done.Instance;
         });
-        Volatile.Write(ref _running, new Running(link, lease, region, departure, hosts, cluster));
+        Volatile.Write(ref _running, new Running(outbox, lease, region, departure, hosts, cluster));
     }
 }

@@ -351,7 +351,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
                 else if (kind == TurnKind.Start)
                     await StartObjectAsync().ConfigureAwait(false);
                 else if (kind == TurnKind.View)
-                    Views = Topics.ToDictionary(topic => topic, ComputeTopic, StringComparer.Ordinal);
+                    Views = new TurnViews(context, type, this).Compute();
                 else if (kind == TurnKind.Alarm)
                     await Room!.RunAlarmAsync(name, _cancel).ConfigureAwait(false);
                 else
@@ -432,8 +432,6 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     private Activity? StartActivity() => Request is { } request ? RoomTraces.StartCall(request)
         : kind == TurnKind.Alarm ? RoomTraces.StartAlarm(key, name, Record.Alarms[name])
         : null;
-
-    private TopicValue ComputeTopic(string topic) => Access?.Compute(topic) ?? TurnViews.Compute(context, type, this, topic);
 
     private async ValueTask EndScopeAsync(IServiceScope scope)
     {

@@ -32,13 +32,13 @@ internal sealed class TurnAccess(RoomContext context, RoomType type, RoomTurn tu
         HasAdmitted = true;
     }
 
-    /// <summary>Returns the value of a watched topic, or the failure that ends its watches.</summary>
-    public TopicValue Compute(string topic)
+    /// <summary>Returns the denial of a watched topic or the value of a right; <see langword="null"/> for a view that may be computed.</summary>
+    public TopicValue? Check(string topic)
     {
         if (Topics.IsChecked(topic) && WhyNotRead(Topics.ViewerOf(topic)) is { } denial)
             return TopicValue.Of(denial);
         HasAdmitted = true;
-        return Topics.IsRight(topic) ? Granted : TurnViews.Compute(context, type, turn, topic);
+        return Topics.IsRight(topic) ? Granted : null;
     }
 
     /// <summary>Ends the subscriptions that have lost their right, and addresses the turn's messages to the others.</summary>

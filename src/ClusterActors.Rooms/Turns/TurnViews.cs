@@ -6,16 +6,42 @@ using ClusterActors.Rooms.Watching;
 namespace ClusterActors.Rooms.Turns;
 
 /// <summary>Computes the views of a turn of the kind <see cref="TurnKind.View"/>.</summary>
-internal static class TurnViews
+/// <remarks>Viewers who see the same get the same <see cref="TopicValue"/>, so they share its bytes and everything that is made of them.</remarks>
+internal sealed class TurnViews(RoomContext context, RoomType roomType, RoomTurn turn)
 {
+    private readonly List<TopicValue> _distinct = new(1);
+
     /// <summary>Returns the failures for the topics of a turn that has not ended in time.</summary>
     public static Dictionary<string, TopicValue> Abandoned(RoomTurn turn) => turn.Topics.ToDictionary(
         topic => topic,
         _ => TopicValue.Of(new RoomException(RoomError.Failed, $"The view of {turn.Key} has not returned within RoomOptions.CallTimeout.")),
         StringComparer.Ordinal);
 
-    /// <summary>Returns the view of a topic, or the failure that ends its watches.</summary>
-    public static TopicValue Compute(RoomContext context, RoomType roomType, RoomTurn turn, string topic)
+    /// <summary>Returns the value of each topic, or the failure that ends its watches.</summary>
+    public Dictionary<string, TopicValue> Compute()
+    {
+        Dictionary<string, TopicValue> values = new(turn.Topics.Length, StringComparer.Ordinal);
+        foreach (var topic in turn.Topics)
+            values[topic] = turn.Access?.Check(topic) ?? ViewOf(topic);
+        return values;
+    }
+
+    private TopicValue ViewOf(string topic)
+    {
+        if (roomType.View!.IgnoresViewer && _distinct is [var only])
+            return only;
+        var value = Run(topic);
+        for (var index = _distinct.Count - 1; index >= Math.Max(0, _distinct.Count - TopicValue.MaxShared); index--)
+        {
+            if (value.IsSameAs(_distinct[index]) && value.IsDenial == _distinct[index].IsDenial)
+                return _distinct[index];
+        }
+
+        _distinct.Add(value);
+        return value;
+    }
+
+    private TopicValue Run(string topic)
     {
         try
         {

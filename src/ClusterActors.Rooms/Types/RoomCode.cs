@@ -23,7 +23,7 @@ internal sealed class RoomCode
         MethodsByCall = MethodsByName.Values.ToFrozenDictionary(method => method.Call.Contract.Type);
         Factory = ActivatorUtilities.CreateFactory(room.Type, []);
         State = new StateFormat(room, json);
-        View = room.View is null ? null : new ViewMethod(room.View);
+        View = room.View is null ? null : new ViewMethod(room.Type, room.View);
         WatchOnlyIfExists = room.Type.GetCustomAttribute<RoomAttribute>() is { WatchOnlyIfExists: true };
     }
 

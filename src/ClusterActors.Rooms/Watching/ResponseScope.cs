@@ -12,12 +12,13 @@ internal sealed class ResponseScope(Action abort, CancellationToken stopping) : 
     {
         private readonly CancellationTokenSource _ended = new();
         private readonly CancellationTokenRegistration _stop;
-        private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private volatile bool _isStopped;
 
-        public Watch(ResponseScope scope, RoomClock clock) => _stop = scope.Stopping.UnsafeRegister(_ => _ = StopAsync(scope, clock, _ended.Token), null);
+        public Watch(ResponseScope scope, RoomClock clock, Watcher watcher) =>
+            _stop = scope.Stopping.UnsafeRegister(_ => _ = StopAsync(scope, clock, watcher, _ended.Token), null);
 
-        /// <summary>Completes when the watch must end.</summary>
-        public Task Stopped => _stopped.Task;
+        /// <summary>Whether the watch must end. Its watcher is interrupted then.</summary>
+        public bool IsStopped => _isStopped;
 
         public void Dispose()
         {
@@ -26,12 +27,13 @@ internal sealed class ResponseScope(Action abort, CancellationToken stopping) : 
             _ended.Dispose();
         }
 
-        private async Task StopAsync(ResponseScope scope, RoomClock clock, CancellationToken ended)
+        private async Task StopAsync(ResponseScope scope, RoomClock clock, Watcher watcher, CancellationToken ended)
         {
             await clock.DelayAsync(Grace, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (ended.IsCancellationRequested || !scope.TryStop())
                 return;
-            _stopped.SetResult();
+            _isStopped = true;
+            watcher.Interrupt();
 
             // A client that does not read blocks the response in a write, where the watch cannot end it.
             await clock.DelayAsync(2 * Grace, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

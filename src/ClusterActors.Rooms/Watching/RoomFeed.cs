@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Protocol;
@@ -11,7 +12,7 @@ namespace ClusterActors.Rooms.Watching;
 /// <summary>Polls one room for all of this worker's watchers of it. It belongs to the <see cref="RoomFeedsActor"/>.</summary>
 /// <remarks>
 /// One poll is always in flight. A second one carries a change of the topics, and makes the room answer the first. Replies are applied
-/// in the order of their polls, because each builds on the one before.
+/// in the order of their polls and numbers, because each builds on the one before. After a gap, the feed begins again with whole values.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer.")]
 internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef actor)
@@ -19,6 +20,21 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
     /// <summary>Tells the actor that a poll has ended or, with neither a reply nor a failure, that a pause has.</summary>
     public sealed record Ended(RoomFeed Feed, WatchPoll Poll, RoomReply? Reply, Exception? Failure)
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>Gives the actor a reply that does not end its poll.</summary>
+    public sealed record Pushed(RoomFeed Feed, WatchPoll Poll, byte[] Reply) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>The replies to one poll in flight.</summary>
+    private sealed class Replies
+    {
+        public Queue<byte[]> Unapplied { get; } = new(1);
+
+        public int Count { get; set; }
+
+        public bool AreComplete { get; set; }
+    }
+
+    private const int Credit = 64 * WatchPoll.MinPushBytes;
 
     // JSON may need six bytes for a character, and a request has at most 100,000.
     private const int MaxAddedLength = 12_000;
@@ -31,7 +47,9 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
     private readonly Dictionary<long, WatchedTopic> _byNumber = [];
     private readonly HashSet<WatchedTopic> _added = [];
     private readonly HashSet<long> _removed = [];
-    private readonly Dictionary<long, byte[]> _replies = [];
+    private readonly Dictionary<long, Replies> _replies = [];
+    private readonly Dictionary<TopicValue, TopicVersion> _versionsOfReply = new(ReferenceEqualityComparer.Instance);
+    private readonly WakeUpPass _pass = new(context.Clock);
     private readonly Requests.Envelope? _envelope = context.Types.Find(room.Type) is { HasRules: true } ? Requests.Envelope.ForRules(Caller.Server) : null;
     private CancellationTokenSource _cancel = new();
     private long _id = Random.Shared.NextInt64();
@@ -40,6 +58,7 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
     private long _sequence;
     private long _applied;
     private long _lastNumber;
+    private long _lastVersion;
     private int _failures;
     private bool _isPaused;
 
@@ -56,7 +75,7 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
     /// <summary>Whether a failure comes from an outage or a deployment, so that a watch waits.</summary>
     public static bool EndsByItself(RoomException failure) => failure.Error is RoomError.Timeout or RoomError.Overloaded or RoomError.Unknown;
 
-    public WatchedTopic Join(string name)
+    public WatchedTopic Join(string name, Watcher watcher)
     {
         if (!_byName.TryGetValue(name, out var topic))
         {
@@ -64,17 +83,18 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
             _added.Add(topic);
         }
 
-        topic.Watchers++;
+        topic.Add(watcher);
         Count(topic, 1);
         return topic;
     }
 
-    public void Leave(WatchedTopic topic)
+    public void Leave(WatchedTopic topic, Watcher watcher)
     {
         if (_byName.GetValueOrDefault(topic.Name) != topic)
             return;
         Count(topic, -1);
-        if (--topic.Watchers == 0)
+        topic.Remove(watcher);
+        if (topic.Watchers == 0)
             Remove(topic);
     }
 
@@ -88,14 +108,18 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
             var poll = new WatchPoll(_id, ++_sequence, added.ToDictionary(topic => topic.Number, topic => topic.Name), [.. _removed.Take(MaxRemoved)])
             {
                 TakesParts = true,
+                Credit = Credit,
             };
             _added.ExceptWith(added);
             _removed.ExceptWith(poll.Removed);
-            var now = context.Clock.Now;
-            var call = new OutgoingCall(room, new WatchRequest(poll).In(_envelope), now, now + WatchPoll.Timeout);
-            context.Caller.Start<RoomReply>(call, _cancel.Token)
-                .PipeTo(actor, success: reply => new Ended(this, poll, reply, null), failure: failure => new Ended(this, poll, null, failure));
+            Send(poll);
         }
+    }
+
+    public void Receive(Pushed pushed)
+    {
+        if (pushed.Poll.Feed == _id && pushed.Poll.Sequence > _applied && !TryReceive(pushed.Poll, pushed.Reply, isLast: false))
+            BeginAgain(failure: null);
     }
 
     public void End(Ended ended)
@@ -103,38 +127,76 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
         if (ended.Poll.Feed != _id)
             return;
         if (ended is { Reply: null, Failure: null })
-        {
             _isPaused = false;
-        }
-        else if (ended.Reply is { Json: [_, ..] reply } && (_sender ??= WatchReply.SenderOf(reply)) == WatchReply.SenderOf(reply))
-        {
-            _failures = 0;
-            _replies[ended.Poll.Sequence] = reply;
-            for (; _replies.Remove(_applied + 1, out var next); _applied++)
-            {
-                foreach (var (number, value) in WatchReply.Read(next, number => _byNumber.GetValueOrDefault(number)?.Received))
-                    Show(_byNumber[number], value);
-            }
-        }
-        else
-        {
+        else if (ended.Reply is not { Json: [_, ..] reply } || !TryReceive(ended.Poll, reply, isLast: true))
             BeginAgain(ended.Failure as RoomException);
-        }
     }
 
     /// <summary>Ends all watches with a failure.</summary>
     public void Fail(RoomException failure)
     {
+        var version = NewVersion(TopicValue.Of(failure));
         foreach (var topic in _byName.Values.ToList())
-            Show(topic, TopicValue.Of(failure));
+            Show(topic, version);
+        _pass.Start();
     }
+
+    private void Send(WatchPoll poll)
+    {
+        var now = context.Clock.Now;
+        var request = new WatchRequest(poll) { OnPush = reply => actor.Tell(new Pushed(this, poll, reply), ActorRefs.NoSender) };
+        _replies[poll.Sequence] = new Replies();
+        context.Caller.Start<RoomReply>(new OutgoingCall(room, request.In(_envelope), now, now + WatchPoll.Timeout), _cancel.Token)
+            .PipeTo(actor, success: reply => new Ended(this, poll, reply, null), failure: failure => new Ended(this, poll, null, failure));
+    }
+
+    /// <returns>False if the reply does not continue what the feed has.</returns>
+    private bool TryReceive(WatchPoll poll, byte[] reply, bool isLast)
+    {
+        if ((_sender ??= WatchReply.SenderOf(reply)) != WatchReply.SenderOf(reply))
+            return false;
+        var replies = _replies[poll.Sequence];
+        if (WatchReply.NumberOf(reply) is var number && number != replies.Count + 1)
+            return !isLast && number <= replies.Count;
+        _failures = 0;
+        replies.Count++;
+        replies.AreComplete = isLast;
+        replies.Unapplied.Enqueue(reply);
+        while (_replies.TryGetValue(_applied + 1, out var oldest))
+        {
+            while (oldest.Unapplied.TryDequeue(out var next))
+                Apply(next);
+            if (!oldest.AreComplete)
+                break;
+            _replies.Remove(++_applied);
+        }
+
+        _pass.Start();
+        return true;
+    }
+
+    private void Apply(byte[] reply)
+    {
+        foreach (var (number, value) in WatchReply.Read(reply, number => _byNumber.GetValueOrDefault(number)?.Received))
+        {
+            if (value.IsIncomplete)
+                _byNumber[number].ReceivePart(value);
+            else
+                Show(_byNumber[number], CollectionsMarshal.GetValueRefOrAddDefault(_versionsOfReply, value, out _) ??= NewVersion(value));
+        }
+
+        _versionsOfReply.Clear();
+    }
+
+    private TopicVersion NewVersion(TopicValue value) => new(++_lastVersion, value) { Generation = _generation };
 
     private void Count(WatchedTopic topic, int change) => Watchers += topic.IsCounted ? change : 0;
 
-    private void Show(WatchedTopic topic, TopicValue value)
+    private void Show(WatchedTopic topic, TopicVersion version)
     {
-        topic.Show(value, _generation);
-        if (value.Error is not null)
+        topic.Show(version);
+        _pass.Add(topic);
+        if (version.Value.Error is not null)
             Remove(topic);
     }
 
@@ -147,7 +209,7 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
             _removed.Add(topic.Number);
     }
 
-    /// <summary>Begins a new feed, after a failure or because the room does not know this one.</summary>
+    /// <summary>Begins a new feed, after a failure or a lost reply, or because the room does not know this one.</summary>
     private void BeginAgain(RoomException? failure)
     {
         var waits = failure is not null && EndsByItself(failure);

@@ -10,9 +10,9 @@ namespace ClusterActors.Rooms.Watching;
 internal sealed class RoomFeeds(RoomContext context) : IDisposable
 {
     /// <summary>A watcher's place in a topic.</summary>
-    private sealed record Membership(IActorRef Actor, RoomKey Room, WatchedTopic Topic) : IDisposable
+    private sealed record Membership(IActorRef Actor, RoomKey Room, WatchedTopic Topic, Watcher Watcher) : IDisposable
     {
-        public void Dispose() => Actor.Tell(new RoomFeedsActor.Leave(Room, Topic), ActorRefs.NoSender);
+        public void Dispose() => Actor.Tell(new RoomFeedsActor.Leave(Room, Topic, Watcher), ActorRefs.NoSender);
     }
 
     private readonly TaskCompletionSource<IActorRef> _actor = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -37,33 +37,25 @@ internal sealed class RoomFeeds(RoomContext context) : IDisposable
     }
 
     /// <inheritdoc cref="IRoomRef.WatchAsync"/>
-    public async IAsyncEnumerable<TView> WatchViewsAsync<TView>(
-        RoomKey room, string? viewer, Caller caller, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        await foreach (var version in WatchViewAsync(room, viewer, caller, cancellation).ConfigureAwait(false))
-            yield return context.Types.Published.ReadView<TView>(version.Value.Bytes);
-    }
+    public IAsyncEnumerable<TView> WatchViewsAsync<TView>(RoomKey room, string? viewer, Caller caller, CancellationToken cancellation) =>
+        new RoomStream<TView>(watcher =>
+            WatchViewAsync(room, viewer, caller, watcher, cancellation).Select(version => context.Types.Published.ReadView<TView>(version.Value.Bytes)));
 
     /// <inheritdoc cref="IRoomRef.WatchChangesAsync"/>
-    public async IAsyncEnumerable<RoomChange> WatchChangesAsync(
-        RoomKey room, string? viewer, Caller caller, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        TopicVersion? seen = null;
-        await foreach (var version in WatchViewAsync(room, viewer, caller, cancellation).ConfigureAwait(false))
-        {
-            yield return version.ChangeFrom(seen);
-            seen = version;
-        }
-    }
+    public IAsyncEnumerable<RoomChange> WatchChangesAsync(RoomKey room, string? viewer, Caller caller, CancellationToken cancellation) =>
+        new RoomStream<RoomChange>(watcher => ChangesOfAsync(WatchViewAsync(room, viewer, caller, watcher, cancellation)));
 
     /// <summary>Gives the newest version of a topic whenever it differs from the one before.</summary>
     /// <param name="room">The room.</param>
     /// <param name="name">The topic.</param>
     /// <param name="right">The right that the watcher needs for it, if any.</param>
+    /// <param name="watcher">Waits for the changes.</param>
     /// <param name="cancellation">Ends the watch.</param>
-    public async IAsyncEnumerable<TopicVersion> WatchAsync(RoomKey room, string name, ReadRight? right, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<TopicVersion> WatchAsync(
+        RoomKey room, string name, ReadRight? right, Watcher watcher, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        using var inResponse = ResponseScope.Current is { } response ? new ResponseScope.Watch(response, context.Clock) : null;
+        using var inResponse = ResponseScope.Current is { } response ? new ResponseScope.Watch(response, context.Clock, watcher) : null;
+        using var onCancel = cancellation.UnsafeRegister(static watcher => ((Watcher)watcher!).Interrupt(), watcher);
 
         // The room ends the watches of its view when it is deleted, so those that remain save a read.
         if (context.Types.Find(room.Type) is { WatchOnlyIfExists: true } && !_watchers.ContainsKey(room)
@@ -73,15 +65,15 @@ internal sealed class RoomFeeds(RoomContext context) : IDisposable
         }
 
         // A visitor without the right does not get as far as the topic.
-        using var rightJoined = right is null ? null : await JoinAsync(room, right.Name, cancellation).ConfigureAwait(false);
+        using var rightJoined = right is null ? null : await JoinAsync(room, right.Name, watcher, cancellation).ConfigureAwait(false);
         right?.Topic = rightJoined!.Topic;
-        while (right?.Check() is { Number: 0 } undecided)
+        while (right?.Check() is { Number: 0 })
         {
             ThrowIfEnded(inResponse, cancellation);
-            await Until(undecided.Replaced.Task, inResponse, cancellation).ConfigureAwait(false);
+            await watcher.WaitAsync().ConfigureAwait(false);
         }
 
-        using var joined = await JoinAsync(room, name, cancellation).ConfigureAwait(false);
+        using var joined = await JoinAsync(room, name, watcher, cancellation).ConfigureAwait(false);
         for (TopicValue? seen = null; ;)
         {
             ThrowIfEnded(inResponse, cancellation);
@@ -96,8 +88,7 @@ internal sealed class RoomFeeds(RoomContext context) : IDisposable
                 seen = version.Value;
             }
 
-            var news = granted is null ? version.Replaced.Task : Task.WhenAny(version.Replaced.Task, granted.Replaced.Task);
-            await Until(news, inResponse, cancellation).ConfigureAwait(false);
+            await watcher.WaitAsync().ConfigureAwait(false);
         }
     }
 
@@ -107,38 +98,45 @@ internal sealed class RoomFeeds(RoomContext context) : IDisposable
         _stopped.Cancel();
     }
 
-    /// <summary>Returns a task that completes with another one, or when the watch must end.</summary>
-    private static Task Until(Task news, ResponseScope.Watch? inResponse, CancellationToken cancellation) =>
-        (inResponse is null ? news : Task.WhenAny(news, inResponse.Stopped)).WaitAsync(cancellation);
+    private static async IAsyncEnumerable<RoomChange> ChangesOfAsync(
+        IAsyncEnumerable<TopicVersion> versions, [EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        TopicVersion? seen = null;
+        await foreach (var version in versions.WithCancellation(cancellation).ConfigureAwait(false))
+        {
+            yield return version.ChangeFrom(seen);
+            seen = version;
+        }
+    }
 
     private static void ThrowIfEnded(ResponseScope.Watch? inResponse, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        if (inResponse is { Stopped.IsCompleted: true })
+        if (inResponse is { IsStopped: true })
             throw new RoomException(RoomError.Unavailable, "The watch has ended, because this instance is stopping.");
     }
 
     /// <summary>Watches the view of a viewer, who is the calling user unless another is named.</summary>
-    private IAsyncEnumerable<TopicVersion> WatchViewAsync(RoomKey room, string? viewer, Caller caller, CancellationToken cancellation)
+    private IAsyncEnumerable<TopicVersion> WatchViewAsync(RoomKey room, string? viewer, Caller caller, Watcher watcher, CancellationToken cancellation)
     {
         viewer ??= caller.User;
         if (!context.Types.Find(room.Type)!.MustCheck(caller))
-            return WatchAsync(room, Topics.OfViewer(viewer), right: null, cancellation);
+            return WatchAsync(room, Topics.OfViewer(viewer), right: null, watcher, cancellation);
         return viewer == caller.User
-            ? WatchAsync(room, Topics.OfOwnView(viewer), right: null, cancellation)
-            : WatchAsync(room, Topics.OfViewer(viewer), new ReadRight(caller.User), cancellation);
+            ? WatchAsync(room, Topics.OfOwnView(viewer), right: null, watcher, cancellation)
+            : WatchAsync(room, Topics.OfViewer(viewer), new ReadRight(caller.User), watcher, cancellation);
     }
 
-    private async Task<Membership> JoinAsync(RoomKey room, string name, CancellationToken cancellation)
+    private async Task<Membership> JoinAsync(RoomKey room, string name, Watcher watcher, CancellationToken cancellation)
     {
         await context.StartNodeAsync().WaitAsync(cancellation).ConfigureAwait(false);
         var actor = await _actor.Task.WaitAsync(cancellation).ConfigureAwait(false);
         var joined = new TaskCompletionSource<WatchedTopic>(TaskCreationOptions.RunContinuationsAsynchronously);
-        actor.Tell(new RoomFeedsActor.Join(room, name, joined), ActorRefs.NoSender);
+        actor.Tell(new RoomFeedsActor.Join(room, name, watcher, joined), ActorRefs.NoSender);
         try
         {
             // The reader's token must not end this wait, because nothing would leave the topic then.
-            return new Membership(actor, room, await joined.Task.WaitAsync(_stopped.Token).ConfigureAwait(false));
+            return new Membership(actor, room, await joined.Task.WaitAsync(_stopped.Token).ConfigureAwait(false), watcher);
         }
         catch (OperationCanceledException)
         {

@@ -5,13 +5,13 @@ using ClusterActors.Rooms.Context;
 namespace ClusterActors.Rooms.Watching;
 
 /// <summary>Has a <see cref="RoomFeed"/> for each room that is watched on this worker. It has no children and one behavior.</summary>
-/// <remarks>Its mailbox has at most one message for each watcher and each feed.</remarks>
+/// <remarks>Its mailbox has at most one message for each watcher, and for each feed what its credit allows.</remarks>
 internal sealed class RoomFeedsActor(RoomContext context, RoomFeeds feeds) : UntypedActor
 {
-    public sealed record Join(RoomKey Room, string Topic, TaskCompletionSource<WatchedTopic> Joined)
+    public sealed record Join(RoomKey Room, string Topic, Watcher Watcher, TaskCompletionSource<WatchedTopic> Joined)
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    public sealed record Leave(RoomKey Room, WatchedTopic Topic) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    public sealed record Leave(RoomKey Room, WatchedTopic Topic, Watcher Watcher) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private readonly Dictionary<RoomKey, RoomFeed> _byRoom = [];
 
@@ -24,12 +24,16 @@ internal sealed class RoomFeedsActor(RoomContext context, RoomFeeds feeds) : Unt
             case Join join:
                 if (!_byRoom.TryGetValue(join.Room, out var joined))
                     _byRoom[join.Room] = joined = new RoomFeed(context, join.Room, Self);
-                join.Joined.SetResult(joined.Join(join.Topic));
+                join.Joined.SetResult(joined.Join(join.Topic, join.Watcher));
                 Continue(joined);
                 break;
             case Leave leave when _byRoom.TryGetValue(leave.Room, out var left):
-                left.Leave(leave.Topic);
+                left.Leave(leave.Topic, leave.Watcher);
                 Continue(left);
+                break;
+            case RoomFeed.Pushed { Feed: var feed } pushed when _byRoom.GetValueOrDefault(feed.Room) == feed:
+                feed.Receive(pushed);
+                Continue(feed);
                 break;
             case RoomFeed.Ended { Feed: var feed } ended when _byRoom.GetValueOrDefault(feed.Room) == feed:
                 feed.End(ended);

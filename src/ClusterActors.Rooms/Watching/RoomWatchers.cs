@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Records;
@@ -16,8 +17,8 @@ namespace ClusterActors.Rooms.Watching;
 /// <list type="number">
 /// <item><see cref="RoomFeeds"/> adds the watcher to its worker's <see cref="RoomFeed"/> for the room, which sends a <see cref="WatchPoll"/>.</item>
 /// <item>This class holds the poll. After each turn, it has a turn of the kind <see cref="Turns.TurnKind.View"/> compute the views.</item>
-/// <item>When the earlier turns are durable, it replies with the topics that have changed, and the feed sends its next poll.</item>
-/// <item>Each watcher takes the newest <see cref="TopicVersion"/> when it is ready for one. <see cref="JsonDiff"/> makes its patch.</item>
+/// <item>When the earlier turns are durable, it pushes the topics that have changed. When the poll's credit is used up, the feed sends the next.</item>
+/// <item>One <see cref="WakeUpPass"/> resumes the watchers. Each takes the newest <see cref="TopicVersion"/>, and <see cref="JsonDiff"/> makes their patch.</item>
 /// </list>
 /// A poll is routed and repeated like a call, so it starts the room again after a move or a crash.
 /// <para>
@@ -39,8 +40,10 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
     }
 
     /// <summary>A topic in one feed. It waits for a value that was computed after it was added.</summary>
-    private sealed class Watch(Topic topic, long addedAt)
+    private sealed class Watch(long number, Topic topic, long addedAt)
     {
+        public long Number => number;
+
         public Topic Topic => topic;
 
         /// <summary>The value that the feed has, or is receiving in parts.</summary>
@@ -49,7 +52,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         /// <summary>What the feed has of it.</summary>
         public TopicValue? Received { get; set; }
 
-        /// <summary>The poll that has carried it. Topics that did not fit into a reply are first in the next.</summary>
+        /// <summary>The reply that has carried it. Topics that did not fit into a reply are first in the next.</summary>
         public long SentIn { get; set; }
 
         /// <summary>A value that travels in parts is completed first. Otherwise a busy room might never deliver one.</summary>
@@ -74,6 +77,15 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
 
         public RoomRequest? Held { get; set; }
 
+        /// <summary>What is left of the held poll's <see cref="WatchPoll.Credit"/>.</summary>
+        public int Credit { get; set; }
+
+        /// <summary>The number of the next reply to the held poll; <see langword="null"/> if that poll has come without credit.</summary>
+        public int? NextNumber { get; set; }
+
+        /// <summary>Counts the replies to all of its polls.</summary>
+        public long Replies { get; set; }
+
         /// <summary>When to answer the held poll or, if there is none, to forget the feed.</summary>
         public long Due { get; set; }
 
@@ -88,6 +100,8 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
     private readonly Dictionary<string, Topic> _topics = new(StringComparer.Ordinal);
     private readonly HashSet<string> _stale = new(StringComparer.Ordinal);
     private readonly List<(Task Durable, Dictionary<string, TopicValue> Views, HistoryMark History)> _unsaved = [];
+    private readonly List<Watch> _due = [];
+    private readonly List<TopicChange> _changes = [];
     private HistoryLog? _shownHistory;
     private HistoryMark _checkedHistory;
     private int _rights;
@@ -99,7 +113,16 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
     public bool HasStaleViews => _stale.Count > 0;
 
     /// <summary>When <see cref="Check"/> is due, as in <see cref="RoomClock.Now"/>.</summary>
-    public long NextCheck => IsEmpty ? CheckTimer.Never : _feeds.Values.Min(feed => feed.Due);
+    public long NextCheck
+    {
+        get
+        {
+            var due = CheckTimer.Never;
+            foreach (var feed in _feeds.Values)
+                due = Math.Min(due, feed.Due);
+            return due;
+        }
+    }
 
     public void Accept(RoomRequest request, WatchPoll poll)
     {
@@ -116,27 +139,32 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
             return;
         }
 
-        Answer(feed, []);
+        EndPoll(feed);
         _feeds[poll.Feed] = feed;
         feed.Sequence = poll.Sequence;
         feed.TakesParts = poll.TakesParts;
         feed.Held = request;
+        feed.Credit = poll.Credit;
+        feed.NextNumber = poll.Credit > 0 ? 1 : null;
         feed.Due = clock.Now + WatchPoll.MaxHold;
         _hasNews = true;
         foreach (var (number, name) in poll.Added)
-            feed.Watches[number] = Add(name);
+            feed.Watches[number] = Add(number, name);
         Remove(feed, poll.Removed);
         if (feed.Watches.Count > 0)
             return;
-        Answer(feed, []);
+        EndPoll(feed);
         _feeds.Remove(poll.Feed);
     }
 
     /// <summary>Notes that the room may look different now.</summary>
     public void MarkStale()
     {
-        _stale.UnionWith(_topics.Keys);
-        _stale.Remove(Topics.History);
+        foreach (var name in _topics.Keys)
+        {
+            if (name != Topics.History)
+                _stale.Add(name);
+        }
     }
 
     /// <summary>Ends the watches of all views, once the changes before are durable.</summary>
@@ -171,7 +199,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         _unsaved[^1] = (durable, earlier, HistoryMark.Of(history));
     }
 
-    /// <summary>Answers the polls for which something has changed.</summary>
+    /// <summary>Sends the feeds what has changed.</summary>
     /// <param name="history">The durable history.</param>
     public void Continue(HistoryLog history)
     {
@@ -190,8 +218,8 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         _hasNews = false;
         foreach (var feed in _feeds.Values)
         {
-            if (feed.Held is not null && feed.Watches.Where(watch => watch.Value.IsDue).OrderBy(watch => watch.Value.Rank).ToList() is [_, ..] due)
-                Answer(feed, due);
+            if (feed.Held is not null)
+                SendChanges(feed);
         }
     }
 
@@ -203,7 +231,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
             if (now >= feed.Due && feed.Held is null && _feeds.Remove(id))
                 Remove(feed, [.. feed.Watches.Keys]);
             else if (now >= feed.Due)
-                Answer(feed, []);
+                EndPoll(feed);
         }
     }
 
@@ -215,7 +243,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         _feeds.Clear();
     }
 
-    private Watch Add(string name)
+    private Watch Add(long number, string name)
     {
         if (!_topics.TryGetValue(name, out var topic))
         {
@@ -232,7 +260,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
             _shownHistory = null;
         else
             _stale.Add(name);
-        return new Watch(topic, _clock);
+        return new Watch(number, topic, _clock);
     }
 
     private void Remove(Feed feed, long[] numbers)
@@ -257,27 +285,55 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         }
     }
 
-    private void Answer(Feed feed, List<KeyValuePair<long, Watch>> due)
+    /// <summary>Pushes the topics that are due. What does not fit waits for the next poll, so a large value travels at the worker's pace.</summary>
+    private void SendChanges(Feed feed)
+    {
+        foreach (var watch in feed.Watches.Values)
+        {
+            if (watch.IsDue)
+                _due.Add(watch);
+        }
+
+        if (_due.Count == 0)
+            return;
+        _due.Sort(static (first, second) => (first.Rank, first.Number).CompareTo((second.Rank, second.Number)));
+        foreach (var watch in _due)
+            _changes.Add(new TopicChange(watch.Number, watch.Received, feed.Fit(watch.Next)));
+        var reply = WatchReply.Write(feed.Sender, feed.NextNumber++, CollectionsMarshal.AsSpan(_changes), out var written);
+        feed.Replies++;
+        for (var index = 0; index < written.Count; index++)
+        {
+            var watch = _due[index];
+            watch.Sent = watch.Next;
+            watch.Received = written[index];
+            watch.SentIn = feed.Replies;
+        }
+
+        var isAllSent = !_due.Exists(static watch => watch.IsDue);
+        _due.Clear();
+        _changes.Clear();
+        feed.Credit -= Math.Max(reply.Length, WatchPoll.MinPushBytes);
+        if (isAllSent && feed.Credit > 0)
+            Send(feed.Held!, new RoomReply(feed.Held!.Id, RoomStatus.InProgress, reply));
+        else
+            EndPoll(feed, reply);
+    }
+
+    /// <summary>Sends the last reply to the held poll, if there is one.</summary>
+    private void EndPoll(Feed feed, byte[]? reply = null)
     {
         if (feed.Held is not { } held)
             return;
-        var reply = WatchReply.Write(feed.Sender, due.Select(each => (each.Key, each.Value.Received, feed.Fit(each.Value.Next))), out var written);
-        foreach (var (watch, received) in due.Select(each => each.Value).Zip(written))
-        {
-            watch.Sent = watch.Next;
-            watch.Received = received;
-            watch.SentIn = feed.Sequence;
-        }
-
         feed.Held = null;
         feed.Due = clock.Now + WatchPoll.Timeout;
-        Reply(held, reply);
+        Reply(held, reply ?? WatchReply.Write(feed.Sender, feed.NextNumber, [], out _));
     }
 
     // It counts as recorded, so that a resend gets the same reply without a write.
-    private void Reply(RoomRequest request, byte[] bytes)
+    private void Reply(RoomRequest request, byte[] bytes) => Send(request, new RoomReply(request.Id, RoomStatus.Done, bytes) { IsRecorded = true });
+
+    private void Send(RoomRequest request, RoomReply reply)
     {
-        var reply = new RoomReply(request.Id, RoomStatus.Done, bytes) { IsRecorded = true };
         recent.Set(request, reply);
         request.ReplyTo!.OnReply(reply);
     }

@@ -4,8 +4,8 @@ using ClusterActors.Rooms.Records;
 namespace ClusterActors.Rooms.Watching;
 
 /// <summary>One value of a topic, with the work that a worker's watchers share. Thread-safe.</summary>
-/// <remarks>It refers to no other version, so a watcher that stops reading holds only this one.</remarks>
-/// <param name="number">Counts the values of the topic; 0 before the first.</param>
+/// <remarks>Viewers who see the same have the same version. It refers to no other one, so a watcher that stops reading holds only this.</remarks>
+/// <param name="number">Counts the versions of the feed; 0 before a topic's first value.</param>
 /// <param name="value">The value.</param>
 internal sealed class TopicVersion(long number, TopicValue value)
 {
@@ -17,9 +17,6 @@ internal sealed class TopicVersion(long number, TopicValue value)
 
     /// <summary>Rises each time that the feed begins again, for example with another instance of the room; 0 before the first value.</summary>
     public long Generation { get; init; }
-
-    /// <summary>Completes when the topic has a newer version.</summary>
-    public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>The value of <see cref="Topics.History"/>.</summary>
     public HistoryHead History => field ??= HistoryHead.Read(value.Bytes);
@@ -37,7 +34,12 @@ internal sealed class TopicVersion(long number, TopicValue value)
 /// <param name="name">Its name.</param>
 internal sealed class WatchedTopic(long number, string name)
 {
+    private readonly HashSet<Watcher> _watchers = [];
     private volatile TopicVersion _current = new(0, new TopicValue([]));
+
+    // The watchers at the last change, for the threads of the passes.
+    private volatile Watcher[] _toResume = [];
+    private bool _haveWatchersChanged;
 
     public long Number => number;
 
@@ -45,7 +47,7 @@ internal sealed class WatchedTopic(long number, string name)
 
     public TopicVersion Current => _current;
 
-    public int Watchers { get; set; }
+    public int Watchers => _watchers.Count;
 
     /// <summary>Whether its watchers count as such. Those of a right watch another topic too.</summary>
     public bool IsCounted { get; } = !Topics.IsRight(name);
@@ -53,13 +55,27 @@ internal sealed class WatchedTopic(long number, string name)
     /// <summary>The bytes on which the room's next reply builds.</summary>
     public byte[] Received { get; private set; } = [];
 
-    public void Show(TopicValue value, long generation)
+    public void Add(Watcher watcher) => _haveWatchersChanged |= _watchers.Add(watcher);
+
+    public void Remove(Watcher watcher) => _haveWatchersChanged |= _watchers.Remove(watcher);
+
+    /// <summary>Takes a step towards a large value.</summary>
+    public void ReceivePart(TopicValue part) => Received = part.Bytes;
+
+    /// <summary>Makes a version the current one. The watchers learn of it from <see cref="ResumeWatchers"/>.</summary>
+    public void Show(TopicVersion version)
     {
-        Received = value.Bytes;
-        if (value.IsIncomplete)
-            return;
-        var before = _current;
-        _current = new TopicVersion(before.Number + 1, value) { Generation = generation };
-        before.Replaced.SetResult();
+        Received = version.Value.Bytes;
+        _current = version;
+        if (_haveWatchersChanged)
+            _toResume = [.. _watchers];
+        _haveWatchersChanged = false;
+    }
+
+    /// <summary>Resumes those who were watching at the last change. Thread-safe.</summary>
+    public void ResumeWatchers()
+    {
+        foreach (var watcher in _toResume)
+            watcher.Resume();
     }
 }

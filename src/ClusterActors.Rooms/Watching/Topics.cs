@@ -38,6 +38,9 @@ internal static class Topics
 /// <param name="Code">The code of a refusal.</param>
 internal sealed record TopicValue(byte[] Bytes, RoomError? Error = null, string? Code = null)
 {
+    /// <summary>With how many other values one is compared, to find viewers who see the same. That keeps the search linear.</summary>
+    public const int MaxShared = 8;
+
     private const int MaxMessageLength = 2000;
 
     /// <summary>Whether the bytes are only a step towards a large value. See <see cref="WatchReply"/>.</summary>

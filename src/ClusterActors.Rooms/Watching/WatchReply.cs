@@ -3,85 +3,195 @@ using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Watching;
 
-/// <summary>Writes and reads the reply to a <see cref="WatchPoll"/>. A value travels as its difference from the one that the feed has.</summary>
+/// <summary>A new value of a topic for one feed.</summary>
+/// <param name="Number">The number of the topic in the feed.</param>
+/// <param name="Before">What the feed has of it.</param>
+/// <param name="After">The new value.</param>
+internal readonly record struct TopicChange(long Number, TopicValue? Before, TopicValue After);
+
+/// <summary>Writes and reads the replies to a <see cref="WatchPoll"/>. A value travels as its <see cref="ByteDelta"/> from the one that the feed has.</summary>
 /// <remarks>
-/// The reply is empty if the feed must begin again. Otherwise it has its sender, and for each changed topic, as <see cref="BinaryWriter"/>
+/// <para>
+/// A reply is empty if the feed must begin again. Otherwise it has its sender, and for each changed topic, as <see cref="BinaryWriter"/>
 /// writes them: its number, its error plus 1, its code, the lengths of the unchanged start and end and of the new middle, and that middle.
 /// A middle that is too long for one reply is cut, and has <see cref="Incomplete"/> as its error. The next difference builds on that result.
 /// A denial follows an empty change of the topic <see cref="DenialMark"/>, which no feed has, so version 0.10 skips it.
+/// </para>
+/// <para>Only a poll with <see cref="WatchPoll.Credit"/> gets the following:</para>
+/// <list type="bullet">
+/// <item>Each reply after its first begins with an empty change of <see cref="NumberMark"/>, which has the reply's number as its start.</item>
+/// <item>A change with the error <see cref="WithRuns"/> is followed by the number of its runs, and by the offsets and the length of each.</item>
+/// <item>A change with the error <see cref="Repeated"/> equals an earlier one of the reply. Its start counts the other changes before that one.</item>
+/// </list>
 /// </remarks>
 internal static class WatchReply
 {
+    /// <summary>A change that has been read, with its result once a topic has needed that.</summary>
+    private sealed class Change(ByteDelta delta, byte error, string code, bool isDenial)
+    {
+        private TopicValue? _result;
+
+        public TopicValue ApplyTo(byte[] before) =>
+            _result ??= new TopicValue(delta.ApplyTo(before), error is 0 or >= WithRuns ? null : (RoomError)(error - 1), code.Length == 0 ? null : code)
+            {
+                IsIncomplete = error == Incomplete,
+                IsDenial = isDenial,
+            };
+    }
+
     /// <summary>The longest middle, which leaves room in a frame of Akka.Remote. A worker of version 0.9 takes no larger value.</summary>
     public const int MaxPartBytes = 100_000;
 
     private const int MaxBytes = 64 * 1024;
+    private const int MaxKeptBytes = 16 * 1024;
     private const byte Incomplete = byte.MaxValue;
+    private const byte Repeated = Incomplete - 1;
+    private const byte WithRuns = Incomplete - 2;
     private const long DenialMark = -1;
+
+    // A feed numbers its topics from 1.
+    private const long NumberMark = 0;
+
+    [ThreadStatic]
+    private static BinaryWriter? _idleWriter;
 
     /// <summary>Writes the first of the changes, and as many more as fit.</summary>
     /// <param name="sender">A random number for the room's side of the feed. Two instances of a room can both answer a feed's first poll.</param>
-    /// <param name="changes">The number of each topic, the value that the feed has, and the new one.</param>
+    /// <param name="number">Counts the replies to one poll from 1; <see langword="null"/> if the poll has no credit.</param>
+    /// <param name="changes">The changes.</param>
     /// <param name="written">What the feed then has of each topic that was written.</param>
-    public static byte[] Write(long sender, IEnumerable<(long Number, TopicValue? Before, TopicValue After)> changes, out List<TopicValue> written)
+    public static byte[] Write(long sender, int? number, ReadOnlySpan<TopicChange> changes, out List<TopicValue> written)
     {
-        using var stream = new MemoryStream();
-        using var writer = new BinaryWriter(stream);
+        var writer = _idleWriter ?? new BinaryWriter(new MemoryStream());
+        var stream = (MemoryStream)writer.BaseStream;
+        stream.SetLength(0);
         writer.Write(sender);
-        written = [];
-        foreach (var (number, known, value) in changes)
+        if (number > 1)
+            WriteEmpty(writer, NumberMark, error: 0, start: number.Value);
+        written = new(changes.Length);
+        List<TopicChange>? distinct = number is null || changes.Length == 1 ? null : [];
+        foreach (var change in changes)
         {
-            ReadOnlySpan<byte> before = known?.Bytes, after = value.Bytes;
-            var start = before.CommonPrefixLength(after);
-            var end = 0;
-            while (end < Math.Min(before.Length, after.Length) - start && before[^(end + 1)] == after[^(end + 1)])
-                end++;
-            var middle = after[start..^end];
-            if (written.Count > 0 && stream.Length + middle.Length > MaxBytes)
+            if (IndexOfSame(distinct, change) is >= 0 and var same && stream.Length <= MaxBytes)
+            {
+                WriteEmpty(writer, change.Number, Repeated, start: same);
+                written.Add(change.After);
+                continue;
+            }
+
+            var delta = ByteDelta.Between(change.Before?.Bytes, change.After.Bytes, findsRuns: number is not null && change.After.Error is null);
+            if (written.Count > 0 && stream.Length + delta.New.Length > MaxBytes)
                 break;
-            var isCut = middle.Length > MaxPartBytes;
-            middle = isCut ? middle[..MaxPartBytes] : middle;
-            if (value.IsDenial)
-                WriteChange(writer, DenialMark, error: 0, code: null, start: 0, end: 0, middle: []);
-            WriteChange(writer, number, isCut ? Incomplete : (byte)((int?)value.Error + 1 ?? 0), value.Code, start, end, middle);
-            written.Add(isCut ? new TopicValue([.. after[..start], .. middle, .. after[^end..]]) { IsIncomplete = true } : value);
+            written.Add(delta.New.Length > MaxPartBytes ? WritePart(writer, change) : WriteWhole(writer, change, delta));
+            distinct?.Add(change);
         }
 
+        _idleWriter = stream.Capacity <= MaxKeptBytes ? writer : null;
         return stream.ToArray();
     }
 
     public static long SenderOf(byte[] reply) => BinaryPrimitives.ReadInt64LittleEndian(reply);
 
-    /// <summary>Reads a reply that is not empty.</summary>
+    /// <summary>Returns the number of a reply among those to its poll.</summary>
+    public static int NumberOf(byte[] reply)
+    {
+        if (reply.Length == sizeof(long) || reply[sizeof(long)] != NumberMark)
+            return 1;
+
+        // The topic, the error and the code have a byte each.
+        using var reader = ReaderOf(reply, sizeof(long) + 3);
+        return reader.Read7BitEncodedInt();
+    }
+
+    /// <summary>Reads a reply that is not empty. Topics that have changed in the same way get the same object.</summary>
     /// <param name="reply">The reply.</param>
     /// <param name="known">Returns the bytes that the feed has of a topic; <see langword="null"/> to skip the topic.</param>
     public static IEnumerable<(long Number, TopicValue Value)> Read(byte[] reply, Func<long, byte[]?> known)
     {
-        using var reader = new BinaryReader(new MemoryStream(reply, sizeof(long), reply.Length - sizeof(long)));
-        for (long number = 0; reader.BaseStream.Position < reader.BaseStream.Length;)
+        using var reader = ReaderOf(reply, sizeof(long));
+        List<Change> distinct = [];
+        for (long number = 0; reader.BaseStream.Position < reply.Length;)
         {
             var isDenial = number == DenialMark;
             number = reader.Read7BitEncodedInt64();
             var error = reader.ReadByte();
             var code = reader.ReadString();
-            var start = reader.Read7BitEncodedInt();
-            var end = reader.Read7BitEncodedInt();
-            var middle = reader.ReadBytes(reader.Read7BitEncodedInt());
-            if (known(number) is not { } before)
+            var delta = ReadDelta(reader, reply, hasRuns: error == WithRuns);
+            if (number is DenialMark or NumberMark)
                 continue;
-            byte[] bytes = [.. before.AsSpan(0, start), .. middle, .. before.AsSpan(^end)];
-            var failure = error is 0 or Incomplete ? default(RoomError?) : (RoomError)(error - 1);
-            yield return (number, new TopicValue(bytes, failure, code.Length == 0 ? null : code) { IsIncomplete = error == Incomplete, IsDenial = isDenial });
+            if (error != Repeated)
+                distinct.Add(new Change(delta, error, code, isDenial));
+            if (known(number) is { } before)
+                yield return (number, distinct[error == Repeated ? delta.Start : ^1].ApplyTo(before));
         }
     }
 
-    private static void WriteChange(BinaryWriter writer, long number, byte error, string? code, int start, int end, ReadOnlySpan<byte> middle)
+    private static BinaryReader ReaderOf(byte[] reply, int position) => new(new MemoryStream(reply) { Position = position });
+
+    private static int IndexOfSame(List<TopicChange>? earlier, TopicChange change)
+    {
+        if (earlier is null || change.After.Error is not null)
+            return -1;
+        for (var index = earlier.Count - 1; index >= Math.Max(0, earlier.Count - TopicValue.MaxShared); index--)
+        {
+            var (_, before, after) = earlier[index];
+            if (after.IsSameAs(change.After) && (before?.Bytes).AsSpan().SequenceEqual(change.Before?.Bytes))
+                return index;
+        }
+
+        return -1;
+    }
+
+    private static TopicValue WriteWhole(BinaryWriter writer, TopicChange change, ByteDelta delta)
+    {
+        var value = change.After;
+        if (value.IsDenial)
+            WriteEmpty(writer, DenialMark, error: 0, start: 0);
+        WriteChange(writer, change.Number, delta.Runs.Count > 0 ? WithRuns : (byte)((int?)value.Error + 1 ?? 0), value.Code, delta);
+        return value;
+    }
+
+    private static TopicValue WritePart(BinaryWriter writer, TopicChange change)
+    {
+        var whole = ByteDelta.Between(change.Before?.Bytes, change.After.Bytes, findsRuns: false);
+        var part = whole with { New = whole.New[..MaxPartBytes] };
+        WriteChange(writer, change.Number, Incomplete, code: null, part);
+        return new TopicValue(part.ApplyTo(change.Before?.Bytes)) { IsIncomplete = true };
+    }
+
+    private static void WriteEmpty(BinaryWriter writer, long number, byte error, int start) =>
+        WriteChange(writer, number, error, code: null, new ByteDelta(start, End: 0, Runs: [], New: default));
+
+    private static void WriteChange(BinaryWriter writer, long number, byte error, string? code, ByteDelta delta)
     {
         writer.Write7BitEncodedInt64(number);
         writer.Write(error);
         writer.Write(code ?? "");
-        foreach (var length in (ReadOnlySpan<int>)[start, end, middle.Length])
-            writer.Write7BitEncodedInt(length);
-        writer.Write(middle);
+        WriteNumbers(writer, delta.Start, delta.End, delta.New.Length);
+        writer.BaseStream.Write(delta.New.Span);
+        if (error != WithRuns)
+            return;
+        WriteNumbers(writer, delta.Runs.Count);
+        foreach (var run in delta.Runs)
+            WriteNumbers(writer, run.Before, run.After, run.Length);
+    }
+
+    private static void WriteNumbers(BinaryWriter writer, params ReadOnlySpan<int> numbers)
+    {
+        foreach (var number in numbers)
+            writer.Write7BitEncodedInt(number);
+    }
+
+    private static ByteDelta ReadDelta(BinaryReader reader, byte[] reply, bool hasRuns)
+    {
+        var start = reader.Read7BitEncodedInt();
+        var end = reader.Read7BitEncodedInt();
+        var length = reader.Read7BitEncodedInt();
+        var middle = reply.AsMemory((int)reader.BaseStream.Position, length);
+        reader.BaseStream.Position += length;
+        var runs = hasRuns ? new ByteRun[reader.Read7BitEncodedInt()] : [];
+        for (var index = 0; index < runs.Length; index++)
+            runs[index] = new ByteRun(reader.Read7BitEncodedInt(), reader.Read7BitEncodedInt(), reader.Read7BitEncodedInt());
+        return new ByteDelta(start, end, runs, middle);
     }
 }

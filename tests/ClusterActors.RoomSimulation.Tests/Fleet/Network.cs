@@ -29,6 +29,10 @@ internal sealed class Network(World world)
     {
         if (caller.IsDead)
             return;
+
+        // Some feeds use up their credit quickly, and some have none, as with an instance of version 0.10.
+        if (request.Body is WatchRequest { Poll: var poll } watch && (poll.Feed & 3) is < 2 and var kind)
+            request = request with { Body = new WatchRequest(poll with { Credit = (int)kind * 3 * WatchPoll.MinPushBytes }).In(watch.Envelope) };
         if (caller.Member is not { MayAct: true })
         {
             request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Retry, "This worker has no lease."));

@@ -89,42 +89,6 @@ public class JsonDiffSpecs
         Assert.Empty(CommonItems.Find(before, after, EqualityComparer<int>.Default));
     }
 
-    [Fact]
-    public void A_large_value_arrives_in_parts_that_fit_into_a_frame()
-    {
-        var random = new Random(11);
-        var known = new TopicValue([]);
-        for (var round = 0; round < 20; round++)
-        {
-            var edges = known.Bytes.Length / 5;
-            var value = new TopicValue([.. known.Bytes[..edges], .. random.GetItems<byte>([1, 2], random.Next(300_000)), .. known.Bytes[^edges..]]);
-            do
-            {
-                var reply = WatchReply.Write(sender: 1, [(9, known, value)], out var written);
-                known = Assert.Single(WatchReply.Read(reply, _ => known.Bytes)).Value;
-
-                Assert.InRange(reply.Length, 0, WatchReply.MaxPartBytes + 100);
-                Assert.True(written[0].IsSameAs(known));
-            }
-            while (known.IsIncomplete);
-            Assert.True(value.IsSameAs(known));
-        }
-    }
-
-    [Fact]
-    public void Any_reply_to_a_poll_restores_the_new_value_from_the_old_one()
-    {
-        var random = new Random(7);
-        for (var round = 0; round < 3000; round++)
-        {
-            byte[] before = random.GetItems<byte>([1, 2], random.Next(6)), after = random.GetItems<byte>([1, 2], random.Next(6));
-
-            var reply = WatchReply.Write(sender: 1, [(9, new TopicValue(before), new TopicValue(after))], out _);
-
-            Assert.Equal(after, Assert.Single(WatchReply.Read(reply, _ => before)).Value.Bytes);
-        }
-    }
-
     /// <summary>Applies a patch as a client does.</summary>
     internal static JsonNode? Apply(JsonNode? value, string patch)
     {

@@ -167,7 +167,7 @@ public sealed class GuestProtocolSpecs() : TestKit(Member, "fleet"), IAsyncLifet
     private async Task<IActorRef> StartHostWithGuestAsync()
     {
         Sys.ActorOf(Relay.Props(_peer), RoomDelegationActor.Name);
-        var host = Sys.ActorOf(GuestRoomsActor.Props(new GuestRoomsActor.Worker(_clock, this, RoomOf, ActorRefs.Nobody, _ => false)));
+        var host = Sys.ActorOf(GuestRoomsActor.Props(new GuestRoomsActor.Worker(_clock, this, RoomOf, Link: null!, _ => false)));
         Send(host, new GuestMessage.Call(1, new RoutedRequest(Request, null)));
         await ExpectMsgAsync<RoomReply>(reply => reply.Status == RoomStatus.Retry);
         await NextAsync<GuestMessage.Renew>();

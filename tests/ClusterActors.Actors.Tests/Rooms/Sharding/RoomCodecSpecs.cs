@@ -74,7 +74,7 @@ public class RoomCodecSpecs
         var room = new RoomKey(type, id);
 
         Assert.Equal(shard, RoomShards.Of(room));
-        Assert.Equal($"{shard}", new RoomExtractor(ActorRefs.Nobody).ShardId(room.ToString()));
+        Assert.Equal($"{shard}", new RoomExtractor(link: null!).ShardId(room.ToString()));
     }
 
     [Fact]

@@ -1,9 +1,11 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Primitives;
@@ -34,6 +36,7 @@ public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarg
     private readonly ActorSystem _other = ActorSystem.Create("fleet", Member.WithFallback(DefaultConfig));
     private readonly TestProbe _region;
     private readonly TestProbe _peer;
+    private LinkOutbox _outbox;
     private IActorRef _link;
     private Akka.Cluster.Member _otherMember = null!;
 
@@ -41,7 +44,7 @@ public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarg
         : base(Member, "fleet")
     {
         (_region, _peer) = (CreateTestProbe(), CreateTestProbe(_other));
-        _link = StartLink(TimeProvider.System);
+        StartLink(new Beat(), TimeProvider.System);
     }
 
     public async Task InitializeAsync()
@@ -64,19 +67,19 @@ public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarg
     [Fact]
     public async Task Requests_are_batched_to_the_worker_that_last_replied_until_it_refuses_one()
     {
-        _link.Tell(RequestOf(0));
+        _outbox.Send(RequestOf(0));
         await _region.ExpectMsgAsync<RoutedRequest>();
         await ReplyFromPeerAsync(RoomStatus.Done);
 
         for (var number = 0; number < 20; number++)
-            _link.Tell(RequestOf(number) with { Body = new CallRequest(new SerializedCall("add", new byte[number % 5 == 0 ? 100_000 : 30_000])) });
+            _outbox.Send(RequestOf(number) with { Body = new CallRequest(new SerializedCall("add", new byte[number % 5 == 0 ? 100_000 : 30_000])) });
         List<long> received = [];
         while (received.Count < 20)
             received.AddRange(RoomCodec.Read((await _peer.ExpectMsgAsync<LinkBatch>()).Bytes, null).Select(item => ((RoutedRequest)item).Request.Id.Sequence));
         Assert.Equal(Enumerable.Range(0, 20).Select(number => (long)number), received);
 
         await ReplyFromPeerAsync(RoomStatus.Retry);
-        _link.Tell(RequestOf(20));
+        _outbox.Send(RequestOf(20));
         Assert.Equal(20, (await _region.ExpectMsgAsync<RoutedRequest>()).Request.Id.Sequence);
     }
 
@@ -94,62 +97,36 @@ public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarg
     }
 
     [Fact]
-    public async Task On_a_busy_link_polls_wait_for_a_call_or_for_the_interval_and_on_a_quiet_link_they_do_not()
-    {
-        var clock = await UseManualClockAsync();
-        _link.Tell(PollOf(1));
-        Assert.Equal([1], await NextBatchAsync());
-
-        _link.Tell(PollOf(2));
-        await ReplyFromPeerAsync(RoomStatus.Done);
-        _link.Tell(PollOf(3));
-        await ReplyFromPeerAsync(RoomStatus.Done);
-        _link.Tell(RequestOf(4));
-        Assert.Equal([2, 3, 4], await NextBatchAsync());
-
-        for (var sequence = 5; sequence <= 6; sequence++)
-        {
-            _link.Tell(PollOf(sequence));
-            await ReplyFromPeerAsync(RoomStatus.Done);
-            clock.Advance(RoomLinkActor.PollInterval);
-            Assert.Equal([sequence], await NextBatchAsync());
-        }
-    }
-
-    [Fact]
-    public async Task On_a_busy_link_the_reply_to_a_poll_waits_unless_the_room_refuses_it()
-    {
-        await UseManualClockAsync();
-        _link.Tell(RequestOf(1));
-        Assert.Equal([1], await NextBatchAsync());
-
-        foreach (var (sequence, status) in new[] { (2, RoomStatus.Done), (3, RoomStatus.InProgress), (4, RoomStatus.Retry) })
-        {
-            SendFromPeer(batch => RoomCodec.Write(batch, PollOf(sequence), wantsReply: true));
-            var poll = RoomExtractor.Replyable(await _region.ExpectMsgAsync<RoutedRequest>(), _link);
-            poll.ReplyTo!.OnReply(RoomReply.Of(poll, status));
-        }
-
-        Assert.Equal([2, 3, 4], await NextBatchAsync());
-    }
-
-    private IActorRef StartLink(TimeProvider time)
-    {
-        var link = Sys.ActorOf(RoomLinkActor.Props(this, _ => false, () => { }, time));
-        link.Tell(new RoomLinkActor.UseRegion(_region));
-        return link;
-    }
-
-    /// <summary>Replaces the link with one that knows the peer as the room's worker.</summary>
-    private async Task<FakeTimeProvider> UseManualClockAsync()
+    public async Task While_the_CPU_is_short_requests_and_pushes_share_one_batch_per_beat()
     {
         var clock = new FakeTimeProvider();
-        _link = StartLink(clock);
+        var interval = TimeSpan.FromMilliseconds(10);
+        StartLink(new Beat(clock, () => interval), clock);
 
         // The events of its own subscription may arrive after the reply.
         _link.Tell(new Akka.Cluster.ClusterEvent.MemberUp(_otherMember));
         await ReplyFromPeerAsync(RoomStatus.Done);
-        return clock;
+        _outbox.Send(RequestOf(1));
+        Assert.Equal([1], await NextBatchAsync());
+        SendFromPeer(batch => RoomCodec.Write(batch, RequestOf(3), wantsReply: true));
+        var held = RoomExtractor.Replyable(await _region.ExpectMsgAsync<RoutedRequest>(), _outbox);
+
+        _outbox.Send(RequestOf(2));
+        held.ReplyTo!.OnReply(RoomReply.Of(held, RoomStatus.InProgress));
+        await ReplyFromPeerAsync(RoomStatus.Done);
+        held.ReplyTo.OnReply(RoomReply.Of(held, RoomStatus.Done));
+        _outbox.Send(RequestOf(4));
+        clock.Advance(interval);
+
+        Assert.Equal([2, 3, 3, 4], await NextBatchAsync());
+    }
+
+    [MemberNotNull(nameof(_outbox), nameof(_link))]
+    private void StartLink(Beat beat, TimeProvider time)
+    {
+        _outbox = new LinkOutbox(beat, time);
+        _link = Sys.ActorOf(RoomLinkActor.Props(_outbox, this, _ => false, () => { }));
+        _link.Tell(new RoomLinkActor.UseRegion(_region));
     }
 
     private async Task<List<long>> NextBatchAsync() =>
@@ -157,8 +134,6 @@ public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarg
         .. RoomCodec.Read((await _peer.ExpectMsgAsync<LinkBatch>()).Bytes, null)
             .Select(item => item is RoutedRequest routed ? routed.Request.Id.Sequence : ((RoomCodec.ShardReply)item).Reply.Id.Sequence),
     ];
-
-    private RoomRequest PollOf(int sequence) => RequestOf(sequence) with { Body = new WatchRequest(new WatchPoll(1, sequence, [], [])) };
 
     private RoomRequest RequestOf(int sequence) => new(Room, new CallRequest(new SerializedCall("add", [])), new RoomCallId(1, 0, sequence), 0, 0) { ReplyTo = this };
 

@@ -1,0 +1,20 @@
+namespace ClusterActors.Rooms.Watching;
+
+/// <summary>A watch of a view or a history, before it is read.</summary>
+internal interface IRoomStream
+{
+    /// <summary>Promises that its reader never blocks a thread. It then needs no work item for each change. See <see cref="WakeUpPass"/>.</summary>
+    void ResumeInline();
+}
+
+/// <inheritdoc cref="IRoomStream"/>
+/// <param name="read">Returns the items for one reader, who waits for them with the given watcher.</param>
+internal sealed class RoomStream<T>(Func<Watcher, IAsyncEnumerable<T>> read) : IAsyncEnumerable<T>, IRoomStream
+{
+    private bool _resumesInline;
+
+    public void ResumeInline() => _resumesInline = true;
+
+    public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
+        read(new Watcher(_resumesInline)).GetAsyncEnumerator(cancellationToken);
+}

@@ -1,0 +1,48 @@
+using ClusterActors.Rooms.Time;
+
+namespace ClusterActors.Rooms.Watching;
+
+/// <summary>Resumes the watchers of one feed's changed topics in one work item. The feed calls it, and it runs on the thread pool.</summary>
+/// <remarks>
+/// The stream of a hub runs inside the pass, up to the write to its connection. If that write has to wait, the pass goes on, and the stream
+/// takes the newest version later. Changes that arrive during a pass share the next one.
+/// </remarks>
+internal sealed class WakeUpPass(RoomClock clock) : IThreadPoolWorkItem
+{
+    private readonly Lock _lock = new();
+    private HashSet<WatchedTopic> _changed = [];
+    private HashSet<WatchedTopic> _running = [];
+    private bool _isQueued;
+
+    /// <summary>Adds a topic to the next pass.</summary>
+    public void Add(WatchedTopic topic)
+    {
+        lock (_lock)
+            _changed.Add(topic);
+    }
+
+    /// <summary>Queues a pass, if one is needed and none is queued or running.</summary>
+    public void Start()
+    {
+        lock (_lock)
+        {
+            if (_isQueued || _changed.Count == 0)
+                return;
+            _isQueued = true;
+        }
+
+        clock.Queue(this);
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        lock (_lock)
+            (_running, _changed) = (_changed, _running);
+        foreach (var topic in _running)
+            topic.ResumeWatchers();
+        _running.Clear();
+        lock (_lock)
+            _isQueued = false;
+        Start();
+    }
+}
