@@ -35,6 +35,9 @@ internal sealed class JsonDiff
     // To put a member before another, a client may have to move all members of the object.
     private const long MaxMovedMembers = 1_000_000;
 
+    // A list that gains or loses up to this many items at its ends is recognized without a search.
+    private const int MaxShift = 16;
+
     private static readonly RawComparer SameJson = new();
     private static readonly string[] IdNames = ["id", "Id", "key", "Key", "name", "Name"];
 
@@ -48,9 +51,11 @@ internal sealed class JsonDiff
 
     /// <summary>Returns a patch, or a snapshot if that is smaller or there is no earlier value.</summary>
     public static byte[] Between(byte[]? before, byte[] after) =>
-        before is not null && PatchOf(before, after) is var patch && patch.Length <= SnapshotStart.Length + after.Length
+        before is not null && HasParts(after) && PatchOf(before, after) is var patch && patch.Length <= SnapshotStart.Length + after.Length
             ? patch
             : [.. SnapshotStart, .. after, .. "}]"u8];
+
+    private static bool HasParts(byte[] json) => json is [(byte)'{' or (byte)'[' or (byte)'"', ..];
 
     private static byte[] PatchOf(byte[] before, byte[] after)
     {
@@ -101,6 +106,27 @@ internal sealed class JsonDiff
         return unmoved.Count >= common.Count ? unmoved : common;
     }
 
+    private static JsonElement[] ItemsOf(JsonElement list)
+    {
+        var items = new JsonElement[list.GetArrayLength()];
+        var index = 0;
+        foreach (var item in list.EnumerateArray())
+            items[index++] = item;
+        return items;
+    }
+
+    /// <summary>Returns how many items of a list come before the start of another, if all the rest follow in that one too; otherwise 0.</summary>
+    private static int ShiftOf(ReadOnlySpan<JsonElement> list, ReadOnlySpan<JsonElement> other)
+    {
+        for (var shift = 1; shift <= Math.Min(MaxShift, list.Length / 2); shift++)
+        {
+            if (other.StartsWith(list[shift..], SameJson))
+                return shift;
+        }
+
+        return 0;
+    }
+
     /// <summary>Adds the operations for two values that differ.</summary>
     private void Change(string path, JsonElement before, JsonElement after)
     {
@@ -124,7 +150,7 @@ internal sealed class JsonDiff
             case JsonValueKind.Object:
                 return TryChangeMembers(path, [.. before.EnumerateObject()], [.. after.EnumerateObject()]);
             case JsonValueKind.Array:
-                ChangeList(path, [.. before.EnumerateArray()], [.. after.EnumerateArray()]);
+                ChangeList(path, ItemsOf(before), ItemsOf(after));
                 return true;
             case JsonValueKind.String when Raw(before)[..^1] is var start && Raw(after).StartsWith(start):
                 _patch.Add(new("append", path, after) { Known = start.Length });
@@ -177,7 +203,26 @@ internal sealed class JsonDiff
             start++;
         while (start + end < shorter && AreEqual(before[^(end + 1)], after[^(end + 1)]))
             end++;
-        ChangeItems(path, new Items(before)[start..^end], new Items(after)[start..^end], Pairing.ByValue);
+        Items oldItems = new Items(before)[start..^end], items = new Items(after)[start..^end];
+        if (!TryShift(path, oldItems, items))
+            ChangeItems(path, oldItems, items, Pairing.ByValue);
+    }
+
+    /// <summary>Changes a list that has gained items at one end and lost some at the other, as a list of the latest events does.</summary>
+    private bool TryShift(string path, Items before, Items after)
+    {
+        // Equal rows of a grid would look like a shift.
+        var middle = Math.Min(before.Count, after.Count) / 2;
+        if (middle < 2 || AreEqual(before[middle], after[middle]))
+            return false;
+        var added = ShiftOf(after, before);
+        var removed = added > 0 ? 0 : ShiftOf(before, after);
+        if (added + removed == 0)
+            return false;
+        var kept = added > 0 ? after.Count - added : before.Count - removed;
+        ChangeByPosition(path, before[..removed], after[..added]);
+        ChangeByPosition(path, before[(removed + kept)..], after[(added + kept)..]);
+        return true;
     }
 
     /// <summary>Changes a part of a list. The earlier parts are done, so an index in the new list is also the one in the reader's.</summary>

@@ -1,6 +1,6 @@
-using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Rooms.Watching;
 
@@ -67,13 +67,13 @@ internal sealed class JsonPatch
 
     public byte[] ToJson()
     {
-        var buffer = new ArrayBufferWriter<byte>();
+        using var buffer = new OutputBuffer();
         using var output = new Utf8JsonWriter(buffer);
         output.WriteStartArray();
         foreach (var operation in _operations)
             operation.WriteTo(output);
         output.WriteEndArray();
         output.Flush();
-        return buffer.WrittenSpan.ToArray();
+        return buffer.Pending.ToArray();
     }
 }
