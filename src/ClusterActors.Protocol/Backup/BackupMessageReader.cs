@@ -4,14 +4,17 @@ namespace ClusterActors.Protocol.Backup;
 
 /// <summary>
 /// Reads backup messages (PROTOCOL.md section 4.10): <c>action=N&amp;name=value...&amp;check=xxxxxxxx</c>, LF, body. Use one
-/// reader per link, because it caches the peer's store id.
+/// reader per link, because it caches the peer's store ids.
 /// </summary>
 [EditorBrowsable(Never)]
 public sealed class BackupMessageReader
 {
     private const int CheckBytes = 15;
 
-    private string _store = "";
+    // A shared link carries the acknowledgements of many stores. Each channel has a place, which it may share with others.
+    private const int CachedStores = 64;
+
+    private readonly string[] _stores = [.. Enumerable.Repeat("", CachedStores)];
 
     private static ReadOnlySpan<byte> Check => "&check="u8;
 
@@ -33,7 +36,7 @@ public sealed class BackupMessageReader
 
         var line = new BackupLine(parameters, body);
         channel = isShared ? line.Number("channel"u8) : 0;
-        var read = ReadMessage(ref line, isShared);
+        var read = ReadMessage(ref line, isShared, ref _stores[channel % CachedStores]);
         line.End();
         reason = line.Error;
         if (reason is not null)
@@ -60,7 +63,7 @@ public sealed class BackupMessageReader
             : $"check {Wording.Quote(payload[(end - digits.Length)..end])} must be {sum:x8}: the message was corrupted in transit";
     }
 
-    private BackupMessage? ReadMessage(ref BackupLine line, bool isShared)
+    private static BackupMessage? ReadMessage(ref BackupLine line, bool isShared, ref string store)
     {
         var action = line.Number("action"u8);
         switch (action)
@@ -69,20 +72,20 @@ public sealed class BackupMessageReader
                 return new BackupMessage.Append(
                     line.Term("term"u8), line.Point("after"u8), line.Number("commit"u8), line.Number("sent"u8), line.Records());
             case 42:
-                return ReadAck(ref line);
+                return ReadAck(ref line, ref store);
             case 43:
                 return new BackupMessage.Snapshot(
                     line.Term("term"u8), line.Point("point"u8), line.Number("part"u8), line.Flag("last"u8), line.Number("sent"u8), line.Records());
             case 44:
-                return new BackupMessage.Release(line.Term("term"u8), line.Store("store"u8, ref _store));
+                return new BackupMessage.Release(line.Term("term"u8), line.Store("store"u8, ref store));
             case 45 when line.IsNext("store"u8):
                 return new BackupMessage.Scrubbed(
-                    line.Store("store"u8, ref _store), line.Point("point"u8), line.Key("after"u8), line.Flag("same"u8), line.Text("why"u8));
+                    line.Store("store"u8, ref store), line.Point("point"u8), line.Key("after"u8), line.Flag("same"u8), line.Text("why"u8));
             case 45:
                 return new BackupMessage.Scrub(
                     line.Term("term"u8), line.Point("point"u8), line.Key("after"u8), line.Key("through"u8), line.Number("count"u8), line.Hash("hash"u8));
             case 46 when line.IsNext("store"u8):
-                return new BackupMessage.Fenced(line.Store("store"u8, ref _store), line.Term("promised"u8), line.Point("last"u8), line.Number("commit"u8))
+                return new BackupMessage.Fenced(line.Store("store"u8, ref store), line.Term("promised"u8), line.Point("last"u8), line.Number("commit"u8))
                 {
                     WaitMs = line.IsNext("wait"u8) ? line.Number("wait"u8) : null,
                     Refused = line.Text("refused"u8),
@@ -111,9 +114,9 @@ public sealed class BackupMessageReader
         }
     }
 
-    private BackupMessage.Ack ReadAck(ref BackupLine line)
+    private static BackupMessage.Ack ReadAck(ref BackupLine line, ref string store)
     {
-        var ack = new BackupMessage.Ack(line.Term("term"u8), line.Store("store"u8, ref _store), line.Number("through"u8), line.Number("sent"u8));
+        var ack = new BackupMessage.Ack(line.Term("term"u8), line.Store("store"u8, ref store), line.Number("through"u8), line.Number("sent"u8));
         return line.IsAtEnd
             ? ack
             : ack with

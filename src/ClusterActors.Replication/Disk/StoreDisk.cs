@@ -74,8 +74,8 @@ internal abstract class StoreDisk(StorePlace place, StoreMetadata file, IStoreLo
         if (Entries.Applied.Sequence >= committed)
             return;
         Applier.Wait();
-        while (Entries.Applied.Sequence < committed && Log.ReadFrom(Entries.Applied.Sequence + 1, ApplyBytes) is { } batch)
-            Entries.Apply(batch.Through(committed));
+        while (Entries.Applied.Sequence < committed && ReadUnapplied(committed) is [_, ..] batches)
+            Entries.Apply(batches);
         Evict(Entries.Applied.Sequence);
     }
 
@@ -102,11 +102,10 @@ internal abstract class StoreDisk(StorePlace place, StoreMetadata file, IStoreLo
     /// <inheritdoc cref="ApplyThrough"/>
     public void BeginToApply(long committed)
     {
-        if (Applier.IsBusy || Entries.Applied.Sequence >= committed
-            || Log.ReadFrom(Entries.Applied.Sequence + 1, ApplyBytes)?.Through(committed) is not { } batch)
+        if (Applier.IsBusy || Entries.Applied.Sequence >= committed || ReadUnapplied(committed) is not [.., var last] batches)
             return;
-        Applier.Begin(() => Entries.Apply(batch));
-        Evict(batch.Last.Sequence);
+        Applier.Begin(() => Entries.Apply(batches));
+        Evict(last.Last.Sequence);
         _unapplied = 0;
     }
 
@@ -161,4 +160,17 @@ internal abstract class StoreDisk(StorePlace place, StoreMetadata file, IStoreLo
     public abstract void Dispose();
 
     protected abstract void Write(StoreMetadata file);
+
+    /// <summary>Returns the next records to apply, at most through a committed one that is not applied.</summary>
+    private List<RecordGroup> ReadUnapplied(long committed)
+    {
+        var first = Entries.Applied.Sequence + 1;
+        var batches = Log.ReadCached(first, ApplyBytes);
+        if (batches.Count == 0 && Log.ReadFrom(first, ApplyBytes) is { } read)
+            batches.Add(read);
+        batches.RemoveAll(batch => batch.First.Sequence > committed);
+        if (batches.Count > 0)
+            batches[^1] = batches[^1].Through(committed);
+        return batches;
+    }
 }

@@ -380,7 +380,7 @@ internal sealed class Primary
     {
         if (State.IsFenced || _fence is not null)
             return "another server is taking over this data";
-        foreach (var set in new[] { State.Set, State.Next })
+        foreach (var set in (ReadOnlySpan<ReplicaSet?>)[State.Set, State.Next])
         {
             if (set is null || set.Needed == 0)
                 continue;

@@ -127,45 +127,44 @@ internal sealed class PrimaryActor : PartActor
         }
     }
 
-    private void Serving(object message)
-    {
-        Try(() =>
-        {
-            switch (message)
-            {
-                case TickDue or PrimaryCommands.Tick:
-                    _isTicking &= message is not TickDue;
-                    _primary!.Tick();
-                    break;
-                case StoreTicks.Beat:
-                    _primary!.Beat();
-                    break;
-                case StoreTicks.Maintain:
-                    _primary!.RunMaintenance();
-                    _options.Origins.Publish(_views.Of(_primary));
-                    break;
-                case PrimaryCommands.Scrub:
-                    _primary!.Scrub();
-                    _options.Origins.Publish(_views.Of(_primary));
-                    break;
-                case PrimaryCommands.SeedReplica seed:
-                    _primary!.SeedReplica(seed.Disk);
-                    HandleCommon(message);
-                    break;
-                case PrimaryCommands.Break broken:
-                    HandleDamage(broken.Reason);
-                    return;
-                case PeerLinkEvents.ServeAlone:
-                    ServeAlone();
-                    break;
-                default:
-                    if (!_primary!.TryHandle(message) || message is BackupEvents.BackupPeersKnown)
-                        HandleCommon(message);
-                    break;
-            }
+    private void Serving(object message) => Try(static step => step.Actor.Serve(step.Message), (Actor: this, Message: message));
 
-            UpdateState();
-        });
+    private void Serve(object message)
+    {
+        switch (message)
+        {
+            case TickDue or PrimaryCommands.Tick:
+                _isTicking &= message is not TickDue;
+                _primary!.Tick();
+                break;
+            case StoreTicks.Beat:
+                _primary!.Beat();
+                break;
+            case StoreTicks.Maintain:
+                _primary!.RunMaintenance();
+                _options.Origins.Publish(_views.Of(_primary));
+                break;
+            case PrimaryCommands.Scrub:
+                _primary!.Scrub();
+                _options.Origins.Publish(_views.Of(_primary));
+                break;
+            case PrimaryCommands.SeedReplica seed:
+                _primary!.SeedReplica(seed.Disk);
+                HandleCommon(message);
+                break;
+            case PrimaryCommands.Break broken:
+                HandleDamage(broken.Reason);
+                return;
+            case PeerLinkEvents.ServeAlone:
+                ServeAlone();
+                break;
+            default:
+                if (!_primary!.TryHandle(message) || message is BackupEvents.BackupPeersKnown)
+                    HandleCommon(message);
+                break;
+        }
+
+        UpdateState();
     }
 
     private void Idle(object message)
@@ -438,11 +437,13 @@ internal sealed class PrimaryActor : PartActor
         Become(Idle);
     }
 
-    private void Try(Action action)
+    private void Try(Action action) => Try(static run => run(), action);
+
+    private void Try<T>(Action<T> action, T argument)
     {
         try
         {
-            action();
+            action(argument);
         }
         catch (Exception damage) when (damage is EntriesDamagedException or LogDamagedException && _primary is not null)
         {

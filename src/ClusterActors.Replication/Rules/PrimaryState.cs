@@ -54,8 +54,7 @@ internal sealed record PrimaryState
     public long NextFrom { get; init; }
 
     /// <summary>The streams to current and future replicas, by node id.</summary>
-    public ImmutableSortedDictionary<string, ReplicaStream> Streams { get; init; } = ImmutableSortedDictionary.Create<string, ReplicaStream>(
-        StringComparer.Ordinal);
+    public ReplicaStreams Streams { get; init; } = ReplicaStreams.Empty;
 
     /// <summary>The workers chosen as replicas, best first.</summary>
     public ImmutableArray<string> Wanted { get; init; } = [];
@@ -123,7 +122,7 @@ internal sealed record PrimaryState
     public StreamStep? NextFor(string node, TimeSpan now) =>
         HasEnded || IsSuperseded || !Streams.TryGetValue(node, out var stream) ? null : Streaming.Next(stream, Log, Rules, now);
 
-    public PrimaryState With(ReplicaStream stream) => this with { Streams = Streams.SetItem(stream.Node, stream) };
+    public PrimaryState With(ReplicaStream stream) => this with { Streams = Streams.With(stream) };
 
     /// <summary>Returns the preference for a worker as a replica; 0 is best.</summary>
     public int Rank(string node) => Wanted.IndexOf(node) is >= 0 and var rank ? rank : int.MaxValue;

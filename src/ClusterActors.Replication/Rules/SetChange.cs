@@ -154,24 +154,23 @@ internal static class SetChange
 internal static class Quorum
 {
     /// <summary>Returns the last sequence that a quorum has; unlimited if no replica is needed.</summary>
-    public static long ThroughOf(ReplicaSet set, ImmutableSortedDictionary<string, ReplicaStream> streams) =>
+    public static long ThroughOf(ReplicaSet set, ReplicaStreams streams) =>
         Nth(set, streams, static stream => stream.Through, long.MinValue, long.MaxValue);
 
     /// <summary>Returns until when a quorum is certain to refuse a newer ownership.</summary>
-    public static TimeSpan LeaseOf(ReplicaSet set, ImmutableSortedDictionary<string, ReplicaStream> streams, BackupRules rules)
+    public static TimeSpan LeaseOf(ReplicaSet set, ReplicaStreams streams, BackupRules rules)
     {
         var sentAt = Nth(set, streams, static stream => stream.AcknowledgedAt ?? TimeSpan.MinValue, TimeSpan.MinValue, TimeSpan.MaxValue);
         return sentAt == TimeSpan.MinValue || sentAt == TimeSpan.MaxValue ? sentAt : sentAt + rules.Validity;
     }
 
     // The k-th largest value in the set. Another store on the same worker does not count.
-    private static T Nth<T>(
-        ReplicaSet set, ImmutableSortedDictionary<string, ReplicaStream> streams, Func<ReplicaStream, T> value, T nothing, T unneeded)
-        where T : struct, IComparable<T>
+    private static T Nth<T>(ReplicaSet set, ReplicaStreams streams, Func<ReplicaStream, T> value, T nothing, T unneeded)
+        where T : unmanaged, IComparable<T>
     {
         if (set.Needed == 0)
             return unneeded;
-        Span<T> values = new T[set.Replicas.Length];
+        Span<T> values = stackalloc T[set.Replicas.Length];
         for (var i = 0; i < values.Length; i++)
         {
             var replica = set.Replicas[i];

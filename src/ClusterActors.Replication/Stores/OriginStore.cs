@@ -223,7 +223,6 @@ internal sealed class OpenOrigin : IDisposable
     private const int MaxExpectedWrites = 1000;
 
     private readonly LogTerm _term;
-    private (int Count, int Bytes) _last;
 
     private OpenOrigin(StoreDisk disk, TimeProvider time, TimeProvider clock)
     {
@@ -257,12 +256,8 @@ internal sealed class OpenOrigin : IDisposable
         return origin;
     }
 
-    /// <summary>Returns the committed entry of a key, even if it has expired.</summary>
-    public PresentEntry? Find(ReadOnlySpan<byte> key) =>
-        Entries.Get(key) is { } entry ? new PresentEntry(entry.Version, entry.ExpiresAt) { Value = entry.Value } : null;
-
-    /// <summary>Creates the next write batch, sized like the previous one.</summary>
-    public WriteBatch NextBatch() => new(_term, Disk.Log.Index.Last.Sequence + 1, Math.Min(_last.Count, MaxExpectedWrites), _last.Bytes);
+    /// <summary>Creates the next write batch, with space for a number of writes.</summary>
+    public WriteBatch NextBatch(int expected) => new(_term, Disk.Log.Index.Last.Sequence + 1, Math.Min(expected, MaxExpectedWrites));
 
     /// <summary>Reads the clocks before a write.</summary>
     /// <param name="gathered">The number of writes already in the batch.</param>
@@ -274,11 +269,7 @@ internal sealed class OpenOrigin : IDisposable
     /// <summary>Appends a batch to the log.</summary>
     /// <exception cref="LogNoRoomException">There is no space for a new segment. Nothing was written.</exception>
     /// <exception cref="IOException">The write failed. The batch may or may not be in the log.</exception>
-    public void Write(RecordGroup batch)
-    {
-        Disk.Log.Append(batch);
-        _last = (batch.Count, batch.Bytes.Length);
-    }
+    public void Write(RecordGroup batch) => Disk.Log.Append(batch);
 
     /// <exception cref="IOException">The sync failed. The state of the log on disk is unknown.</exception>
     public void Sync() => Disk.Log.Sync();

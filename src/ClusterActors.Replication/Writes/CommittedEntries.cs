@@ -114,16 +114,26 @@ internal sealed class CommittedEntries(StoreDisk disk, ExpiryTracker expiryTrack
     /// <summary>Like <see cref="Get"/>. Returns false if the read needs the disk, but must not block.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, bool mayBlock, out DataEntry? entry)
     {
-        // In this order, a write that is applied meanwhile is found in RocksDB.
-        if ((Volatile.Read(ref _newest).Find(key) ?? Volatile.Read(ref _applying).Find(key)) is { } change)
+        if (FindInMemory(key) is { } change)
         {
-            entry = change.Entry;
+            entry = change.ToEntry();
             return true;
         }
 
         var isRead = disk.Entries.TryGet(key, mayBlock, out var stored);
         entry = stored is null ? null : new DataEntry(stored.Value, stored.Version.ToPeer()) { ExpiresAt = stored.Expiry };
         return isRead;
+    }
+
+    /// <summary>Returns what a write checks of an entry, even if it has expired; <see langword="null"/> if the key does not exist.</summary>
+    /// <inheritdoc cref="Get"/>
+    public PresentEntry? Find(ReadOnlySpan<byte> key, bool needsValue)
+    {
+        if (needsValue)
+            return Get(key) is { } entry ? new PresentEntry(entry.Version, entry.ExpiresAt) { Value = entry.Value } : null;
+        if (FindInMemory(key) is { } change)
+            return change.Present;
+        return disk.Entries.GetHeader(key) is var (version, expiry) ? new PresentEntry(version.ToPeer(), expiry) : null;
     }
 
     /// <summary>Lists keys in byte order, without the entries that have expired at <paramref name="now"/>.</summary>
@@ -144,7 +154,7 @@ internal sealed class CommittedEntries(StoreDisk disk, ExpiryTracker expiryTrack
         var stored = page.Names.Select(name => name.Key);
         if (newest.Count == 0)
             return new DataListing(null, [.. stored], page.HasMore);
-        var written = newest.Values.Where(change => change.IsLiveAt(now)).Select(change => change.Key);
+        var written = newest.Values.Where(change => change.IsLiveAt(now)).Select(change => new ReadOnlyMemory<byte>(change.Key.ToArray()));
         if (page.HasMore)
             written = written.Where(key => key.Span.SequenceCompareTo(page.Names[^1].Key.Span) <= 0);
         ReadOnlyMemory<byte>[] keys = [.. stored.Where(key => !newest.ContainsKey(key)), .. written];
@@ -152,6 +162,9 @@ internal sealed class CommittedEntries(StoreDisk disk, ExpiryTracker expiryTrack
         var count = CountWithin(keys, range.Limit, range.MaxBytes);
         return new DataListing(null, keys[..count], page.HasMore || count < keys.Length);
     }
+
+    // In this order, and before RocksDB is read, so that a write that is applied meanwhile is found there.
+    private BatchChange? FindInMemory(ReadOnlySpan<byte> key) => Volatile.Read(ref _newest).Find(key) ?? Volatile.Read(ref _applying).Find(key);
 
     private static int CountWithin(ReadOnlyMemory<byte>[] keys, int limit, int maxBytes)
     {
@@ -166,7 +179,7 @@ internal sealed class CommittedEntries(StoreDisk disk, ExpiryTracker expiryTrack
 /// <summary>A few hundred committed writes, searchable by key. One thread adds; any thread searches without locks.</summary>
 internal sealed class NewestWrites(int expected = 0)
 {
-    private const int FirstCapacity = 64;
+    private const int FirstCapacity = 16;
 
     private readonly record struct Slot(WriteBatch Batch, int At)
     {
@@ -257,7 +270,7 @@ internal sealed class NewestWrites(int expected = 0)
 /// <param name="Expiry">Expiry time in Unix milliseconds; 0 for none.</param>
 internal readonly record struct PresentEntry(EntryVersion Version, long Expiry)
 {
-    /// <summary>The value, which an increment needs.</summary>
+    /// <summary>The value, which only an increment needs. It may be missing for other writes.</summary>
     public ReadOnlyMemory<byte> Value { get; init; }
 }
 

@@ -72,7 +72,8 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
     /// <summary>Whether writes are in the log but not committed.</summary>
     public bool HasUncommitted => _inFlight.Count > 0;
 
-    private BatchBuilder Next => _next ??= new BatchBuilder(_inFlight, origin.NextBatch, key => origin.Find(key.Span));
+    private BatchBuilder Next => _next ??= new BatchBuilder(
+        _inFlight, () => origin.NextBatch(expected: 1 + options.Store.Waiting), (key, needsValue) => origin.Entries.Find(key.Span, needsValue));
 
     private TimeSpan LeaseNow => options.Clock.GetElapsedTime(0);
 
@@ -360,8 +361,8 @@ internal readonly record struct WriteVerdict(DataOutcome? Outcome, long DependsO
 /// </summary>
 /// <param name="inFlight">Batches that are written but not committed.</param>
 /// <param name="begin">Creates a batch.</param>
-/// <param name="committed">Looks up a committed entry.</param>
-internal sealed class BatchBuilder(InFlightBatches inFlight, Func<WriteBatch> begin, Func<ReadOnlyMemory<byte>, PresentEntry?> committed)
+/// <param name="committed">Looks up a committed entry, with its value if the second argument is true.</param>
+internal sealed class BatchBuilder(InFlightBatches inFlight, Func<WriteBatch> begin, Func<ReadOnlyMemory<byte>, bool, PresentEntry?> committed)
 {
     private WriteBatch? _batch;
 
@@ -391,7 +392,7 @@ internal sealed class BatchBuilder(InFlightBatches inFlight, Func<WriteBatch> be
     /// <summary>Removes an expired entry, unless its version has changed since the scan.</summary>
     public void Expire(ReadOnlyMemory<byte> key, EntryVersion version)
     {
-        if (Find(key).Entry?.Version == version)
+        if (Find(key, needsValue: false).Entry?.Version == version)
             CurrentBatch().Remove(key, DataChangeKind.Expire);
     }
 
@@ -410,7 +411,7 @@ internal sealed class BatchBuilder(InFlightBatches inFlight, Func<WriteBatch> be
             return new WriteVerdict(DataOutcome.NotFound, _batch is not null || inFlight.Count > 0 ? long.MaxValue : 0);
         if (write is { Kind: DataWriteKind.Put, Condition.IsAny: true, Increment: null })
             return WriteVerdict.Do;
-        var (sequence, entry) = Find(write.Key);
+        var (sequence, entry) = Find(write.Key, needsValue: write.Increment is not null);
         if (entry is { } found && now.IsExpired(found.Version, found.Expiry))
             entry = null;
         if (write.Increment is { } increment)
@@ -450,6 +451,6 @@ internal sealed class BatchBuilder(InFlightBatches inFlight, Func<WriteBatch> be
 
     private WriteBatch CurrentBatch() => _batch ??= begin();
 
-    private UncommittedEntry Find(ReadOnlyMemory<byte> key) =>
-        _batch?.Find(key) ?? inFlight.Find(key) ?? new UncommittedEntry(0, committed(key));
+    private UncommittedEntry Find(ReadOnlyMemory<byte> key, bool needsValue) =>
+        _batch?.Find(key) ?? inFlight.Find(key) ?? new UncommittedEntry(0, committed(key, needsValue));
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 using ClusterActors.Actors.Data;
 using ClusterActors.Core;
@@ -11,10 +12,11 @@ namespace ClusterActors.Replication.Writes;
 /// <param name="term">The term of the writes.</param>
 /// <param name="first">Sequence of the first write.</param>
 /// <param name="expected">The expected number of writes.</param>
-/// <param name="expectedBytes">The expected size of their records.</param>
-internal sealed class WriteBatch(LogTerm term, long first, int expected = 0, int expectedBytes = 0)
+internal sealed class WriteBatch(LogTerm term, long first, int expected = 0)
 {
-    private readonly GroupWriter _records = new(term, first, expectedBytes);
+    // Comparing this many keys costs less than building an index.
+    private const int MaxUnindexed = 16;
+
     private readonly List<BatchChange> _changes = new(expected);
     private List<(IDataWaiter Waiter, DataOutcome Outcome)>? _waiting;
 
@@ -23,7 +25,7 @@ internal sealed class WriteBatch(LogTerm term, long first, int expected = 0, int
     private int _indexed;
 
     /// <summary>Bytes of its records.</summary>
-    public int Length => _records.Length;
+    public int Length { get; private set; }
 
     /// <summary>Sequence of its first record.</summary>
     public long First => first;
@@ -37,41 +39,45 @@ internal sealed class WriteBatch(LogTerm term, long first, int expected = 0, int
     /// <summary>The number of waiters.</summary>
     public int Waiting => _waiting?.Count ?? 0;
 
+    private EntryVersion NextVersion => new LogPoint(term, first + _changes.Count).ToPeer();
+
     /// <summary>Adds a put and returns its version. The expiry is in Unix milliseconds; 0 for none.</summary>
     public EntryVersion Put(DataWrite write, long expiry)
     {
-        var version = _records.Put(write.Key.Span, write.Value.Span, expiry).ToPeer();
-        _changes.Add(new BatchChange(DataChangeKind.Put, write.Key, write.Value, version, expiry) { Reserve = write.Reserve });
         Reserve = write.Reserve < Reserve ? write.Reserve : Reserve;
-        return version;
+        return Add(new BatchChange(DataChangeKind.Put, write.Key, write.Value, NextVersion, expiry) { Reserve = write.Reserve });
     }
 
     /// <summary>Adds a requested removal or an expiry, and returns its version.</summary>
-    public EntryVersion Remove(ReadOnlyMemory<byte> key, DataChangeKind kind)
-    {
-        var version = _records.Remove(key.Span).ToPeer();
-        _changes.Add(new BatchChange(kind, key, default, version, 0));
-        return version;
-    }
+    public EntryVersion Remove(ReadOnlyMemory<byte> key, DataChangeKind kind) => Add(new BatchChange(kind, key, default, NextVersion, 0));
 
     /// <summary>Returns the result of the batch's last write to a key, or <see langword="null"/>.</summary>
-    public UncommittedEntry? Find(ReadOnlyMemory<byte> key)
-    {
-        _newest ??= new Dictionary<ReadOnlyMemory<byte>, int>(ByteKeys.Instance);
-        for (; _indexed < _changes.Count; _indexed++)
-            _newest[_changes[_indexed].Key] = _indexed;
-        if (!_newest.TryGetValue(key, out var at))
-            return null;
-        var change = _changes[at];
-        return new UncommittedEntry(
-            change.Version.Sequence, change.Kind == DataChangeKind.Put ? new PresentEntry(change.Version, change.Expiry) { Value = change.Value } : null);
-    }
+    public UncommittedEntry? Find(ReadOnlyMemory<byte> key) =>
+        LastIndexOf(key) is >= 0 and var at ? new UncommittedEntry(first + at, _changes[at].Present) : null;
 
     /// <summary>Adds a waiter that receives an outcome once the batch is committed.</summary>
     public void Wait(IDataWaiter waiter, DataOutcome outcome) => (_waiting ??= new(Math.Max(expected, 1))).Add((waiter, outcome));
 
-    /// <summary>Returns the encoded records. Nothing can be added afterwards.</summary>
-    public RecordGroup Finish() => _records.Finish();
+    /// <summary>
+    /// Encodes the records, now that their size is known. Nothing can be added afterwards. The changes then refer to the records, so that
+    /// a writer's memory is not used after its write has completed.
+    /// </summary>
+    public RecordGroup Finish()
+    {
+        var bytes = new ArrayBufferWriter<byte>(Length);
+        var records = new GroupWriter(new LogPoint(term, first), bytes);
+        foreach (ref var change in CollectionsMarshal.AsSpan(_changes))
+        {
+            if (change.Kind == DataChangeKind.Put)
+                records.Put(change.Key.Span, change.Value.Span, change.Expiry);
+            else
+                records.Remove(change.Key.Span);
+            var content = bytes.WrittenMemory[^(change.Key.Length + change.Value.Length)..];
+            change = change with { Key = content[..change.Key.Length], Value = content[change.Key.Length..] };
+        }
+
+        return records.Finish();
+    }
 
     /// <summary>Notifies the waiters of the commit and the durability that it reached.</summary>
     public void NotifyWaiters(AckLevel acks)
@@ -103,6 +109,29 @@ internal sealed class WriteBatch(LogTerm term, long first, int expected = 0, int
     {
         foreach (var (waiter, _) in TakeWaiters())
             waiter.Told(DataOutcome.Refused(refusal));
+    }
+
+    private EntryVersion Add(in BatchChange change)
+    {
+        _changes.Add(change);
+        Length += RecordLimits.HeaderBytes + change.Key.Length + change.Value.Length;
+        return change.Version;
+    }
+
+    private int LastIndexOf(ReadOnlyMemory<byte> key)
+    {
+        if (_changes.Count <= MaxUnindexed)
+        {
+            var at = _changes.Count - 1;
+            while (at >= 0 && !_changes[at].Key.Span.SequenceEqual(key.Span))
+                at--;
+            return at;
+        }
+
+        _newest ??= new Dictionary<ReadOnlyMemory<byte>, int>(ByteKeys.Instance);
+        for (; _indexed < _changes.Count; _indexed++)
+            _newest[_changes[_indexed].Key] = _indexed;
+        return _newest.GetValueOrDefault(key, -1);
     }
 
     // The batch lives until it is applied, and must not keep its requests alive that long.
@@ -274,8 +303,11 @@ internal readonly record struct BatchChange(DataChangeKind Kind, ReadOnlyMemory<
     /// <summary>What it says about the size of the store: 1 for a removal, -1 for a put, and 0 for a put that serves a removal.</summary>
     public int Shrinks => Kind != DataChangeKind.Put ? 1 : Reserve == ReserveUse.None ? -1 : 0;
 
-    /// <summary>The resulting entry; <see langword="null"/> for a removal.</summary>
-    public DataEntry? Entry => Kind == DataChangeKind.Put ? new DataEntry(Value, Version) { ExpiresAt = Expiry } : null;
+    /// <summary>Returns the resulting entry, or null for a removal. It is a copy, because a reader would otherwise keep the whole batch alive.</summary>
+    public DataEntry? ToEntry() => Kind == DataChangeKind.Put ? new DataEntry(Value.ToArray(), Version) { ExpiresAt = Expiry } : null;
+
+    /// <summary>What a later write checks; <see langword="null"/> for a removal.</summary>
+    public PresentEntry? Present => Kind == DataChangeKind.Put ? new PresentEntry(Version, Expiry) { Value = Value } : null;
 
     /// <summary>Whether the result is an entry that has not expired.</summary>
     public bool IsLiveAt(in ExpiryMoment now) => Kind == DataChangeKind.Put && !now.IsExpired(Version, Expiry);

@@ -35,7 +35,7 @@ internal static class EntryListing
         {
             var expiry = EntryLayout.ReadExpiryOfKey(cursor.Key);
             var key = cursor.Key[EntryLayout.ExpiryPrefix..];
-            if (keys.Get(EntryLayout.WriteKey(buffer, key)) is { } stored && EntryLayout.ReadExpiry(stored) == expiry)
+            if (keys.GetHeader(EntryLayout.WriteKey(buffer, key)) is { } stored && EntryLayout.ReadExpiry(stored) == expiry)
                 names.Add(new EntryName(key.ToArray(), EntryLayout.ReadVersion(stored), expiry));
         }
 

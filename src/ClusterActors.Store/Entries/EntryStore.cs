@@ -299,6 +299,23 @@ public sealed class EntryStore : IDisposable
         }
     }
 
+    /// <summary>Like <see cref="Get"/>, but does not copy the value.</summary>
+    internal (LogPoint Version, long Expiry)? GetHeader(ReadOnlySpan<byte> key)
+    {
+        if (key.Length is 0 or > RecordLimits.MaxKeyBytes)
+            return null;
+        var name = EntryLayout.WriteKey(stackalloc byte[1 + key.Length], key);
+        _rocks.Enter();
+        try
+        {
+            return Keys.GetHeader(name) is { } header ? (EntryLayout.ReadVersion(header), EntryLayout.ReadExpiry(header)) : null;
+        }
+        finally
+        {
+            _rocks.Leave();
+        }
+    }
+
     /// <summary>
     /// Frees the disk space of removed and overwritten entries. Blocks until done. May run on any thread, beside reads and writes.
     /// </summary>

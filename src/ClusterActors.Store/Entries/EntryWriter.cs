@@ -96,7 +96,7 @@ internal sealed class EntryWriter(KeySpace keys) : IDisposable
     private long ExpiryOf(ReadOnlySpan<byte> key)
     {
         Span<byte> buffer = stackalloc byte[EntryLayout.MaxKeyBytes];
-        return keys.Get(EntryLayout.WriteKey(buffer, key)) is { } stored ? EntryLayout.ReadExpiry(stored) : 0;
+        return keys.GetHeader(EntryLayout.WriteKey(buffer, key)) is { } stored ? EntryLayout.ReadExpiry(stored) : 0;
     }
 
     private ReadOnlySpan<byte> Value(in LogRecord record)

@@ -20,8 +20,12 @@ internal sealed class KeySpace(Rocks rocks, byte[] prefix)
         return buffer[..(prefix.Length + key.Length)];
     }
 
-    /// <inheritdoc cref="Rocks.Get"/>
+    /// <summary>Returns the stored bytes of a key, or <see langword="null"/>. Read options of 0 read the current data.</summary>
     public byte[]? Get(ReadOnlySpan<byte> key, nint readOptions = 0) => rocks.Get(Prefixed(key, stackalloc byte[prefix.Length + key.Length]), readOptions);
+
+    /// <summary>Returns the version and the expiry of an entry as they are stored, without its value; null if there is no entry.</summary>
+    public byte[]? GetHeader(ReadOnlySpan<byte> key) =>
+        rocks.Get(Prefixed(key, stackalloc byte[prefix.Length + key.Length]), maxBytes: EntryLayout.HeaderBytes);
 
     /// <inheritdoc cref="Rocks.TryGetCached"/>
     public bool TryGetCached(ReadOnlySpan<byte> key, out byte[]? stored) =>

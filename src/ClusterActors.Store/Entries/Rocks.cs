@@ -149,20 +149,23 @@ internal sealed partial class Rocks
         RocksApi.DestroyFlushOptions(_flush);
     }
 
-    /// <summary>Returns the stored bytes of a key, or <see langword="null"/>. Read options of 0 read the current data.</summary>
-    public byte[]? Get(ReadOnlySpan<byte> key, nint readOptions = 0)
+    /// <summary>Returns the stored bytes of a key, or <see langword="null"/>.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="readOptions">0 reads the current data.</param>
+    /// <param name="maxBytes">How many of the first bytes to return.</param>
+    public byte[]? Get(ReadOnlySpan<byte> key, nint readOptions = 0, int maxBytes = int.MaxValue)
     {
         nint error = 0;
         var found = RocksApi.Get(_database, readOptions == 0 ? _read : readOptions, key, key.Length, ref error);
         Check("read", error);
-        return Take(found);
+        return Take(found, maxBytes);
     }
 
     /// <summary>Reads a key without the disk. Returns false if that is not possible, or fails for any other reason.</summary>
     public bool TryGetCached(ReadOnlySpan<byte> key, out byte[]? stored)
     {
         nint error = 0;
-        stored = Take(RocksApi.Get(_database, _readCached, key, key.Length, ref error));
+        stored = Take(RocksApi.Get(_database, _readCached, key, key.Length, ref error), int.MaxValue);
         if (error != 0)
             RocksApi.Free(error);
         return error == 0;
@@ -338,14 +341,14 @@ internal sealed partial class Rocks
 
     private void Check(string operation, nint error) => Check(operation, _directory, error, Damaged);
 
-    private static unsafe byte[]? Take(nint found)
+    private static unsafe byte[]? Take(nint found, int maxBytes)
     {
         if (found == 0)
             return null;
         try
         {
             var value = RocksApi.FoundValue(found, out var length);
-            return new ReadOnlySpan<byte>((void*)value, checked((int)length)).ToArray();
+            return new ReadOnlySpan<byte>((void*)value, Math.Min(checked((int)length), maxBytes)).ToArray();
         }
         finally
         {

@@ -16,6 +16,9 @@ internal interface IStoreLog
 
     RecordGroup? ReadFrom(long sequence, int maxBytes);
 
+    /// <summary>Returns the batches from a sequence on that are in memory, as many as fit. It copies none of their records.</summary>
+    List<RecordGroup> ReadCached(long sequence, int maxBytes);
+
     string? CutAfter(long sequence, string? setAside);
 }
 

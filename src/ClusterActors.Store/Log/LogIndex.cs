@@ -159,11 +159,19 @@ internal sealed class RecentBatches(int capacityBytes)
     /// <summary>
     /// Returns records from a sequence on, from as many whole batches as fit; <see langword="null"/> on a cache miss.
     /// </summary>
-    public RecordGroup? From(long sequence, int maxBytes)
+    public RecordGroup? From(long sequence, int maxBytes) => BatchesFrom(sequence, maxBytes) switch
     {
-        if (!_batches.TryPeek(out var oldest) || oldest.First.Sequence > sequence)
-            return null;
+        [] => null,
+        [var only] => only,
+        var several => Join(several),
+    };
+
+    /// <summary>Like <see cref="From"/>, but does not join the batches. It returns none on a cache miss.</summary>
+    public List<RecordGroup> BatchesFrom(long sequence, int maxBytes)
+    {
         var found = new List<RecordGroup>();
+        if (!_batches.TryPeek(out var oldest) || oldest.First.Sequence > sequence)
+            return found;
         var bytes = 0;
         foreach (var batch in _batches)
         {
@@ -176,7 +184,7 @@ internal sealed class RecentBatches(int capacityBytes)
             found.Add(wanted);
         }
 
-        return found.Count > 1 ? Join(found) : found.FirstOrDefault();
+        return found;
     }
 
     private static RecordGroup Join(List<RecordGroup> batches)

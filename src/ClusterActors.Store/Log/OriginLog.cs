@@ -81,16 +81,8 @@ public sealed class OriginLog : IStoreLog, IDisposable
     public void Append(RecordGroup group)
     {
         ArgumentNullException.ThrowIfNull(group);
-        if (RecordGroup.ValidateSuccessor(Index.Last, group.First) is { } wrong)
-            throw new ArgumentException(wrong, nameof(group));
-        Change(() =>
-        {
-            if (NeedsFile(group.Bytes.Length))
-                Roll(group.Bytes.Length);
-            _active.Write(group);
-            _newest.Add(group);
-            Index = Index.With(group.Terms, group.Last);
-        });
+        Write(group);
+        _newest.Add(group);
     }
 
     /// <summary>Whether a batch needs a new segment.</summary>
@@ -203,6 +195,15 @@ public sealed class OriginLog : IStoreLog, IDisposable
     /// <summary>Closes the files without syncing.</summary>
     public void Dispose() => _active.Dispose();
 
+    List<RecordGroup> IStoreLog.ReadCached(long sequence, int maxBytes) => _newest.BatchesFrom(sequence, maxBytes);
+
+    /// <summary>Like <see cref="Append"/>, but does not cache the batch, so that the caller can reuse its memory.</summary>
+    internal void AppendUncached(RecordGroup group)
+    {
+        Write(group);
+        _newest.Clear();
+    }
+
     /// <summary>Opens the segment with a record for reading, and returns its path and last sequence too.</summary>
     internal (ILogFile File, string Path, long Last) OpenSegmentOf(long sequence)
     {
@@ -228,6 +229,19 @@ public sealed class OriginLog : IStoreLog, IDisposable
                 next++;
             }
         }
+    }
+
+    private void Write(RecordGroup group)
+    {
+        if (RecordGroup.ValidateSuccessor(Index.Last, group.First) is { } wrong)
+            throw new ArgumentException(wrong, nameof(group));
+        Change(() =>
+        {
+            if (NeedsFile(group.Bytes.Length))
+                Roll(group.Bytes.Length);
+            _active.Write(group);
+            Index = Index.With(group.Terms, group.Last);
+        });
     }
 
     private void Change(Action change)

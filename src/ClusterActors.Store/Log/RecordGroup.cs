@@ -118,17 +118,31 @@ public sealed class RecordGroup
 }
 
 /// <summary>Encodes the records of one batch and assigns their sequences. Single use; not thread-safe.</summary>
-/// <param name="term">The term of the records.</param>
-/// <param name="first">The sequence of the first record.</param>
-/// <param name="expectedBytes">The expected size. A good estimate avoids growing the buffer.</param>
 [EditorBrowsable(Never)]
-public sealed class GroupWriter(LogTerm term, long first, int expectedBytes = 0)
+public sealed class GroupWriter
 {
     private const int MinInitialBytes = 1024;
     private const int MaxInitialBytes = 64 * 1024;
 
-    private readonly ArrayBufferWriter<byte> _bytes = new(Math.Clamp(expectedBytes, MinInitialBytes, MaxInitialBytes));
+    private readonly LogPoint _first;
+    private readonly ArrayBufferWriter<byte> _bytes;
     private int _count;
+
+    /// <summary>Starts a batch.</summary>
+    /// <param name="term">The term of the records.</param>
+    /// <param name="first">The sequence of the first record.</param>
+    /// <param name="expectedBytes">The expected size. A good estimate avoids growing the buffer.</param>
+    public GroupWriter(LogTerm term, long first, int expectedBytes = 0)
+        : this(new LogPoint(term, first), new ArrayBufferWriter<byte>(Math.Clamp(expectedBytes, MinInitialBytes, MaxInitialBytes)))
+    {
+    }
+
+    /// <summary>Starts a batch in an empty buffer, to which the finished batch refers.</summary>
+    internal GroupWriter(LogPoint first, ArrayBufferWriter<byte> buffer)
+    {
+        _first = first;
+        _bytes = buffer;
+    }
 
     /// <summary>Records written.</summary>
     public int Count => _count;
@@ -157,11 +171,11 @@ public sealed class GroupWriter(LogTerm term, long first, int expectedBytes = 0)
     /// <exception cref="InvalidOperationException">Nothing was written.</exception>
     public RecordGroup Finish() => _count == 0
         ? throw new InvalidOperationException("a batch must have at least one record")
-        : RecordGroup.Of(_bytes.WrittenMemory, _count, [new LogPoint(term, first)], new LogPoint(term, first + _count - 1));
+        : RecordGroup.Of(_bytes.WrittenMemory, _count, [_first], _first with { Sequence = _first.Sequence + _count - 1 });
 
     private LogPoint Add(RecordOperation operation, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiry)
     {
-        var point = new LogPoint(term, first + _count);
+        var point = _first with { Sequence = _first.Sequence + _count };
         RecordWriter.Write(_bytes, new LogRecord { Point = point, Operation = operation, Expiry = expiry, Key = key, Value = value });
         _count++;
         return point;

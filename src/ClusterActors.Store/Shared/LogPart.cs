@@ -78,6 +78,8 @@ internal sealed class LogPart(SharedLog log, long generation, LogPoint after) : 
         return reader.Finish();
     }
 
+    public List<RecordGroup> ReadCached(long sequence, int maxBytes) => _newest.BatchesFrom(sequence, maxBytes);
+
     public string? CutAfter(long sequence, string? setAside)
     {
         Index.CheckReadable(sequence + 1);

@@ -15,16 +15,19 @@ internal sealed class SharedLog : IDisposable
     // Marks may be written between the gathering of a frame and its turn.
     private const int SpareBytes = 3 * SegmentMark.Bytes;
 
+    // A buffer that grew for a burst is not reused.
+    private const int MaxRetainedBytes = 1024 * 1024;
+
     private readonly OriginLog _log;
     private readonly Dictionary<string, LogPart> _parts;
     private readonly List<Gathered> _gathered = [];
     private readonly HashSet<LogPart> _unsynced = [];
     private readonly List<(LogPart Part, long Last)> _syncing = [];
     private IBackgroundWork? _background;
+    private ArrayBufferWriter<byte> _buffer = new();
     private GroupWriter? _batch;
     private long _next;
     private long _room;
-    private int _lastBatchBytes;
 
     private SharedLog(OriginLog log)
     {
@@ -172,7 +175,7 @@ internal sealed class SharedLog : IDisposable
         var needsFile = NeedsFile(body.Length);
         if (needsFile)
             WriteGathered();
-        _batch ??= new GroupWriter(default, _next, _lastBatchBytes);
+        _batch ??= new GroupWriter(new LogPoint(default, _next), _buffer);
         var place = new FramePlace(_next + _batch.Count, _batch.Length, LogFrame.SizeOf(body.Length));
         new LogFrame(kind, part.Generation, point).Write(_batch, body);
         if (first > 0)
@@ -233,16 +236,19 @@ internal sealed class SharedLog : IDisposable
             return;
         try
         {
-            Change(log => log.Append(batch));
+            Change(log => log.AppendUncached(batch));
             var start = (int)_log.End - batch.Bytes.Length;
             foreach (var (part, first, place) in _gathered)
                 part.Add(first, place with { Offset = start + place.Offset });
-            (_next, _lastBatchBytes) = (batch.Last.Sequence + 1, batch.Bytes.Length);
+            _next = batch.Last.Sequence + 1;
         }
         finally
         {
             _batch = null;
             _gathered.Clear();
+            _buffer.ResetWrittenCount();
+            if (_buffer.Capacity > MaxRetainedBytes)
+                _buffer = new ArrayBufferWriter<byte>();
         }
     }
 

@@ -20,7 +20,7 @@ public class BatchBuilderSpecs
     public BatchBuilderSpecs() => _next = new BatchBuilder(
         new InFlightBatches((_, _) => { }, () => []),
         () => new WriteBatch(new LogTerm(0, 1), 8),
-        key => _committed.TryGetValue(Encoding.UTF8.GetString(key.Span), out var entry) ? entry : null);
+        (key, _) => _committed.TryGetValue(Encoding.UTF8.GetString(key.Span), out var entry) ? entry : null);
 
     private sealed class Nobody : IDataWaiter
     {

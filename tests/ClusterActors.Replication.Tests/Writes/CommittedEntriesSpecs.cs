@@ -40,7 +40,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
 
     private void Commit(Action<WriteBatch> write)
     {
-        var group = _origin.NextBatch();
+        var group = _origin.NextBatch(expected: 1);
         write(group);
         var records = group.Finish();
         _origin.Write(records);
@@ -143,6 +143,56 @@ public sealed class CommittedEntriesSpecs : IDisposable
     }
 
     [Fact]
+    public void A_writer_may_reuse_its_memory_after_the_commit()
+    {
+        var value = Bytes("first");
+        Commit(group => group.Put(Put("key", "") with { Value = value }, 0));
+
+        value.AsSpan().Clear();
+
+        Assert.Equal("first", Read("key"));
+        _origin.Entries.Apply();
+        Assert.Equal("first", Read("key"));
+    }
+
+    [Fact]
+    public void A_condition_finds_the_version_and_expiry_of_an_applied_entry_without_copying_its_value()
+    {
+        const long Expiry = long.MaxValue / 2;
+        var (key, value, version) = (Bytes("key"), new string('v', 100_000), default(EntryVersion));
+        Commit(group => version = group.Put(Put("key", value), Expiry));
+        _origin.Entries.Apply();
+        Assert.Null(_origin.Entries.Find(Bytes("other"), needsValue: false));
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var found = _origin.Entries.Find(key, needsValue: false);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, value.Length / 10);
+        Assert.Equal(new PresentEntry(version, Expiry), found);
+        Assert.Equal(value, Text(_origin.Entries.Find(key, needsValue: true)!.Value.Value));
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(100)]
+    public void A_batch_of_any_size_finds_the_last_write_to_a_key_and_knows_its_length(int writes)
+    {
+        var group = new WriteBatch(new LogTerm(0, 1), first: 10);
+        for (var i = 0; i < writes; i++)
+        {
+            var version = group.Put(Put($"key{i % 2}", $"{i}"), 0);
+            var found = group.Find(Bytes($"key{i % 2}"))!.Value;
+            Assert.Equal((10L + i, version), (found.Sequence, found.Entry!.Value.Version));
+        }
+
+        group.Remove(Bytes("key0"), DataChangeKind.Remove);
+
+        Assert.Equal(group.Length, group.Finish().Bytes.Length);
+        Assert.Equal(new UncommittedEntry(10 + writes, null), group.Find(Bytes("key0")));
+        Assert.Null(group.Find(Bytes("key2")));
+    }
+
+    [Fact]
     public void Small_batches_allocate_little_memory_after_a_large_batch()
     {
         const int Rounds = 1000;
@@ -201,7 +251,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
     [Fact]
     public void A_replica_applies_in_the_background_only_up_to_the_committed_sequence()
     {
-        var group = _origin.NextBatch();
+        var group = _origin.NextBatch(expected: 1);
         var committed = group.Put(Put("committed", "yes"), 0).Sequence;
         group.Put(Put("written", "only"), 0);
         _origin.Write(group.Finish());
@@ -220,7 +270,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
         var value = new string('v', bytes);
         for (var written = 0; written < 10_000_000; written += bytes)
         {
-            var group = _origin.NextBatch();
+            var group = _origin.NextBatch(expected: 1);
             var committed = group.Put(Put($"key-{written}", value), 0).Sequence;
             _origin.Write(group.Finish());
 

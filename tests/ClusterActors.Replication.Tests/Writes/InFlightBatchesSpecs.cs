@@ -33,7 +33,7 @@ public class InFlightBatchesSpecs
     {
         IDataListener[] listeners = [new Noting("watcher", _told)];
         _underWay = new InFlightBatches((_, records) => _told.Add($"readable {records.First.Sequence}-{records.Last.Sequence}"), () => listeners);
-        _group = new BatchBuilder(_underWay, () => new WriteBatch(Term, _next), _ => null);
+        _group = new BatchBuilder(_underWay, () => new WriteBatch(Term, _next), (_, _) => null);
     }
 
     private void Write(string name, DataWriteKind kind, EntryCondition condition = default, string key = "k") => _group.Submit(
