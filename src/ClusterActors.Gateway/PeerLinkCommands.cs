@@ -60,6 +60,9 @@ public static class PeerLinkCommands
     {
         /// <summary>The channel, on a shared link.</summary>
         internal long Channel { get; init; }
+
+        /// <summary>Holds the pooled memory of the message's body, if it has any. The link disposes of it when it has copied the body.</summary>
+        internal IDisposable? BodyOwner { get; init; }
     }
 
     /// <summary>Resumes a paused link after its input was processed (<see cref="PeerLinkEvents.Came.Taken"/>).</summary>

@@ -204,3 +204,13 @@ internal interface IHasReserve
     /// <summary>Returns a view whose puts may use the reserve.</summary>
     IFleetStore Using(ReserveUse use);
 }
+
+/// <summary>A fleet store that can write a value without copying it first.</summary>
+internal interface IBorrowsValues
+{
+    /// <summary>
+    /// Returns a view whose puts use the caller's memory. The caller may change that memory again when a put has returned a result, and never
+    /// if it has thrown, because the write may then still be on its way.
+    /// </summary>
+    IFleetStore Borrowing();
+}

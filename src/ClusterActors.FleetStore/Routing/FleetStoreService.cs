@@ -11,7 +11,8 @@ namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>The <see cref="IFleetStore"/> of a node. It checks arguments, and turns responses into results and exceptions.</summary>
 /// <remarks>The way of a write is in docs/contribute/source-map.md, "Three paths through the code".</remarks>
-internal sealed class FleetStoreService(StoreRouter router, bool failsFast = false, ReserveUse reserve = ReserveUse.None) : IFleetStore, IHasReserve
+internal sealed class FleetStoreService(StoreRouter router, bool failsFast = false, ReserveUse reserve = ReserveUse.None, bool borrows = false)
+    : IFleetStore, IHasReserve, IBorrowsValues
 {
     /// <summary>Queues the changes of one watch. When the reader falls too far behind, a reset replaces what does not fit.</summary>
     private sealed class Watcher(StoreRouter router) : IStoreWatcher
@@ -74,7 +75,9 @@ internal sealed class FleetStoreService(StoreRouter router, bool failsFast = fal
     /// <summary>Returns a view whose calls do not wait for the end of a database's outage, for callers that block a thread.</summary>
     public static IFleetStore FailingFast(IFleetStore store) => store is FleetStoreService own ? own.FailingFast() : store;
 
-    public IFleetStore Using(ReserveUse use) => new FleetStoreService(router, failsFast, use);
+    public IFleetStore Using(ReserveUse use) => new FleetStoreService(router, failsFast, use, borrows);
+
+    public IFleetStore Borrowing() => new FleetStoreService(router, failsFast, reserve, borrows: true);
 
     public async Task<DataEntry?> GetAsync(string key, CancellationToken cancellation = default) =>
         await CallAsync(Request(StoreOperation.Get, key), cancellation).ConfigureAwait(false) is { Status: StoreStatus.Done } found ? EntryOf(found) : null;
@@ -151,7 +154,7 @@ internal sealed class FleetStoreService(StoreRouter router, bool failsFast = fal
         value.Length <= DataLimits.MaxValueBytes
             ? Request(StoreOperation.Put, key) with
             {
-                Value = value.ToArray(),
+                Value = borrows ? value : value.ToArray(),
                 Condition = condition,
                 LifetimeMs = MillisecondsOf(lifetime),
                 Number = (long)reserve,

@@ -1,8 +1,8 @@
-using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.FleetStore.Partitions;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Replication.Hosting;
@@ -25,20 +25,24 @@ internal sealed class ForwardedLinkActor : UntypedActor
     }
 
     private readonly StoreRouter _router;
+    private readonly RoundPacer _pacer;
     private readonly PeerLinkEvents.Offered _offer;
     private readonly PartitionEndpoint _endpoint;
+    private readonly ForwardedItems _responses = new();
     private long _sent;
     private long _received;
     private bool _isOpen;
 
-    public ForwardedLinkActor(StoreRouter router, PeerLinkEvents.Offered offer)
+    public ForwardedLinkActor(StoreRouter router, RoundPacer pacer, PeerLinkEvents.Offered offer)
     {
-        (_router, _offer) = (router, offer);
+        _router = router;
+        _pacer = pacer;
+        _offer = offer;
         _endpoint = new PartitionEndpoint(router.Partitions, Self);
     }
 
-    public static Props Props(StoreRouter router, PeerLinkEvents.Offered offer) =>
-        Akka.Actor.Props.Create(() => new ForwardedLinkActor(router, offer)).WithDispatcher(StoreLoopDispatcher.Name);
+    public static Props Props(StoreRouter router, RoundPacer pacer, PeerLinkEvents.Offered offer) =>
+        Akka.Actor.Props.Create(() => new ForwardedLinkActor(router, pacer, offer)).WithDispatcher(StoreLoopDispatcher.Name);
 
     protected override void PreStart()
     {
@@ -46,7 +50,12 @@ internal sealed class ForwardedLinkActor : UntypedActor
         _offer.Link.Tell(new PeerLinkCommands.Accept(Self, _router.Partitions.Node));
     }
 
-    protected override void PostStop() => _endpoint.Dispose();
+    protected override void PostStop()
+    {
+        // The writes that wait for the next round would otherwise take effect with a partition's next write, however late that is.
+        _endpoint.Submit();
+        _endpoint.Dispose();
+    }
 
     protected override void OnReceive(object message)
     {
@@ -55,6 +64,9 @@ internal sealed class ForwardedLinkActor : UntypedActor
             case PeerLinkEvents.Came received:
                 Handle(received.Message);
                 received.Taken();
+                break;
+            case RoundPacer.Due:
+                _endpoint.Submit();
                 break;
             case PartitionEndpoint.Responded:
                 SendResponses();
@@ -95,31 +107,29 @@ internal sealed class ForwardedLinkActor : UntypedActor
                 _endpoint.Execute(request);
         }
 
-        _endpoint.Submit();
+        if (requests.Count > 0)
+            _pacer.Request(Self, requests.Count);
     }
 
     private void Relay(StoreRequest request) => _router.Submit(new RelayedCall(request, _endpoint) { IsRelayed = true });
 
     private void SendResponses()
     {
-        var items = new ArrayBufferWriter<byte>();
         foreach (var response in _endpoint.Take())
         {
-            StoreCodec.Write(items, response);
-            if (items.WrittenCount < StorePeer.MessageBytes)
-                continue;
-            Send(items);
-            items = new ArrayBufferWriter<byte>();
+            StoreCodec.Write(_responses.Writer, response);
+            if (_responses.Length >= StorePeer.MessageBytes)
+                Send();
         }
 
-        if (items.WrittenCount > 0)
-            Send(items);
+        if (_responses.Length > 0)
+            Send();
     }
 
-    private void Send(ArrayBufferWriter<byte> items)
+    private void Send()
     {
-        _sent += items.WrittenCount;
-        _endpoint.AddBacklog(items.WrittenCount);
-        _offer.Link.Tell(new PeerLinkCommands.Send(new BackupMessage.Forwarded(0, items.WrittenMemory)));
+        _sent += _responses.Length;
+        _endpoint.AddBacklog(_responses.Length);
+        _offer.Link.Tell(_responses.Take(received: 0));
     }
 }

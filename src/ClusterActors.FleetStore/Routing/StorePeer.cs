@@ -1,8 +1,6 @@
-using System.Buffers;
 using Akka.Actor;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Protocol.Backup;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Partitions;
 
 namespace ClusterActors.FleetStore.Routing;
@@ -18,7 +16,7 @@ internal sealed class StorePeer(string node, IStoreEndpoint? local)
     private const long WindowBytes = 8 << 20;
 
     private readonly Dictionary<long, StoreCall> _calls = [];
-    private ArrayBufferWriter<byte>? _items;
+    private readonly ForwardedItems _items = new();
     private long _lastId;
     private long _bytes;
     private long _received;
@@ -72,18 +70,19 @@ internal sealed class StorePeer(string node, IStoreEndpoint? local)
             return;
         }
 
-        StoreCodec.Write(_items ??= new ArrayBufferWriter<byte>(), request);
-        if (_items.WrittenCount >= MessageBytes)
+        StoreCodec.Write(_items.Writer, request);
+        if (_items.Length >= MessageBytes)
             Flush();
     }
 
     public void Flush()
     {
         local?.Submit();
-        if (_items is null && _received - _confirmed < MessageBytes)
+        if (_items.Length == 0 && _received - _confirmed < MessageBytes)
             return;
-        Link?.Tell(new PeerLinkCommands.Send(new BackupMessage.Forwarded(_received, _items?.WrittenMemory ?? default)));
-        (_items, _confirmed) = (null, _received);
+        var send = _items.Take(_received);
+        Link?.Tell(send);
+        _confirmed = _received;
     }
 
     /// <summary>Counts received bytes, which the next message confirms.</summary>
@@ -103,7 +102,8 @@ internal sealed class StorePeer(string node, IStoreEndpoint? local)
     {
         StoreCall[] calls = [.. _calls.Values];
         _calls.Clear();
-        (Link, HasEndedWrites, _items, _bytes, _received, _confirmed) = (null, false, null, 0, 0, 0);
+        _items.Clear();
+        (Link, HasEndedWrites, _bytes, _received, _confirmed) = (null, false, 0, 0, 0);
         return calls;
     }
 }

@@ -24,6 +24,7 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
     private static readonly TimeSpan StallMargin = TimeSpan.FromSeconds(5);
 
     private readonly WakeUpQueue<StoreCall> _submitted = new();
+    private readonly StalledCalls _stalled = new(TimeProvider.System, call => EndStalled(call, partitions.Node));
     private readonly long[] _outcomes = new long[(int)StoreStatus.Unknown + 1];
     private volatile IDatabaseStore? _database;
     private volatile string? _closed;
@@ -59,6 +60,9 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
 
     /// <summary>The calls that are admitted and not complete.</summary>
     public int Pending => Volatile.Read(ref _calls);
+
+    /// <summary>The calls that the actor has not taken yet.</summary>
+    public int Queued => _submitted.Count;
 
     /// <summary>How often watchers were told that they may have missed changes. Only the actor counts it.</summary>
     public long Resets { get; set; }
@@ -131,21 +135,20 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
         if (StartNode?.Invoke() is { IsCompletedSuccessfully: false } starting)
             await starting.WaitAsync(cancellation).ConfigureAwait(false);
         var limit = StartEndsAt - Now is var left && left > timeout ? left : timeout;
-        Submit(call);
+        _stalled.Add(call, limit + StallMargin);
         try
         {
-            return await call.Response.WaitAsync(limit + StallMargin, cancellation).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            call.IsAbandoned = true;
-            return StoreResponse.Failed(
-                0, call.IsWrite ? StoreStatus.Unknown : StoreStatus.Unavailable, $"the store of {partitions.Node} does not respond; its disk may be stalled");
+            Submit(call);
+            return await call.Response.WaitAsync(cancellation).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
             call.IsAbandoned = true;
             throw;
+        }
+        finally
+        {
+            _stalled.Remove(call);
         }
     }
 
@@ -181,6 +184,14 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
         Interlocked.MemoryBarrier();
         while (_submitted.TryTake(out var call))
             Fail(call, StoreStatus.Unavailable, reason);
+    }
+
+    // The actor still has the call, and releases its admission when it continues.
+    private static void EndStalled(AwaitedCall call, string node)
+    {
+        call.IsAbandoned = true;
+        var status = call.IsWrite ? StoreStatus.Unknown : StoreStatus.Unavailable;
+        call.Complete(StoreResponse.Failed(0, status, $"the store of {node} does not respond; its disk may be stalled"));
     }
 
     private void Enqueue(StoreCall call)

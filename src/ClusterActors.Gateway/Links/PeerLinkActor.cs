@@ -193,6 +193,7 @@ internal sealed class PeerStream(Connection connection, IActorRef link, IActorRe
     {
         if (!_ended && !connection.IsClosing)
             _writer.Write(connection.Output, send.Message, send.Channel);
+        send.BodyOwner?.Dispose();
     }
 
     /// <summary>Notifies the consumer, once, that the link has closed.</summary>

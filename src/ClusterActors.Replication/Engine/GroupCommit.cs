@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Dispatch;
 using ClusterActors.Core;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Hosting;
 using ClusterActors.Store.Log;
@@ -11,7 +12,7 @@ namespace ClusterActors.Replication.Engine;
 /// <summary>
 /// Syncs the shared log once per round for all stores, after their records have been sent. A fast disk is synced on the loop,
 /// which saves two thread switches. A slow one is synced on a thread, so that the loop gathers the next batch meanwhile.
-/// Used on the store loop.
+/// While the CPU is short, the next batch waits for its beat anyway, so a slower disk counts as fast. Used on the store loop.
 /// </summary>
 internal sealed class GroupCommit : IDisposable
 {
@@ -82,7 +83,7 @@ internal sealed class GroupCommit : IDisposable
         _begunAt = Stopwatch.GetTimestamp();
         try
         {
-            if (_average > SlowSync)
+            if (_average > SlowSync && _average > CpuShortage.OfProcess.BatchInterval() / 2)
             {
                 _log.BeginSync(_background, EndOnLoop);
                 return;

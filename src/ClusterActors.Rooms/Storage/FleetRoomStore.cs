@@ -31,6 +31,8 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
     private const int DueDigits = 12;
     private const int TokenDigits = 16;
 
+    private readonly IFleetStore _records = (store as IBorrowsValues)?.Borrowing() ?? store;
+
     /// <summary>Returns the room whose record has a key; null for any other key.</summary>
     public static RoomKey? RoomOf(string key) => key.Split('/', 4) is ["$rooms", "state", var type, var id]
         ? new RoomKey(type, type == SegmentRecords.Type ? id : Uri.UnescapeDataString(id))
@@ -63,7 +65,7 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
     public async Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation)
     {
         // The write of a segment removes entries, or takes over those that its room's record already has.
-        var target = room.Type == SegmentRecords.Type ? StoreUsing(ReserveUse.Full) : store;
+        var target = room.Type == SegmentRecords.Type ? StoreUsing(ReserveUse.Full) : _records;
         var version = await target.TryPutAsync(KeyOf(room), json, expected is null ? null : Parse(expected), lifetime, cancellation).ConfigureAwait(false);
         return version?.ToString();
     }

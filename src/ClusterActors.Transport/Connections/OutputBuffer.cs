@@ -22,6 +22,9 @@ public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
     /// <summary>The pending bytes; valid until the next change.</summary>
     public ReadOnlySpan<byte> Pending => _buffer.AsSpan(_start, Length);
 
+    /// <inheritdoc cref="Pending"/>
+    internal ReadOnlyMemory<byte> PendingMemory => _buffer.AsMemory(_start, Length);
+
     /// <inheritdoc/>
     public void Advance(int count) => _end += count;
 

@@ -76,6 +76,12 @@ internal sealed unsafe class EpollPoller : IPoller
 
     public void WaitFor(TimeSpan atMost)
     {
+        if (atMost.Ticks % TimeSpan.TicksPerMillisecond == 0)
+        {
+            Wait((int)atMost.TotalMilliseconds);
+            return;
+        }
+
         // epoll_wait(2) has millisecond resolution, and not every libc has a finer variant. Use ppoll on the epoll descriptor.
         var readable = new NativeMethods.Polled { Descriptor = (int)_epoll.DangerousGetHandle(), Events = NativeMethods.Readable };
         var time = new NativeMethods.Time { Seconds = (nint)atMost.TotalSeconds, Nanoseconds = (nint)(atMost.Ticks % TimeSpan.TicksPerSecond * 100) };
