@@ -4,7 +4,7 @@
 --   \i schema.sql
 --   GRANT USAGE ON SCHEMA clusteractors TO shop;
 --   GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA clusteractors TO shop;
---   GRANT EXECUTE ON FUNCTION clusteractors_store_write TO shop;
+--   GRANT EXECUTE ON ALL ROUTINES IN SCHEMA clusteractors TO shop;
 --
 -- After an upgrade, repeat these commands from SET search_path on. The fleet can keep running, and the script can be one transaction.
 -- P1 to P9 and M1 to M5 are the rules in docs/contribute/postgresql-rules.md.

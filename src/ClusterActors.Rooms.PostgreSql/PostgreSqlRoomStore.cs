@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using ClusterActors.Core.Hosting;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using NpgsqlTypes;
@@ -22,8 +23,10 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
     private static readonly TimeSpan LastLockRetry = TimeSpan.FromSeconds(1);
     private static readonly object Changed = new();
 
-    // The second connection sends while the first one waits for its sync. More would only make the groups smaller.
-    private readonly StatementQueue _writes = new(pool, connections: 2, writes: true);
+    private readonly SaveQueue _saves = new(pool, new Beat(), log);
+
+    // For new records, alarms, and the saves that the other queue declines.
+    private readonly StatementQueue _writes = new(pool, connections: 1, writes: true);
     private readonly StatementQueue _reads = new(pool, connections: 2, writes: false);
 
     // For the statements that have met a lock, and the removal of expired rows.
@@ -47,22 +50,21 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
             _ = RemoveExpiredAsync(tables);
         var version = Random.Shared.NextInt64();
         long? condition = expected is null ? null : long.Parse(expected, CultureInfo.InvariantCulture);
-        var write = new Statement(condition is null ? tables.Insert : tables.Update, Parameters, _ => version)
+        var outcome = SaveOutcome.Declined;
+        if (condition is { } old)
         {
-            Update = condition is { } old && json.Length <= RoomUpdate.MaxCombinedBytes ? new RoomUpdate(tables, room, version, json, lifetime, old) : null,
-        };
-        var written = await RunAsync(_writes, write, room, cancellation).ConfigureAwait(false);
-        return written.Exists(row => (long)row == version) ? version.ToString(CultureInfo.InvariantCulture) : null;
+            var save = new PendingSave { Tables = tables, Room = room, Expected = old, Version = version, Json = json, Lifetime = lifetime };
+            using (cancellation.UnsafeRegister(static (save, token) => ((PendingSave)save!).TrySetCanceled(token), save))
+            {
+                _saves.Add(save);
+                outcome = await save.Task.ConfigureAwait(false);
+            }
+        }
 
-        NpgsqlParameter[] Parameters() =>
-        [
-            Value(room.Type),
-            Value(room.Id),
-            Value(version),
-            new NpgsqlParameter<ReadOnlyMemory<byte>> { TypedValue = json, NpgsqlDbType = NpgsqlDbType.Json },
-            new NpgsqlParameter<TimeSpan?> { TypedValue = lifetime, NpgsqlDbType = NpgsqlDbType.Interval },
-            .. condition is { } current ? [Value(current)] : Array.Empty<NpgsqlParameter>(),
-        ];
+        var isWritten = outcome == SaveOutcome.Declined
+            ? await RunAsync(_writes, WriteOf(tables, room, version, json, lifetime, condition), room, cancellation).ConfigureAwait(false) is not []
+            : outcome == SaveOutcome.Written;
+        return isWritten ? version.ToString(CultureInfo.InvariantCulture) : null;
     }
 
     public async IAsyncEnumerable<KeyValuePair<string, StoredRoom>> ListRoomsAsync(
@@ -137,6 +139,19 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
     }
 
     private static NpgsqlParameter<T> Value<T>(T value) => new() { TypedValue = value };
+
+    private static Statement WriteOf(RoomTables tables, RoomKey room, long version, ReadOnlyMemory<byte> json, TimeSpan? lifetime, long? expected) => new(
+        expected is null ? tables.Insert : tables.Update,
+        () =>
+        [
+            Value(room.Type),
+            Value(room.Id),
+            Value(version),
+            new NpgsqlParameter<ReadOnlyMemory<byte>> { TypedValue = json, NpgsqlDbType = NpgsqlDbType.Json },
+            new NpgsqlParameter<TimeSpan?> { TypedValue = lifetime, NpgsqlDbType = NpgsqlDbType.Interval },
+            .. expected is { } current ? [Value(current)] : Array.Empty<NpgsqlParameter>(),
+        ],
+        _ => Changed);
 
     private static StoredRoom RoomIn(NpgsqlDataReader row) => new(row.GetFieldValue<byte[]>(0), row.GetInt64(1).ToString(CultureInfo.InvariantCulture));
 

@@ -25,6 +25,9 @@ internal sealed class RoomTables(string schema)
     /// <summary>The script that creates the tables in the current schema.</summary>
     public static SchemaScript Script { get; } = new(typeof(RoomTables).Assembly);
 
+    /// <summary>The schema, quoted as an identifier.</summary>
+    public string Schema { get; } = schema;
+
     public string Read { get; } = $"SELECT record, version FROM {schema}.clusteractors_rooms WHERE type = $1 AND id = $2 AND {IsCurrent}";
 
     // The prefix is tested outside, so that the scan of the index ends after one page on every version of PostgreSQL.
@@ -46,13 +49,16 @@ internal sealed class RoomTables(string schema)
         WHERE type = $1 AND id = $2 AND version = $6 AND {IsCurrent} RETURNING 1
         """;
 
+    public string CallSave { get; } = $"CALL {schema}.clusteractors_rooms_save($1, $2, $3, $4, $5, $6, $7, NULL)";
+
+    // For a schema without that procedure.
     public string UpdateMany { get; } = $"""
         UPDATE {schema}.clusteractors_rooms AS room SET version = saved.version, record = saved.record, expires_at = now() + lifetime
         FROM unnest($1, $2, $3, $4, $5, $6) AS saved (type, id, version, record, lifetime, expected)
         WHERE room.type = saved.type AND room.id = saved.id AND room.version = expected AND {IsCurrent} RETURNING saved.version
         """;
 
-    /// <summary>The statements that lock rows.</summary>
+    /// <summary>The statements whose locks can last while the server waits for their client. Earlier versions word them alike.</summary>
     public string[] Writes => [Insert, Update, UpdateMany, AddAlarm, RemoveAlarm, RemoveExpired];
 
     public string RemoveExpired { get; } = $"""
@@ -104,17 +110,17 @@ internal sealed class RoomTables(string schema)
         return new RoomTables(first.Name);
     }
 
-    private static async Task<List<Schema>> FindAsync(NpgsqlConnection connection, string? named)
+    private static async Task<List<Candidate>> FindAsync(NpgsqlConnection connection, string? named)
     {
         await using var command = new NpgsqlCommand(FindSchemas, connection) { Parameters = { new NpgsqlParameter<string> { TypedValue = named ?? "" } } };
         await using var reader = await command.ExecuteReaderAsync().ConfigureAwait(false);
-        var schemas = new List<Schema>();
+        var schemas = new List<Candidate>();
         while (await reader.ReadAsync().ConfigureAwait(false))
-            schemas.Add(new Schema(reader.GetString(0), reader.GetString(1), reader.GetBoolean(2), reader.GetBoolean(3), reader.GetString(4) == SchemaOnly));
+            schemas.Add(new(reader.GetString(0), reader.GetString(1), reader.GetBoolean(2), reader.GetBoolean(3), reader.GetString(4) == SchemaOnly));
         return schemas;
     }
 
-    private static string ExplainDenial(Schema schema) =>
+    private static string ExplainDenial(Candidate schema) =>
         $"The schema {schema.Name} has no tables for rooms, and the role {schema.Role} may not create them. Run schema.sql from the package "
         + "ClusterActors.Rooms.PostgreSql there, and grant the role SELECT, INSERT, UPDATE and DELETE on both tables.";
 
@@ -123,5 +129,5 @@ internal sealed class RoomTables(string schema)
     /// <param name="MayCreate">Whether that role may create tables in it.</param>
     /// <param name="HasTables">Whether it has both tables.</param>
     /// <param name="IsExclusive">Whether they come from <see cref="Script"/>, and not from version 0.7.</param>
-    private sealed record Schema(string Name, string Role, bool MayCreate, bool HasTables, bool IsExclusive);
+    private sealed record Candidate(string Name, string Role, bool MayCreate, bool HasTables, bool IsExclusive);
 }

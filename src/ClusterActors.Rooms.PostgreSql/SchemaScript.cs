@@ -30,11 +30,15 @@ internal sealed partial class SchemaScript
     /// <summary>The SQL that creates the tables in the current schema.</summary>
     public string Text { get; }
 
-    /// <summary>Runs the script in a schema (quoted as an identifier), while no other instance changes it.</summary>
-    public async Task RunAsync(NpgsqlConnection connection, string schema)
+    /// <summary>Runs the script in a schema, while no other instance changes it.</summary>
+    /// <param name="connection">An open connection.</param>
+    /// <param name="schema">The schema, quoted as an identifier.</param>
+    /// <param name="from">The text at which to begin.</param>
+    public async Task RunAsync(NpgsqlConnection connection, string schema, string from = "")
     {
+        var part = Text[Text.IndexOf(from, StringComparison.Ordinal)..];
         await using var transaction = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted).ConfigureAwait(false);
-        await ExecuteAsync(connection, $"{TimedLock}; SET LOCAL search_path = {schema}; {Text}").ConfigureAwait(false);
+        await ExecuteAsync(connection, $"{TimedLock}; SET LOCAL search_path = {schema}; {part}").ConfigureAwait(false);
         await transaction.CommitAsync().ConfigureAwait(false);
     }
 

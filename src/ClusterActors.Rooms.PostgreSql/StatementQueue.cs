@@ -7,11 +7,7 @@ namespace ClusterActors.Rooms.PostgreSql;
 /// <param name="Sql">The text. It must return rows, possibly none.</param>
 /// <param name="Parameters">Creates its parameters. A parameter can be used in one command only.</param>
 /// <param name="ReadRow">Converts the current row.</param>
-internal sealed record Statement(string Sql, Func<NpgsqlParameter[]> Parameters, Func<NpgsqlDataReader, object> ReadRow)
-{
-    /// <summary>The update that it makes, if that can share a statement with others. It then gets the rows of all of them.</summary>
-    public RoomUpdate? Update { get; init; }
-}
+internal sealed record Statement(string Sql, Func<NpgsqlParameter[]> Parameters, Func<NpgsqlDataReader, object> ReadRow);
 
 /// <summary>
 /// Runs the statements that are waiting as one transaction, so that many rooms share a connection, a round trip and a sync. A
@@ -22,25 +18,19 @@ internal sealed class StatementQueue : IDisposable
     private sealed record Waiting(Statement Statement, CancellationToken Cancellation)
     {
         public TaskCompletionSource<List<object>> Rows { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        /// <summary>The statements that this one stands for; empty if it has a caller of its own.</summary>
-        public List<Waiting> Parts { get; init; } = [];
-
-        public List<Waiting> Callers => Parts.Count > 0 ? Parts : [this];
     }
 
     // The settings last for one transaction, so they leave nothing behind in a connection that PgBouncer shares. A standby has old rows.
-    private const string BeginReads = "SELECT current_setting('transaction_read_only')::boolean, set_config('lock_timeout', '5ms', true)";
+    public const string BeginReads = "SELECT current_setting('transaction_read_only')::boolean, set_config('lock_timeout', '5ms', true)";
 
-    // A combined update must look up each row, even if the statistics say that the table is small.
+    // An update of many rooms must look up each row, even if the statistics say that the table is small.
     // If this machine vanishes in the middle of a batch, the server frees its rows after 8 s. Other systems log these options as unsupported.
-    private const string BeginWrites = $"""
+    public const string BeginWrites = $"""
         {BeginReads}, set_config('enable_hashjoin', 'off', true), set_config('enable_mergejoin', 'off', true), CASE WHEN version() LIKE '%linux%' THEN
             set_config('tcp_keepalives_idle', '3', true) || set_config('tcp_keepalives_interval', '1', true) || set_config('tcp_user_timeout', '8000', true)
         END
         """;
 
-    private const int MinCombined = 3;
     private const int MaxGroup = 128;
     private const int MaxWaiting = 10_000;
 
@@ -58,6 +48,11 @@ internal sealed class StatementQueue : IDisposable
             _ = RunAsync();
     }
 
+    /// <summary>Whether a failure has rolled the transaction back, and the other statements may succeed without the failed one.</summary>
+    /// <remarks>Npgsql closes the connection after an error of class 53, such as a full disk.</remarks>
+    public static bool ConcernsOneStatement(PostgresException failure) =>
+        PooledCommand.IsRollback(failure) && failure.SqlState is not (PostgresErrorCodes.ReadOnlySqlTransaction or ['5', '3', ..]);
+
     /// <summary>Runs a statement, and returns its rows once the transaction is committed.</summary>
     public async Task<List<object>> ExecuteAsync(Statement statement, CancellationToken cancellation)
     {
@@ -67,19 +62,6 @@ internal sealed class StatementQueue : IDisposable
     }
 
     public void Dispose() => _waiting.Writer.TryComplete();
-
-    // Npgsql closes the connection after an error of class 53, such as a full disk.
-    private static bool ConcernsOneStatement(PostgresException failure) =>
-        PooledCommand.IsRollback(failure) && failure.SqlState is not (PostgresErrorCodes.ReadOnlySqlTransaction or ['5', '3', ..]);
-
-    /// <summary>Replaces the updates with one statement, because the server would spend most of its time on planning each of them.</summary>
-    private static void Combine(List<Waiting> group)
-    {
-        if (group.FindAll(waiting => waiting.Statement.Update is not null) is not { Count: >= MinCombined } parts)
-            return;
-        group.RemoveAll(waiting => waiting.Statement.Update is not null);
-        group.Add(new Waiting(RoomUpdate.Combine(parts.ConvertAll(part => part.Statement.Update!)), CancellationToken.None) { Parts = parts });
-    }
 
     private async Task RunAsync()
     {
@@ -92,7 +74,6 @@ internal sealed class StatementQueue : IDisposable
                     group.Add(waiting);
             }
 
-            Combine(group);
             while (group.Count > 0)
                 await CommitAsync(group).ConfigureAwait(false);
         }
@@ -122,22 +103,18 @@ internal sealed class StatementQueue : IDisposable
             }
 
             foreach (var (waiting, rows) in group.Zip(results))
-                waiting.Callers.ForEach(caller => caller.Rows.TrySetResult(rows));
+                waiting.Rows.TrySetResult(rows);
         }
         catch (PostgresException failure) when (hasBegun && results.Count < group.Count && ConcernsOneStatement(failure))
         {
-            // If it was combined, its parts run one by one to find the cause.
-            var failed = group[results.Count];
+            group[results.Count].Rows.TrySetException(failure);
             group.RemoveAt(results.Count);
-            group.AddRange(failed.Parts);
-            if (failed.Parts.Count == 0)
-                failed.Rows.TrySetException(failure);
             return;
         }
         catch (Exception failure)
         {
             _pool.NoteFailure(failure);
-            foreach (var waiting in group.SelectMany(each => each.Callers))
+            foreach (var waiting in group)
                 waiting.Rows.TrySetException(failure);
         }
 

@@ -14,7 +14,7 @@ namespace ClusterActors.PostgreSql.Store;
 internal sealed class DatabaseRoomStore(FleetDatabase database, StorePoller poller, ILogger log)
     : PostgreSqlRoomStore(database.Data, ownsPool: false, schema: null, log), IBuiltInRoomStore
 {
-    private readonly RoomTables _tables = new(database.Schema);
+    private readonly Task<RoomTables> _tables = Task.FromResult(new RoomTables(database.Schema));
 
     public Task ProbeAsync(int number, CancellationToken cancellation) =>
         poller.Problem is { } problem ? Task.FromException(Unavailable(problem)) : Task.CompletedTask;
@@ -37,11 +37,8 @@ internal sealed class DatabaseRoomStore(FleetDatabase database, StorePoller poll
             : null;
     }
 
-    protected override async Task<RoomTables> OpenAsync(CancellationToken cancellation)
-    {
-        await database.OpenAsync(cancellation).ConfigureAwait(false);
-        return _tables;
-    }
+    protected override Task<RoomTables> OpenAsync(CancellationToken cancellation) =>
+        database.OpenAsync(cancellation) is { IsCompletedSuccessfully: false } opening ? TablesAfterAsync(opening) : _tables;
 
     private static IOException Unavailable(string problem) => new($"PostgreSQL is unavailable: {problem}");
 
@@ -49,6 +46,12 @@ internal sealed class DatabaseRoomStore(FleetDatabase database, StorePoller poll
         new(0, StoreStatus.Done) { Value = value, Version = version };
 
     private static EntryVersion VersionOf(StoredRoom room) => new(1, 0, long.Parse(room.Version, CultureInfo.InvariantCulture));
+
+    private async Task<RoomTables> TablesAfterAsync(Task opening)
+    {
+        await opening.ConfigureAwait(false);
+        return await _tables.ConfigureAwait(false);
+    }
 
     private async Task<StoreResponse> ImportAsync(StoreRequest request, RoomKey room)
     {

@@ -141,14 +141,16 @@ public sealed class DatabaseFailoverSpecs(IncidentDatabase database) : IClassFix
         Assert.Equal("1", await node.Store.GetTextAsync("count"));
     }
 
-    [Fact]
-    public async Task A_room_is_not_acknowledged_if_its_wait_for_the_synchronous_standby_was_cancelled()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_room_is_not_acknowledged_if_its_wait_for_the_synchronous_standby_was_cancelled(bool isNew)
     {
         var rooms = OpenRooms($"{_schema};{Patient}");
-        await WriteAsync(rooms, "a");
+        var version = await WriteAsync(rooms, "a");
         await IncidentDatabase.OnWriteAsync(_schema, "clusteractors_rooms", WaitForStandby);
 
-        var write = WriteAsync(rooms, "b");
+        var write = isNew ? WriteAsync(rooms, "b") : WriteAsync(rooms, "a", version);
         await HoldsAsync(_schema, CancelWait);
 
         Assert.Contains("synchronous standby", (await Assert.ThrowsAsync<NpgsqlException>(() => write)).Message, StringComparison.Ordinal);
@@ -172,21 +174,38 @@ public sealed class DatabaseFailoverSpecs(IncidentDatabase database) : IClassFix
     {
         using var cable = new BlackHole(Server.Port);
         var (vanishing, other) = (OpenRooms($"{_schema};{Patient};Port={cable.Port}"), OpenRooms($"{_schema};{Patient}"));
-        var version = await WriteAsync(vanishing, "a");
+        await WriteAsync(vanishing, "a");
 
-        // The last message of a batch, which commits it, does not arrive.
-        cable.OnRequest = bytes =>
-        {
-            if (!Has(bytes, "UPDATE"))
-                return bytes;
-            cable.Swallow();
-            return bytes[..^5];
-        };
-        _ = WriteAsync(vanishing, "a", version);
+        VanishBeforeSync(cable, "INSERT");
+        _ = WriteAsync(vanishing, "b");
         await HoldsAsync(_schema, "count(*) > 0 FROM pg_stat_activity WHERE backend_xid IS NOT NULL AND wait_event = 'ClientRead'");
 
-        Assert.NotNull(await WriteAsync(other, "a", version));
+        Assert.NotNull(await WriteAsync(other, "b"));
     }
+
+    [Fact]
+    public async Task A_machine_that_vanishes_in_a_save_keeps_no_lock()
+    {
+        using var cable = new BlackHole(Server.Port);
+        var vanishing = OpenRooms($"{_schema};{Patient};Port={cable.Port}");
+        var version = await WriteAsync(vanishing, "a");
+
+        VanishBeforeSync(cable, "CALL");
+        var save = WriteAsync(vanishing, "a", version);
+        await HoldsAsync(_schema, $"version <> {version} FROM clusteractors_rooms");
+
+        Assert.Equal("a", await ExecuteAsync(_schema, "SELECT id FROM clusteractors_rooms FOR UPDATE NOWAIT"));
+        Assert.False(save.IsCompletedSuccessfully);
+    }
+
+    /// <summary>Drops the last message of the batch with a keyword, and all that follows. That message would end the batch's transaction.</summary>
+    private static void VanishBeforeSync(BlackHole cable, string keyword) => cable.OnRequest = bytes =>
+    {
+        if (!Has(bytes, keyword))
+            return bytes;
+        cable.Swallow();
+        return bytes[..^5];
+    };
 
     private static bool Has(byte[] bytes, string text) => bytes.AsSpan().IndexOf(Encoding.ASCII.GetBytes(text)) >= 0;
 
