@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Immutable;
 using System.Linq.Expressions;
 using System.Reflection;
 using System.Reflection.Emit;
@@ -12,7 +13,8 @@ namespace ClusterActors.Rooms.Json;
 /// <summary>Finds the values that cannot change, and that JSON would certainly carry unchanged and without an error.</summary>
 /// <remarks>
 /// These are simple values, and records of them whose round trip runs none of the user's code. Collections and other classes
-/// are left out even if they are immutable, because they are compared by reference, so code could tell them from a copy.
+/// are left out even if they are immutable, because they are compared by reference, so code could tell them from a copy. That does
+/// not matter for a state, which is never shared, so <see cref="CompileIsExact"/> accepts lists too.
 /// </remarks>
 /// <param name="configured">The user's options.</param>
 /// <param name="contracts">The options that write calls and replies.</param>
@@ -40,6 +42,8 @@ internal sealed class ImmutableTypes(JsonSerializerOptions configured, JsonSeria
         [typeof(DateTime)] = (DateTime time) => time.Kind == DateTimeKind.Local ? NeedsJson : SimpleBytes,
     };
 
+    private static readonly Type[] Lists = [typeof(List<>), typeof(ImmutableList<>), typeof(ImmutableArray<>)];
+
     // Converters are checked for each type. The chain is another view of the resolver.
     private static readonly string[] HarmlessOptions =
     [
@@ -51,13 +55,27 @@ internal sealed class ImmutableTypes(JsonSerializerOptions configured, JsonSeria
 
     /// <summary>Returns a function for the values of a type, or <see langword="null"/> if all of them need JSON.</summary>
     /// <remarks>The function returns an upper bound of the size as JSON, which is above every limit if the value needs JSON.</remarks>
-    public Func<object?, long>? CompileMaxBytes(Type type)
+    public Func<object?, long>? CompileMaxBytes(Type type) => Compile(type, withLists: false);
+
+    /// <summary>Returns a function that tells whether a value would certainly come back from its JSON unchanged. It may contain lists.</summary>
+    public Func<object?, bool> CompileIsExact(Type type) => Compile(type, withLists: true) is { } maxBytes ? value => maxBytes(value) < NeedsJson : _ => false;
+
+    private static long BytesOfList<TList, TItem>(TList? list, Func<TItem, long> bytesOfItem)
+        where TList : IReadOnlyList<TItem>
     {
-        var value = Expression.Parameter(typeof(object));
-        return _hasDefaultOptions && MaxBytes(Expression.Convert(value, type), depth: 0) is { } bytes
-            ? Expression.Lambda<Func<object?, long>>(bytes, value).Compile()
-            : null;
+        if (list is null)
+            return SimpleBytes;
+        if (list.GetType() != typeof(TList) || list is ImmutableArray<TItem> { IsDefault: true })
+            return NeedsJson;
+        var sum = SimpleBytes;
+        for (var index = 0; index < list.Count && sum < NeedsJson; index++)
+            sum += bytesOfItem(list[index]);
+        return sum;
     }
+
+    private static Type? ItemOf(Type type) => type.IsSZArray ? type.GetElementType()
+        : type.IsGenericType && Lists.Contains(type.GetGenericTypeDefinition()) ? type.GenericTypeArguments[0]
+        : null;
 
     private static long BytesOf(string text) => (BytesPerCharacter * text.Length) + 4;
 
@@ -115,7 +133,23 @@ internal sealed class ImmutableTypes(JsonSerializerOptions configured, JsonSeria
         && contract.Properties.Count == contract.Type.GetFields(RoomContracts.Declared).Length
         && (contract.ConstructorAttributeProvider is ConstructorInfo constructor ? OnlyStoresArguments(constructor, contract) : contract.Type.IsValueType);
 
-    private Expression? MaxBytes(Expression value, int depth)
+    private Func<object?, long>? Compile(Type type, bool withLists)
+    {
+        var value = Expression.Parameter(typeof(object));
+        return _hasDefaultOptions && MaxBytes(Expression.Convert(value, type), withLists, depth: 0) is { } bytes
+            ? Expression.Lambda<Func<object?, long>>(bytes, value).Compile()
+            : null;
+    }
+
+    private MethodCallExpression? MaxBytesOfList(Expression list, ParameterExpression item, int depth)
+    {
+        if (MaxBytes(item, withLists: true, depth) is not { } bytes)
+            return null;
+        var bytesOfItem = Expression.Constant(Expression.Lambda(bytes, item).Compile());
+        return Expression.Call(typeof(ImmutableTypes), nameof(BytesOfList), [list.Type, item.Type], list, bytesOfItem);
+    }
+
+    private Expression? MaxBytes(Expression value, bool withLists, int depth)
     {
         var type = value.Type;
         if (depth > MaxDepth || IsCustomized(type) || configured.Converters.Any(converter => converter.CanConvert(type)))
@@ -125,7 +159,9 @@ internal sealed class ImmutableTypes(JsonSerializerOptions configured, JsonSeria
         if (Checked.TryGetValue(type, out var check))
             return Expression.Invoke(Expression.Constant(check), value);
         if (Nullable.GetUnderlyingType(type) is not null)
-            return MaxBytes(Expression.Call(value, nameof(Nullable<>.GetValueOrDefault), null), depth);
+            return MaxBytes(Expression.Call(value, nameof(Nullable<>.GetValueOrDefault), null), withLists, depth);
+        if (withLists && ItemOf(type) is { } item)
+            return MaxBytesOfList(value, Expression.Parameter(item), depth + 1);
         var isRecord = type.GetMethod("PrintMembers", RoomContracts.Declared) is not null && (type.IsValueType || type.BaseType == typeof(object));
         if (!isRecord || contracts.GetTypeInfo(type) is not { } contract || !IsPlainRecord(contract))
             return null;
@@ -133,7 +169,7 @@ internal sealed class ImmutableTypes(JsonSerializerOptions configured, JsonSeria
         Expression sum = Expression.Constant(SimpleBytes);
         foreach (var property in contract.Properties)
         {
-            if (MaxBytes(Expression.Field(value, FieldOf(property)!), depth + 1) is not { } bytes)
+            if (MaxBytes(Expression.Field(value, FieldOf(property)!), withLists, depth + 1) is not { } bytes)
                 return null;
             sum = Expression.Add(sum, Expression.Add(bytes, Expression.Constant(BytesOf(property.Name))));
         }

@@ -86,11 +86,12 @@ internal sealed class JsonCarrier
     private readonly string _role;
     private readonly bool _isPlain;
     private readonly Func<object?, long>? _maxBytes;
+    private readonly Lazy<Func<object?, bool>>? _isExact;
 
     /// <param name="json">The serializer.</param>
     /// <param name="type">The declared type.</param>
     /// <param name="role">What the values are, for errors, such as <c>state</c>, <c>call</c> or <c>reply</c>.</param>
-    /// <param name="checksEveryValue">Whether to read back even the values of a plain type, whose constructor may reject them.</param>
+    /// <param name="checksEveryValue">Whether to read back even the values of a plain type, if its constructor may reject them.</param>
     public JsonCarrier(RoomJson json, Type type, string role, bool checksEveryValue = false)
     {
         _json = json;
@@ -98,6 +99,7 @@ internal sealed class JsonCarrier
         Contract = json.Options.GetTypeInfo(type);
         _isPlain = !checksEveryValue && json.Comparer.IsPlain(type);
         _maxBytes = checksEveryValue ? null : json.Immutable.CompileMaxBytes(type);
+        _isExact = checksEveryValue ? new(() => json.Immutable.CompileIsExact(type)) : null;
     }
 
     public JsonTypeInfo Contract { get; }
@@ -145,5 +147,5 @@ internal sealed class JsonCarrier
     // The writer replaces half of a surrogate pair with U+FFFD. A reply that is declared as object always arrives as a JsonElement.
     private bool NeedsCheck(object? value, byte[] bytes) => _isPlain
         ? (value is not null && Contract.Kind != JsonTypeInfoKind.None && value.GetType() != Contract.Type) || bytes.AsSpan().IndexOf(@"\uFFFD"u8) >= 0
-        : Contract.Type != typeof(object) || _role != "reply";
+        : _isExact?.Value(value) != true && (Contract.Type != typeof(object) || _role != "reply");
 }
