@@ -22,6 +22,7 @@ internal sealed class RoomContext
     {
         Services = services;
         Clock = services.GetService<RoomClock>() ?? RoomClock.System;
+        Timeouts = new SharedTimeouts(Clock);
         _startNode = services.GetService<StartNode>();
         IsDevelopment = services.GetService<IHostEnvironment>()?.IsDevelopment() ?? false;
         ReportsUnsavedChanges = IsDevelopment;
@@ -34,6 +35,9 @@ internal sealed class RoomContext
 
     /// <summary>The clock of deadlines, retries, idle time and periodic work. Alarms and timers follow <see cref="RoomNode.Clock"/>.</summary>
     public RoomClock Clock { get; }
+
+    /// <summary>The timeouts of saves.</summary>
+    public SharedTimeouts Timeouts { get; }
 
     public IServiceProvider Services { get; }
 

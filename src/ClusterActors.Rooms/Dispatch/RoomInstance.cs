@@ -339,8 +339,14 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
             var projected = Projected?.Begin(_record, Committed);
             batch.Record = _record = projected?.Record ?? _record;
             var started = _context.Clock.Timestamp;
-            var json = RoomRecordJson.Write(_record, Receipts, type.HasRules);
+            var buffer = new RecordBuffer();
+            RoomRecordJson.Write(buffer, _record, Receipts, type.HasRules);
+
+            // An application's own store may keep the bytes, and any store may still read them after a failure.
+            var json = _context.Node.Store is IBuiltInRoomStore ? buffer.Written : buffer.Written.ToArray();
             var isWritten = await TryWriteAsync(batch, _record, json, before, projected).ConfigureAwait(false);
+            if (isWritten)
+                buffer.Dispose();
             if (projected is not null)
                 Projected!.End(projected, isWritten);
             if (batch.Traces is { } calls)
@@ -440,7 +446,7 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
 
     private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, ReadOnlyMemory<byte> json, RoomRecord before, ProjectedRoom.Save? projected)
     {
-        using var timeout = _context.Clock.NewTimeout(_context.Options.CurrentCallTimeout);
+        var timeout = _context.Timeouts.After(_context.Options.CurrentCallTimeout);
         var outcome = BatchOutcome.Rejected;
         var reserve = ReserveRules.ForSave(Committed, record);
         string problem;
@@ -453,9 +459,9 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
             if (record.Indexed != before.Indexed || record.Marker != before.Marker)
                 await Task.WhenAll(AddAsync(record.Indexed, before.Indexed), AddAsync(record.Marker, before.Marker)).ConfigureAwait(false);
             if (projected is { Added: not null })
-                await projected.AddMarkersAsync(_context.Node.Store.Using(reserve), timeout.Token).ConfigureAwait(false);
+                await projected.AddMarkersAsync(_context.Node.Store.Using(reserve), timeout).ConfigureAwait(false);
             outcome = BatchOutcome.Unknown;
-            if (await Storage.TryWriteAsync(record, json, reserve, timeout.Token).ConfigureAwait(false))
+            if (await Storage.TryWriteAsync(record, json, reserve, timeout).ConfigureAwait(false))
             {
                 if (before.Indexed is { } entry && entry != record.Indexed)
                     _ = RemoveIndexEntryAsync(entry);
@@ -486,7 +492,7 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
 
         Task AddAsync(IndexPosition? added, IndexPosition? old) => added is null || added == old
             ? Task.CompletedTask
-            : _context.Node.Store.Using(reserve).AddAlarmAsync(AlarmIndex.EntryOf(key, added), timeout.Token);
+            : _context.Node.Store.Using(reserve).AddAlarmAsync(AlarmIndex.EntryOf(key, added), timeout);
     }
 
     /// <summary>Has a marker removed later, unless the stored record turns out to name it.</summary>

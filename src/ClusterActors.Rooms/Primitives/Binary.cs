@@ -7,10 +7,9 @@ internal static class Binary
 {
     public static byte[] Write(Action<BinaryWriter> write)
     {
-        using var stream = new MemoryStream();
-        using var writer = new BinaryWriter(stream, Encoding.UTF8);
-        write(writer);
-        return stream.ToArray();
+        using var scratch = BinaryScratch.Rent();
+        write(scratch.Writer);
+        return scratch.Written.ToArray();
     }
 
     /// <exception cref="FormatException">The bytes end early or are malformed.</exception>

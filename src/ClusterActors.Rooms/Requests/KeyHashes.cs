@@ -1,9 +1,7 @@
 using System.Buffers.Binary;
-using System.Globalization;
-using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Records;
@@ -12,7 +10,7 @@ using ClusterActors.Rooms.Requests;
 namespace ClusterActors.Rooms.Keys;
 
 /// <summary>Derives the keys of calls. The hashes are stored, and all workers must agree on them, so they must never change.</summary>
-internal static partial class KeyHashes
+internal static class KeyHashes
 {
     private enum Subject : byte
     {
@@ -26,24 +24,23 @@ internal static partial class KeyHashes
         Arguments = 7,
     }
 
+    /// <summary>A member of a JSON object or, without a name, an item of an array.</summary>
+    private readonly record struct Part(string? Name, Range Value);
+
     /// <summary>Returns the key for a text that the application has given. One of the form <c>command(PAGE,NUMBER,OLDEST)</c> has a session.</summary>
     public static CallKey Given(Caller caller, string text, SerializedCall call)
     {
-        var command = Command().Match(text);
-        var name = command.Success ? command.Groups["page"].Value : text;
-        var id = Hash(command.Success ? Subject.Page : Subject.Text, writer =>
-        {
-            Write(writer, caller);
-            writer.Write(name);
-        });
-        if (!command.Success)
-            return new CallKey(KeyOrigin.Given, id, FingerprintOf(call), Session: null);
-        var number = long.Parse(command.Groups["number"].ValueSpan, CultureInfo.InvariantCulture);
-        var oldest = long.Parse(command.Groups["oldest"].ValueSpan, CultureInfo.InvariantCulture);
-        return InSession(KeyOrigin.Given, new KeySession(id, number, Math.Min(oldest, number))) with { Fingerprint = FingerprintOf(call) };
+        var isCommand = CommandKey.TryParse(text, out var command);
+        using var scratch = Begin(isCommand ? Subject.Page : Subject.Text);
+        Write(scratch.Writer, caller);
+        Write(scratch.Writer, isCommand ? command.Page : text);
+        var id = End(scratch);
+        return isCommand
+            ? InSession(KeyOrigin.Given, new KeySession(id, command.Number, Math.Min(command.Oldest, command.Number)), FingerprintOf(call))
+            : new CallKey(KeyOrigin.Given, id, FingerprintOf(call), Session: null);
     }
 
-    public static bool IsCommand(string key) => Command().IsMatch(key);
+    public static bool IsCommand(string key) => CommandKey.TryParse(key, out _);
 
     /// <summary>Returns what identifies a request each time that it runs, which its nested calls derive their keys from.</summary>
     public static CallKey Outer(RoomRequest request) => request.Body switch
@@ -56,8 +53,12 @@ internal static partial class KeyHashes
     /// <summary>Returns what identifies a one-way call.</summary>
     /// <param name="position">Its first position.</param>
     /// <param name="oldest">No call of the stream with a lower sequence number will run again.</param>
-    public static CallKey OfStream(CallPosition position, long oldest) =>
-        InSession(KeyOrigin.OneWay, new KeySession(Hash(Subject.Stream, writer => writer.Write(position.Stream)), position.Sequence, oldest));
+    public static CallKey OfStream(CallPosition position, long oldest)
+    {
+        using var scratch = Begin(Subject.Stream);
+        scratch.Writer.Write(position.Stream);
+        return InSession(KeyOrigin.OneWay, new KeySession(End(scratch), position.Sequence, oldest));
+    }
 
     /// <summary>Returns the key of a nested call.</summary>
     /// <param name="outer">The key of the outer call.</param>
@@ -67,23 +68,14 @@ internal static partial class KeyHashes
     /// <param name="earlier">How many such calls the outer call has made to the same target before.</param>
     public static CallKey Nested(CallKey outer, RoomKey room, Caller caller, ulong fingerprint, int earlier)
     {
-        var id = Hash(Subject.NestedCall, writer =>
-        {
-            writer.WriteUInt128(outer.Id);
-            writer.Write(room.ToString());
-            Write(writer, caller);
-            writer.Write(fingerprint);
-            writer.Write(earlier);
-        });
-        var session = outer.Session is null ? null : outer.Session with
-        {
-            Id = Hash(Subject.NestedSession, writer =>
-            {
-                writer.WriteUInt128(outer.Session.Id);
-                writer.Write(room.ToString());
-            }),
-        };
-        return new CallKey(outer.Origin == KeyOrigin.Given ? KeyOrigin.Inherited : outer.Origin, id, fingerprint, session);
+        using var scratch = Begin(Subject.NestedCall);
+        scratch.Writer.WriteUInt128(outer.Id);
+        scratch.Writer.Write(room.ToString());
+        Write(scratch.Writer, caller);
+        scratch.Writer.Write(fingerprint);
+        scratch.Writer.Write(earlier);
+        var session = outer.Session is null ? null : NestedSession(outer.Session, room);
+        return new CallKey(outer.Origin == KeyOrigin.Given ? KeyOrigin.Inherited : outer.Origin, End(scratch), fingerprint, session);
     }
 
     /// <summary>Hashes the name and the arguments of a call.</summary>
@@ -91,46 +83,49 @@ internal static partial class KeyHashes
     /// It ignores the order of members, because that of a dictionary differs between processes. It also ignores members that are null,
     /// so that a release can add an optional argument.
     /// </remarks>
-    public static ulong FingerprintOf(SerializedCall call) => (ulong)Hash(Subject.Arguments, writer =>
+    public static ulong FingerprintOf(SerializedCall call)
     {
-        using var arguments = JsonDocument.Parse(call.Json, RawJson.Deep);
-        writer.Write(call.Name);
-        Write(writer, arguments.RootElement);
-    });
-
-    [GeneratedRegex(@"^command\((?<page>[0-9A-Za-z_-]{16,64}),(?<number>[0-9]{1,16}),(?<oldest>[0-9]{1,16})\)\z")]
-    private static partial Regex Command();
+        using var scratch = Begin(Subject.Arguments);
+        scratch.Writer.Write(call.Name);
+        WriteJson(scratch.Writer, call.Json);
+        return (ulong)End(scratch);
+    }
 
     private static CallKey OfSlot(RoomCallId id)
     {
-        var slot = Hash(Subject.Slot, writer =>
-        {
-            writer.Write(id.Caller);
-            writer.Write(id.Slot);
-        });
-        return InSession(KeyOrigin.Attempts, new KeySession(slot, id.Sequence, id.Sequence));
+        using var scratch = Begin(Subject.Slot);
+        scratch.Writer.Write(id.Caller);
+        scratch.Writer.Write(id.Slot);
+        return InSession(KeyOrigin.Attempts, new KeySession(End(scratch), id.Sequence, id.Sequence));
     }
 
-    private static CallKey InSession(KeyOrigin origin, KeySession session)
+    private static CallKey InSession(KeyOrigin origin, KeySession session, ulong fingerprint = 0)
     {
-        var id = Hash(Subject.Position, writer =>
-        {
-            writer.WriteUInt128(session.Id);
-            writer.Write(session.Number);
-        });
-        return new CallKey(origin, id, Fingerprint: 0, session);
+        using var scratch = Begin(Subject.Position);
+        scratch.Writer.WriteUInt128(session.Id);
+        scratch.Writer.Write(session.Number);
+        return new CallKey(origin, End(scratch), fingerprint, session);
     }
 
-    private static UInt128 Hash(Subject subject, Action<BinaryWriter> write)
+    private static KeySession NestedSession(KeySession outer, RoomKey room)
+    {
+        using var scratch = Begin(Subject.NestedSession);
+        scratch.Writer.WriteUInt128(outer.Id);
+        scratch.Writer.Write(room.ToString());
+        return outer with { Id = End(scratch) };
+    }
+
+    private static BinaryScratch Begin(Subject subject)
+    {
+        var scratch = BinaryScratch.Rent();
+        scratch.Writer.Write((byte)subject);
+        return scratch;
+    }
+
+    private static UInt128 End(BinaryScratch scratch)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(
-            Binary.Write(writer =>
-            {
-                writer.Write((byte)subject);
-                write(writer);
-            }),
-            hash);
+        SHA256.HashData(scratch.Written, hash);
         return BinaryPrimitives.ReadUInt128LittleEndian(hash);
     }
 
@@ -141,30 +136,67 @@ internal static partial class KeyHashes
         writer.Write(caller.User ?? "");
     }
 
-    private static void Write(BinaryWriter writer, JsonElement value)
+    // As BinaryWriter writes a string.
+    private static void Write(BinaryWriter writer, ReadOnlySpan<char> text)
     {
-        writer.Write((byte)value.ValueKind);
-        if (value.ValueKind == JsonValueKind.Object)
+        writer.Write7BitEncodedInt(Encoding.UTF8.GetByteCount(text));
+        writer.Write(text);
+    }
+
+    /// <summary>Writes the kind of a value, and then the number and the content of its members, items or bytes.</summary>
+    private static void WriteJson(BinaryWriter writer, ReadOnlySpan<byte> json)
+    {
+        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = RawJson.Deep.MaxDepth });
+        reader.Read();
+        var kind = KindOf(reader.TokenType);
+        writer.Write((byte)kind);
+        if (kind is not (JsonValueKind.Object or JsonValueKind.Array))
         {
-            var members = value.EnumerateObject().Where(member => member.Value.ValueKind != JsonValueKind.Null).ToList();
-            writer.Write(members.Count);
-            foreach (var member in members.OrderBy(member => member.Name, StringComparer.Ordinal))
-            {
-                writer.Write(member.Name);
-                Write(writer, member.Value);
-            }
-        }
-        else if (value.ValueKind == JsonValueKind.Array)
-        {
-            writer.Write(value.GetArrayLength());
-            foreach (var item in value.EnumerateArray())
-                Write(writer, item);
-        }
-        else
-        {
-            var text = JsonMarshal.GetRawUtf8Value(value);
+            var text = json[Skip(ref reader)];
             writer.Write(text.Length);
             writer.Write(text);
+            return;
+        }
+
+        List<Part> parts = [];
+        while (reader.Read() && reader.CurrentDepth > 0)
+        {
+            var name = kind == JsonValueKind.Object ? reader.GetString() : null;
+            if (name is null || (reader.Read() && reader.TokenType != JsonTokenType.Null))
+                parts.Add(new Part(name, Skip(ref reader)));
+        }
+
+        if (kind == JsonValueKind.Object)
+            parts.Sort(ByName);
+        writer.Write(parts.Count);
+        foreach (var (name, value) in parts)
+        {
+            if (name is not null)
+                writer.Write(name);
+            WriteJson(writer, json[value]);
         }
     }
+
+    /// <summary>Skips the current value, and returns where it is.</summary>
+    private static Range Skip(ref Utf8JsonReader reader)
+    {
+        var start = (int)reader.TokenStartIndex;
+        reader.Skip();
+        return start..(int)reader.BytesConsumed;
+    }
+
+    // Members with the same name keep their order.
+    private static int ByName(Part first, Part second) =>
+        string.CompareOrdinal(first.Name, second.Name) is not 0 and var order ? order : first.Value.Start.Value - second.Value.Start.Value;
+
+    private static JsonValueKind KindOf(JsonTokenType token) => token switch
+    {
+        JsonTokenType.StartObject => JsonValueKind.Object,
+        JsonTokenType.StartArray => JsonValueKind.Array,
+        JsonTokenType.String => JsonValueKind.String,
+        JsonTokenType.Number => JsonValueKind.Number,
+        JsonTokenType.True => JsonValueKind.True,
+        JsonTokenType.False => JsonValueKind.False,
+        _ => JsonValueKind.Null,
+    };
 }

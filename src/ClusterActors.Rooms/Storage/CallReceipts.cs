@@ -38,6 +38,8 @@ internal sealed class CallReceipts
     /// <summary>How many receipts without a reply are kept. Each has at most 80 bytes.</summary>
     public const int MaxIds = 2000;
 
+    private static readonly Dictionary<(long Caller, int Slot), Receipt> None = [];
+
     private Dictionary<(long Caller, int Slot), Receipt>? _bySlot;
     private long _recorded;
 
@@ -47,7 +49,7 @@ internal sealed class CallReceipts
     /// <summary>The latest <see cref="Receipt.ResentAt"/> of a dropped receipt. Only a resend can overtake a first attempt.</summary>
     public long ResendsForgottenUpTo { get; set; }
 
-    public IEnumerable<Receipt> All => _bySlot?.Values ?? Enumerable.Empty<Receipt>();
+    public Dictionary<(long Caller, int Slot), Receipt>.ValueCollection All => (_bySlot ?? None).Values;
 
     /// <summary>Returns the reply to a request that may belong to a receipt that was dropped.</summary>
     public static RoomReply TooOld(RoomRequest request) =>

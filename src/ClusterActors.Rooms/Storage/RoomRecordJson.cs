@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using ClusterActors.Actors.Rooms;
@@ -40,50 +39,57 @@ internal static class RoomRecordJson
 
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
-    public static ReadOnlyMemory<byte> Write(RoomRecord record, CallReceipts receipts, bool hasRules = false)
+    [ThreadStatic]
+    private static Utf8JsonWriter? _writer;
+
+    public static ReadOnlyMemory<byte> Write(RoomRecord record, CallReceipts receipts)
     {
-        var buffer = new ArrayBufferWriter<byte>(512 + (record.State?.Length ?? 0) + record.History.RecentBytes + (2 * record.Keys?.Recent.Length ?? 0));
-        using (var json = new Utf8JsonWriter(buffer, new JsonWriterOptions { SkipValidation = true }))
+        using var buffer = new RecordBuffer();
+        Write(buffer, record, receipts, hasRules: false);
+        return buffer.Written.ToArray();
+    }
+
+    public static void Write(RecordBuffer buffer, RoomRecord record, CallReceipts receipts, bool hasRules)
+    {
+        var json = _writer ??= new Utf8JsonWriter(buffer, new JsonWriterOptions { SkipValidation = true });
+        json.Reset(buffer);
+        json.WriteStartObject();
+        json.WriteNumber("format"u8, hasRules ? Math.Max(FormatOf(record), EditedFormat) : FormatOf(record));
+        if (record.State is { } state)
         {
-            json.WriteStartObject();
-            json.WriteNumber("format"u8, hasRules ? Math.Max(FormatOf(record), EditedFormat) : FormatOf(record));
-            if (record.State is { } state)
-            {
-                json.WritePropertyName("state"u8);
-                json.WriteRawValue(state, skipInputValidation: true);
-            }
+            json.WritePropertyName("state"u8);
+            json.WriteRawValue(state, skipInputValidation: true);
+        }
 
-            if (record.StateVersion is { } version)
-                json.WriteNumber("stateVersion"u8, version);
-            if (record.Naming is { } naming)
-                json.WriteString("naming"u8, naming);
-            if (record.Version != 0)
-                json.WriteNumber("version"u8, record.Version);
-            WriteUnless(json, "trace", record.Trace, none: null);
-            if (record.PublishedAt != 0)
-                json.WriteNumber("published"u8, record.PublishedAt);
-            if (!record.Alarms.IsEmpty)
-            {
-                json.WriteStartObject("alarms"u8);
-                foreach (var (name, alarm) in record.Alarms)
-                    WriteAlarm(json, name, alarm);
-                json.WriteEndObject();
-            }
-
-            if (record.Indexed is { } indexed)
-                WritePair(json, "indexed", indexed.Due, indexed.Token);
-            WriteUnless(json, "relations", record.Relations, RoomRelations.None);
-            WriteUnless(json, "history", record.History, HistoryLog.Empty);
-            WriteUnless(json, "jobs", record.Jobs.IsEmpty ? Job.None : record.Jobs, Job.None);
-            if (record.Marker is { } marker)
-                WritePair(json, "marker", marker.Due, marker.Token);
-            WriteUnless(json, "unfinished", record.Unfinished.IsEmpty ? UnfinishedTurn.None : record.Unfinished, UnfinishedTurn.None);
-            WriteUnless(json, "keys", record.Keys, none: null);
-            WriteReceipts(json, receipts);
+        if (record.StateVersion is { } version)
+            json.WriteNumber("stateVersion"u8, version);
+        if (record.Naming is { } naming)
+            json.WriteString("naming"u8, naming);
+        if (record.Version != 0)
+            json.WriteNumber("version"u8, record.Version);
+        WriteUnless(json, "trace", record.Trace, none: null);
+        if (record.PublishedAt != 0)
+            json.WriteNumber("published"u8, record.PublishedAt);
+        if (!record.Alarms.IsEmpty)
+        {
+            json.WriteStartObject("alarms"u8);
+            foreach (var (name, alarm) in record.Alarms)
+                WriteAlarm(json, name, alarm);
             json.WriteEndObject();
         }
 
-        return buffer.WrittenMemory;
+        if (record.Indexed is { } indexed)
+            WritePair(json, "indexed", indexed.Due, indexed.Token);
+        WriteUnless(json, "relations", record.Relations, RoomRelations.None);
+        WriteUnless(json, "history", record.History, HistoryLog.Empty);
+        WriteUnless(json, "jobs", record.Jobs.IsEmpty ? Job.None : record.Jobs, Job.None);
+        if (record.Marker is { } marker)
+            WritePair(json, "marker", marker.Due, marker.Token);
+        WriteUnless(json, "unfinished", record.Unfinished.IsEmpty ? UnfinishedTurn.None : record.Unfinished, UnfinishedTurn.None);
+        WriteUnless(json, "keys", record.Keys, none: null);
+        WriteReceipts(json, receipts);
+        json.WriteEndObject();
+        json.Flush();
     }
 
     /// <exception cref="JsonException">The bytes are not a record that this version can read.</exception>

@@ -51,11 +51,13 @@ internal sealed class UsedKey(CallKey key, long expires, bool isRefusal, byte[] 
         ReadAll(stored.Recent);
     }
 
-    public static byte[] WriteAll(IEnumerable<UsedKey> keys) => Binary.Write(writer =>
+    public static byte[] WriteAll(List<UsedKey> keys)
     {
+        using var scratch = BinaryScratch.Rent();
         foreach (var used in keys)
-            used.Write(writer);
-    });
+            used.Write(scratch.Writer);
+        return scratch.Written.ToArray();
+    }
 
     /// <summary>Returns the first reply, for a repeat of the call.</summary>
     public RoomReply ReplyTo(RoomCallId id)

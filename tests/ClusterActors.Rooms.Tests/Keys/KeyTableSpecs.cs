@@ -197,6 +197,37 @@ public class KeyTableSpecs
     }
 
     [Theory]
+    [InlineData("""{"b":[1.50,"\u00e4\n",null,{"z":true,"y":null},[]], "\u00e4":false,"a":{},"B":-1e3,"a":"twice"}""", "3b914d898ea05c32")]
+    [InlineData(" 5 ", "2cf3e55799806ef3")]
+    [InlineData("null", "e0a5e683764ae836")]
+    public void The_hashes_of_commands_never_change(string json, string fingerprint)
+    {
+        var key = KeyHashes.Given(Caller.Of("änn"), "command(0123456789abcdef,17,4)", new SerializedCall("Pay", Encoding.UTF8.GetBytes(json)));
+
+        Assert.Equal("2a4387a63d8724542534afc78ecca35d 6b73fa88b680cf4f3ed8db439975653d", $"{key.Id:x32} {key.Session!.Id:x32}");
+        Assert.Equal((17, 4, fingerprint), (key.Session.Number, key.Session.Oldest, $"{key.Fingerprint:x16}"));
+    }
+
+    [Theory]
+    [InlineData("command(0123456789abcdef,1,0)", true)]
+    [InlineData("command(0123456789ABC-_f,9999999999999999,0000000000000000)", true)]
+    [InlineData("command(0123456789abcde,1,0)", false)]
+    [InlineData("command(0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef,1,0)", true)]
+    [InlineData("command(0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0,1,0)", false)]
+    [InlineData("command(0123456789abcdeä,1,0)", false)]
+    [InlineData("command(0123456789abcdef,10000000000000000,0)", false)]
+    [InlineData("command(0123456789abcdef,-1,0)", false)]
+    [InlineData("command(0123456789abcdef, 1,0)", false)]
+    [InlineData("command(0123456789abcdef,,0)", false)]
+    [InlineData("command(0123456789abcdef,1)", false)]
+    [InlineData("command(0123456789abcdef,1,0,0)", false)]
+    [InlineData("command(0123456789abcdef,1,0)\n", false)]
+    [InlineData("Command(0123456789abcdef,1,0)", false)]
+    [InlineData("command()", false)]
+    [InlineData("command(", false)]
+    public void Only_a_key_of_the_exact_form_is_a_command(string key, bool isCommand) => Assert.Equal(isCommand, KeyHashes.IsCommand(key));
+
+    [Theory]
     [InlineData("""{"a":1,"b":{"x":1,"y":2}}""", """{"b":{"y":2,"x":1},"a":1}""", true)]
     [InlineData("""{"a":1}""", """{"a":1,"added":null}""", true)]
     [InlineData("""{"a":[1,2]}""", """{"a":[2,1]}""", false)]
