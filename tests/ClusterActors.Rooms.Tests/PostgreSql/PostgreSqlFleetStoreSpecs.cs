@@ -89,7 +89,14 @@ public sealed class PostgreSqlFleetStoreSpecs(SharedDatabase shared) : FleetStor
     [Fact]
     public async Task A_job_marker_is_listed_before_the_next_poll_and_only_in_its_range()
     {
-        await using var node = await DatabaseNode.StartAsync(await Server.CreateSchemaAsync());
+        // No record names these markers, so the node's recovery of jobs would remove them.
+        var schema = await Server.CreateSchemaAsync();
+        await PostgreSqlServer.ExecuteAsync(schema, $"""
+            {PostgreSqlRoomServices.SchemaSql}
+            CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+            CREATE TRIGGER keep BEFORE DELETE ON clusteractors_room_alarms FOR EACH ROW EXECUTE FUNCTION keep()
+            """);
+        await using var node = await DatabaseNode.StartAsync(schema);
         await node.Store.GetAsync("a");
         var store = node.Context.Get<IBuiltInRoomStore>();
         var (range, room) = (IndexEntry.WorkMarker.WithSetAside, new RoomKey("auction", "lot-7"));
