@@ -1,5 +1,4 @@
 using Npgsql;
-using NpgsqlTypes;
 
 namespace ClusterActors.Rooms.PostgreSql;
 
@@ -35,19 +34,19 @@ internal sealed class PendingSave : TaskCompletionSource<SaveOutcome>
     /// <summary>Adds one array for each column of several saves.</summary>
     public static void AddColumns(NpgsqlParameterCollection parameters, List<PendingSave> saves)
     {
-        Add(save => save.Room.Type, NpgsqlDbType.Text);
-        Add(save => save.Room.Id, NpgsqlDbType.Text);
-        Add(save => save.Version, NpgsqlDbType.Bigint);
-        Add(save => save.Json, NpgsqlDbType.Json);
-        Add(save => save.Lifetime, NpgsqlDbType.Interval);
-        Add(save => save.Expected, NpgsqlDbType.Bigint);
+        Add(save => save.Room.Type);
+        Add(save => save.Room.Id);
+        Add(save => save.Version);
+        Add(save => save.Json, "json[]");
+        Add(save => save.Lifetime);
+        Add(save => save.Expected);
 
-        void Add<T>(Func<PendingSave, T> select, NpgsqlDbType type)
+        void Add<T>(Func<PendingSave, T> select, string? type = null)
         {
             var column = new T[saves.Count];
             for (var index = 0; index < column.Length; index++)
                 column[index] = select(saves[index]);
-            parameters.Add(new NpgsqlParameter<T[]> { TypedValue = column, NpgsqlDbType = NpgsqlDbType.Array | type });
+            parameters.Add(new NpgsqlParameter<T[]> { TypedValue = column, DataTypeName = type });
         }
     }
 }

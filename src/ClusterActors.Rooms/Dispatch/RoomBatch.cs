@@ -36,9 +36,10 @@ internal sealed class RoomBatch : INoSerializationVerificationNeeded, IDeadLette
     private const int ItemBytes = 256;
 
     private readonly TaskCompletionSource _durable = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private IActorRef? _actor;
     private int _bytes;
 
-    public List<HeldReply> Replies { get; } = [];
+    public List<HeldReply> Replies { get; } = new(1);
 
     public List<Publication> Publications { get; } = [];
 
@@ -78,6 +79,13 @@ internal sealed class RoomBatch : INoSerializationVerificationNeeded, IDeadLette
             _bytes += ItemBytes + publication.Payload.Length;
     }
 
+    /// <summary>Sends the batch to its room's actor when its write has ended. It allocates far less than <c>PipeTo</c>.</summary>
+    public void SendAfter(Task write, IActorRef actor)
+    {
+        _actor = actor;
+        write.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(Send);
+    }
+
     public void Commit()
     {
         Outcome = BatchOutcome.Committed;
@@ -92,4 +100,6 @@ internal sealed class RoomBatch : INoSerializationVerificationNeeded, IDeadLette
     }
 
     public void Abandon() => _durable.TrySetCanceled();
+
+    private void Send() => _actor!.Tell(this, ActorRefs.NoSender);
 }

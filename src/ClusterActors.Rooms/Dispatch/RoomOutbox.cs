@@ -83,7 +83,7 @@ internal sealed class RoomOutbox(RoomContext context, RoomType type, RoomInstanc
         var commit = instance.CommitAsync(batch);
         if (commit.IsCompleted)
             return true;
-        commit.AsTask().PipeTo(actor, success: () => batch, failure: _ => batch);
+        batch.SendAfter(commit.AsTask(), actor);
         return false;
     }
 

@@ -112,7 +112,7 @@ internal sealed class KeyTable
     /// <param name="first">The first outcome, for <see cref="KeyStatus.Repeated"/>.</param>
     public KeyStatus Find(CallKey key, long now, out UsedKey? first)
     {
-        Sweep(now);
+        SweepIfDue(now);
         first = Get(key.Id, now) ?? Get(UsedKey.PlaceOfRefusal(key), now);
         if (first is not null)
             return first.Key.Fingerprint == key.Fingerprint ? KeyStatus.Repeated : KeyStatus.Reused;
@@ -191,7 +191,7 @@ internal sealed class KeyTable
     /// <summary>Returns what the room's record must hold now; <see langword="null"/> if nothing.</summary>
     public StoredKeys? ToStored(long now)
     {
-        Sweep(now);
+        SweepIfDue(now);
         if (_stored is not null)
             return _stored;
         _segments.RemoveAll(segment => segment.LiveBytes == 0);
@@ -200,7 +200,7 @@ internal sealed class KeyTable
             Required: _required > 0 || _lost.Count > 0,
             Lifetime: Math.Max(Math.Max(_lastExpiry, LostUntil) - now, 0),
             UsedKey.WriteAll(_recent.Keys),
-            [.. _segments.Select(segment => segment.Name), .. _lost]);
+            _segments.Count + _lost.Count == 0 ? [] : [.. _segments.Select(segment => segment.Name), .. _lost]);
     }
 
     private static void Move(UsedKey used, KeySegment? home)
@@ -260,11 +260,15 @@ internal sealed class KeyTable
         }
     }
 
+    private void SweepIfDue(long now)
+    {
+        if (Math.Abs(now - _sweptAt) >= SweepInterval)
+            Sweep(now);
+    }
+
     /// <summary>Forgets the keys that have expired. It looks only into the segments that have some.</summary>
     private void Sweep(long now)
     {
-        if (Math.Abs(now - _sweptAt) < SweepInterval)
-            return;
         _sweptAt = now;
         if (_lost.RemoveAll(name => name.Expires <= now) > 0)
             _stored = null;

@@ -5,13 +5,6 @@ namespace ClusterActors.Rooms.Primitives;
 /// <summary>Reads and writes small binary values.</summary>
 internal static class Binary
 {
-    public static byte[] Write(Action<BinaryWriter> write)
-    {
-        using var scratch = BinaryScratch.Rent();
-        write(scratch.Writer);
-        return scratch.Written.ToArray();
-    }
-
     /// <exception cref="FormatException">The bytes end early or are malformed.</exception>
     public static T Read<T>(byte[] bytes, Func<BinaryReader, T> read)
     {
@@ -26,7 +19,7 @@ internal static class Binary
         }
     }
 
-    public static void WriteBlock(this BinaryWriter writer, byte[] bytes)
+    public static void WriteBlock(this BinaryWriter writer, ReadOnlySpan<byte> bytes)
     {
         writer.Write7BitEncodedInt(bytes.Length);
         writer.Write(bytes);

@@ -93,18 +93,23 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
     });
 
     /// <summary>Returns the wire format of a request with this envelope.</summary>
-    public WireBody Wrap(WireBody content) => !IsRequired
-        ? content with { Trailer = ToBytes() }
-        : new WireBody(RequestKind.Enveloped, content.Call, Binary.Write(writer =>
-        {
-            writer.WriteBlock(ToBytes());
-            writer.Write((byte)content.Kind);
-            writer.Write7BitEncodedInt64(content.Numbers.First);
-            writer.Write7BitEncodedInt64(content.Numbers.Second);
-            writer.WriteBlock(content.Payload);
-        }));
+    public WireBody Wrap(WireBody content)
+    {
+        using var envelope = BinaryScratch.Rent();
+        Write(envelope.Writer);
+        if (!IsRequired)
+            return content with { Trailer = envelope.Written.ToArray() };
+        using var whole = BinaryScratch.Rent();
+        var writer = whole.Writer;
+        writer.WriteBlock(envelope.Written);
+        writer.Write((byte)content.Kind);
+        writer.Write7BitEncodedInt64(content.Numbers.First);
+        writer.Write7BitEncodedInt64(content.Numbers.Second);
+        writer.WriteBlock(content.Payload);
+        return new WireBody(RequestKind.Enveloped, content.Call, whole.Written.ToArray());
+    }
 
-    private byte[] ToBytes() => Binary.Write(writer =>
+    private void Write(BinaryWriter writer)
     {
         writer.Write((byte)Caller.Kind);
         writer.Write((byte)(
@@ -119,5 +124,5 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
             writer.WriteUInt128(id);
         if (Round != 0)
             writer.Write(Round);
-    });
+    }
 }

@@ -86,7 +86,8 @@ internal static class RoomRecordJson
         if (record.Marker is { } marker)
             WritePair(json, "marker", marker.Due, marker.Token);
         WriteUnless(json, "unfinished", record.Unfinished.IsEmpty ? UnfinishedTurn.None : record.Unfinished, UnfinishedTurn.None);
-        WriteUnless(json, "keys", record.Keys, none: null);
+        if (record.Keys is { } keys)
+            WriteKeys(json, keys);
         WriteReceipts(json, receipts);
         json.WriteEndObject();
         json.Flush();
@@ -180,6 +181,26 @@ internal static class RoomRecordJson
         if (alarm.Trace is { } trace)
             JsonSerializer.Serialize(json, trace, RoomRelations.Format);
         json.WriteEndArray();
+    }
+
+    // Each call with a key changes them, and the serializer would allocate for that.
+    private static void WriteKeys(Utf8JsonWriter json, StoredKeys keys)
+    {
+        json.WriteStartObject("keys"u8);
+        json.WriteBoolean("required"u8, keys.Required);
+        json.WriteNumber("lifetime"u8, keys.Lifetime);
+        json.WriteBase64String("recent"u8, keys.Recent);
+        json.WriteStartArray("segments"u8);
+        foreach (var segment in keys.Segments)
+        {
+            json.WriteStartObject();
+            json.WriteNumber("id"u8, segment.Id);
+            json.WriteNumber("expires"u8, segment.Expires);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+        json.WriteEndObject();
     }
 
     private static void WriteReceipts(Utf8JsonWriter json, CallReceipts receipts)

@@ -186,6 +186,16 @@ public class KeyTableSpecs
     }
 
     [Fact]
+    public void The_stored_form_of_keys_never_changes()
+    {
+        var record = RoomRecord.Empty with { Keys = new StoredKeys(Required: true, Lifetime: 5, Recent: [0xfb, 0xff], [new(1, 2), new(3, 4)]) };
+
+        Assert.Equal(
+            """{"format":5,"keys":{"required":true,"lifetime":5,"recent":"+/8=","segments":[{"id":1,"expires":2},{"id":3,"expires":4}]},"calls":[]}""",
+            Encoding.UTF8.GetString(RoomRecordJson.Write(record, new CallReceipts()).Span));
+    }
+
+    [Fact]
     public void The_hashes_of_keys_never_change()
     {
         var key = KeyHashes.Given(Caller.Of("ann"), "order-1", new SerializedCall("Pay", """{"amount":5}"""u8.ToArray()));
