@@ -176,8 +176,10 @@ internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
         if (Directory.Exists(Application))
             Directory.Delete(Application, recursive: true);
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
+
+        // Precompiling would need another build, for this platform.
         var (exitCode, output) = await Tools.RunAsync(
-            "dotnet", NodeProcess.Root, "publish", "samples/WebShop", "--no-build", "-c", configuration, "-o", Application);
+            "dotnet", NodeProcess.Root, "publish", "samples/WebShop", "--no-build", "-p:PublishReadyToRun=false", "-c", configuration, "-o", Application);
         Assert.True(exitCode == 0, output);
 
         // CI puts precompiled builds of the same assemblies beside the tests. An instance starts faster with them.

@@ -12,6 +12,26 @@ public sealed class TutorialSpecs
         File.ReadAllText(Path.Combine(NodeProcess.Root, "templates/content/web", file)).ReplaceLineEndings("\n").Trim(),
         TutorialRun.Page.Examples("csharp").Select(example => example.Code));
 
+    [Theory]
+    [InlineData("templates/content/handler/Shop-1/Shop-1.csproj")]
+    [InlineData("samples/Directory.Build.props")]
+    [InlineData("tests/ClusterActors.Benchmarks.Application/ClusterActors.Benchmarks.Application.csproj")]
+    [InlineData("docs/develop/aspnet-core.md")]
+    public void The_runtime_options_are_those_of_the_template(string file)
+    {
+        var ofTemplate = Options("templates/content/web/Shop-1.csproj");
+
+        Assert.NotEmpty(ofTemplate);
+        Assert.Equal(ofTemplate, Options(file));
+
+        static List<string> Options(string path) =>
+        [
+            .. File.ReadLines(Path.Combine(NodeProcess.Root, path))
+                .Select(line => line.Trim())
+                .Where(line => line.Split(' ')[0] is "<PublishReadyToRun" or "<RuntimeHostConfigurationOption"),
+        ];
+    }
+
     [Fact]
     public void Both_READMEs_have_the_same_code_and_links()
     {
