@@ -12,6 +12,9 @@ internal static class PreviousRelease
     /// <summary>The handler of the sample Auction, compiled against the last release.</summary>
     public static string AuctionWorker => FileOf(Variable, "samples/Auction/Worker", "Auction.Worker.dll");
 
+    /// <summary>The assembly of hubs of the last release, which a handler brings with it.</summary>
+    public static string SignalR => FileOf(Variable, "src/ClusterActors.SignalR", "ClusterActors.SignalR.dll");
+
     /// <summary>The command that replaces a node's program with that of the last release.</summary>
     public static string[] Outer => Replace(Node);
 
