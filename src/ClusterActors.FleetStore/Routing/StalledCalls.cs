@@ -1,19 +1,20 @@
 namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>
-/// Ends the awaited calls that the router has not ended in time, because the disk blocks the store loop. One timer checks all calls
-/// on the thread pool, and runs only while there are any. Thread-safe.
+/// Ends the awaited calls that the router has not ended in time, because the disk blocks the store loop. One timer on the thread
+/// pool serves all calls. It stays set when they complete, so it fires about once per limit. Thread-safe.
 /// </summary>
 internal sealed class StalledCalls
 {
-    public static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(500);
+    // Calls whose deadlines are close together end in one sweep.
+    public static readonly TimeSpan MinSweepInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<AwaitedCall, TimeSpan> _deadlines = [];
     private readonly TimeProvider _time;
     private readonly Action<AwaitedCall> _end;
     private readonly ITimer _timer;
-    private bool _isSweepDue;
+    private TimeSpan _sweepAt = TimeSpan.MaxValue;
 
     /// <param name="time">Measures the limits.</param>
     /// <param name="end">Ends a call that has exceeded its limit. The call may complete at the same time.</param>
@@ -29,11 +30,11 @@ internal sealed class StalledCalls
     /// <summary>Watches a call until <see cref="Remove"/>.</summary>
     public void Add(AwaitedCall call, TimeSpan limit)
     {
-        var deadline = Now + limit;
         lock (_lock)
         {
-            _deadlines[call] = deadline;
-            ScheduleSweep();
+            var now = Now;
+            _deadlines[call] = now + limit;
+            SweepWithin(limit, now);
         }
     }
 
@@ -43,12 +44,12 @@ internal sealed class StalledCalls
             _deadlines.Remove(call);
     }
 
-    private void ScheduleSweep()
+    private void SweepWithin(TimeSpan delay, TimeSpan now)
     {
-        if (_isSweepDue || _deadlines.Count == 0)
+        if (_sweepAt <= now + delay)
             return;
-        _isSweepDue = true;
-        _timer.Change(SweepInterval, Timeout.InfiniteTimeSpan);
+        _sweepAt = now + delay;
+        _timer.Change(delay > MinSweepInterval ? delay : MinSweepInterval, Timeout.InfiniteTimeSpan);
     }
 
     private void Sweep()
@@ -59,8 +60,9 @@ internal sealed class StalledCalls
         {
             stalled = [.. _deadlines.Where(watched => now >= watched.Value).Select(watched => watched.Key)];
             stalled.ForEach(call => _deadlines.Remove(call));
-            _isSweepDue = false;
-            ScheduleSweep();
+            _sweepAt = TimeSpan.MaxValue;
+            if (_deadlines.Count > 0)
+                SweepWithin(_deadlines.Values.Min() - now, now);
         }
 
         stalled.ForEach(_end);

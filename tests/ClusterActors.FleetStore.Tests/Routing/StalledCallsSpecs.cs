@@ -19,9 +19,9 @@ public sealed class StalledCallsSpecs
     {
         var (late, early) = (Add(2 * Limit), Add(Limit));
 
-        Advance(Limit - StalledCalls.SweepInterval);
+        Advance(Limit - StalledCalls.MinSweepInterval);
         Assert.Empty(_ended);
-        Advance(StalledCalls.SweepInterval);
+        Advance(StalledCalls.MinSweepInterval);
         Assert.Equal([early], _ended);
         Advance(2 * Limit);
         Assert.Equal([early, late], _ended);
@@ -48,7 +48,7 @@ public sealed class StalledCallsSpecs
 
     private void Advance(TimeSpan time)
     {
-        for (; time > TimeSpan.Zero; time -= StalledCalls.SweepInterval)
-            _time.Advance(StalledCalls.SweepInterval);
+        for (; time > TimeSpan.Zero; time -= StalledCalls.MinSweepInterval)
+            _time.Advance(StalledCalls.MinSweepInterval);
     }
 }
