@@ -26,7 +26,8 @@ internal static partial class CommandUsers
     public static bool NamesUser(string key) => TaggedKey().IsMatch(key);
 
     /// <summary>Whether the key of a command names another user.</summary>
-    public static bool IsForeign(string key, string? user) => NamesUser(key) && !key.AsSpan(0, key.IndexOf(',', StringComparison.Ordinal)).EndsWith(TagOf(user));
+    public static bool IsForeign(string key, string? user) =>
+        NamesUser(key) && !key.AsSpan(0, key.IndexOf(',', StringComparison.Ordinal)).EndsWith(TagOf(user));
 
     [GeneratedRegex(@"^command\([0-9a-f]{32}-user-[0-9a-f]{16},")]
     private static partial Regex TaggedKey();

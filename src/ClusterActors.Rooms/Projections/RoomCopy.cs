@@ -48,7 +48,7 @@ internal sealed record RoomCopy(string Id, long Version, byte[]? State, int? Sta
             var record = RoomRecordJson.Read(stored.Json, out var receipts);
 
             // Of a deletion on a worker without the projection, only the receipts remain.
-            var hasChanged = record.State is not null || record.Version != 0 || (record.IsEmpty && (receipts.ForgottenUpTo > 0 || receipts.All.Any()));
+            var hasChanged = record.State is not null || record.Version != 0 || (record.IsEmpty && (receipts.ForgottenUpTo > 0 || receipts.All.Count > 0));
             return hasChanged ? Of(id, record, record.Trace is { } trace ? [trace] : []) with { Version = Math.Max(record.Version, floor) } : null;
         }
         catch (JsonException failure)

@@ -65,6 +65,29 @@ public sealed class SaveProcedureSpecs(IncidentDatabase database) : IClassFixtur
     }
 
     [Fact]
+    public async Task The_server_stops_planning_after_the_first_calls()
+    {
+        await ExecuteAsync(_schema, "DROP FUNCTION incident CASCADE; INSERT INTO clusteractors_rooms VALUES ('test', 'a', 1, '{}'); ANALYZE");
+        await using var connection = new NpgsqlConnection($"{_schema};Pooling=false;Options=-c log_planner_stats=on -c client_min_messages=log");
+        await connection.OpenAsync();
+        List<int> plans = [];
+        connection.Notice += (_, arguments) => plans[^1] += arguments.Notice.Routine == "ShowUsage" ? 1 : 0;
+
+        var tables = new RoomTables(Name);
+        var save = new PendingSave { Tables = tables, Room = new("test", "a"), Expected = 1, Version = 1, Json = Empty, Lifetime = null };
+        for (var round = 0; round < 20; round++)
+        {
+            plans.Add(0);
+            await using var call = new NpgsqlCommand(tables.CallSave, connection) { Parameters = { new() { Value = Name } } };
+            PendingSave.AddColumns(call.Parameters, [save]);
+            Assert.Equal(1, Assert.Single((long[])(await call.ExecuteScalarAsync())!));
+        }
+
+        Assert.NotEqual(0, plans[0]);
+        Assert.Equal(0, plans[10..].Min());
+    }
+
+    [Fact]
     public async Task Fleets_that_share_the_sessions_of_PgBouncer_call_the_procedure_of_their_own_schema()
     {
         var other = await database.Server.CreateSchemaAsync();
