@@ -122,7 +122,7 @@ internal sealed class HistoryFollower<T> : HistoryReader
     {
         var follower = new HistoryFollower<T>(features, type, room, reader);
         var right = reader is not null && type.MustCheck(reader.Caller) ? new ReadRight(reader.Caller.User) : null;
-        var heads = features.Feeds.WatchAsync(room, Topics.History, right, watcher, cancellation);
+        var heads = features.Feeds.WatchHeadsAsync(room, right, watcher, cancellation);
         await foreach (var change in follower.FollowAsync(heads, right, after, withEdits, cancellation).ConfigureAwait(false))
             yield return change;
     }

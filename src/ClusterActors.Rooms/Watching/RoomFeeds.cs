@@ -38,21 +38,54 @@ internal sealed class RoomFeeds(RoomContext context) : IDisposable
 
     /// <inheritdoc cref="IRoomRef.WatchAsync"/>
     public IAsyncEnumerable<TView> WatchViewsAsync<TView>(RoomKey room, string? viewer, Caller caller, CancellationToken cancellation) =>
-        new RoomStream<TView>(watcher =>
-            WatchViewAsync(room, viewer, caller, watcher, cancellation).Select(version => context.Types.Published.ReadView<TView>(version.Value.Bytes)));
+        WatchViewAsync(room, viewer, caller, (_, version) => context.Types.Published.ReadView<TView>(version.Value.Bytes), cancellation);
 
     /// <inheritdoc cref="IRoomRef.WatchChangesAsync"/>
     public IAsyncEnumerable<RoomChange> WatchChangesAsync(RoomKey room, string? viewer, Caller caller, CancellationToken cancellation) =>
-        new RoomStream<RoomChange>(watcher => ChangesOfAsync(WatchViewAsync(room, viewer, caller, watcher, cancellation)));
+        WatchViewAsync(room, viewer, caller, static (seen, version) => version.ChangeFrom(seen), cancellation);
+
+    /// <summary>Gives the newest head of a room's history whenever it differs from the one before.</summary>
+    public IAsyncEnumerable<TopicVersion> WatchHeadsAsync(RoomKey room, ReadRight? right, Watcher watcher, CancellationToken cancellation) =>
+        WatchAsync(room, Topics.History, right, watcher, static (_, version) => version, cancellation);
+
+    public void Dispose()
+    {
+        _actor.TrySetResult(ActorRefs.Nobody);
+        _stopped.Cancel();
+    }
+
+    private static void ThrowIfEnded(ResponseScope.Watch? inResponse, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        if (inResponse is { IsStopped: true })
+            throw new RoomException(RoomError.Unavailable, "The watch has ended, because this instance is stopping.");
+    }
+
+    /// <summary>Watches the view of a viewer, who is the calling user unless another is named.</summary>
+    private RoomStream<T> WatchViewAsync<T>(
+        RoomKey room, string? viewer, Caller caller, Func<TopicVersion?, TopicVersion, T> toItem, CancellationToken cancellation)
+    {
+        viewer ??= caller.User;
+        var mustCheck = context.Types.Find(room.Type)!.MustCheck(caller);
+        var isOwn = mustCheck && viewer == caller.User;
+        var topic = isOwn ? Topics.OfOwnView(viewer) : Topics.OfViewer(viewer);
+        return new(watcher => WatchAsync(room, topic, mustCheck && !isOwn ? new ReadRight(caller.User) : null, watcher, toItem, cancellation));
+    }
 
     /// <summary>Gives the newest version of a topic whenever it differs from the one before.</summary>
     /// <param name="room">The room.</param>
     /// <param name="name">The topic.</param>
     /// <param name="right">The right that the watcher needs for it, if any.</param>
     /// <param name="watcher">Waits for the changes.</param>
+    /// <param name="toItem">Makes an item of the version before, if any, and the new one.</param>
     /// <param name="cancellation">Ends the watch.</param>
-    public async IAsyncEnumerable<TopicVersion> WatchAsync(
-        RoomKey room, string name, ReadRight? right, Watcher watcher, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<T> WatchAsync<T>(
+        RoomKey room,
+        string name,
+        ReadRight? right,
+        Watcher watcher,
+        Func<TopicVersion?, TopicVersion, T> toItem,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var inResponse = ResponseScope.Current is { } response ? new ResponseScope.Watch(response, context.Clock, watcher) : null;
         using var onCancel = cancellation.UnsafeRegister(static watcher => ((Watcher)watcher!).Interrupt(), watcher);
@@ -74,7 +107,7 @@ internal sealed class RoomFeeds(RoomContext context) : IDisposable
         }
 
         using var joined = await JoinAsync(room, name, watcher, cancellation).ConfigureAwait(false);
-        for (TopicValue? seen = null; ;)
+        for (TopicVersion? seen = null; ;)
         {
             ThrowIfEnded(inResponse, cancellation);
             var version = joined.Topic.Current;
@@ -83,48 +116,13 @@ internal sealed class RoomFeeds(RoomContext context) : IDisposable
                 throw version.Value.ToException();
             if (version.Number > 0 && (granted is null || granted.Generation >= version.Generation))
             {
-                if (!version.Value.IsSameAs(seen))
-                    yield return version;
-                seen = version.Value;
+                if (!version.Value.IsSameAs(seen?.Value))
+                    yield return toItem(seen, version);
+                seen = version;
             }
 
             await watcher.WaitAsync().ConfigureAwait(false);
         }
-    }
-
-    public void Dispose()
-    {
-        _actor.TrySetResult(ActorRefs.Nobody);
-        _stopped.Cancel();
-    }
-
-    private static async IAsyncEnumerable<RoomChange> ChangesOfAsync(
-        IAsyncEnumerable<TopicVersion> versions, [EnumeratorCancellation] CancellationToken cancellation = default)
-    {
-        TopicVersion? seen = null;
-        await foreach (var version in versions.WithCancellation(cancellation).ConfigureAwait(false))
-        {
-            yield return version.ChangeFrom(seen);
-            seen = version;
-        }
-    }
-
-    private static void ThrowIfEnded(ResponseScope.Watch? inResponse, CancellationToken cancellation)
-    {
-        cancellation.ThrowIfCancellationRequested();
-        if (inResponse is { IsStopped: true })
-            throw new RoomException(RoomError.Unavailable, "The watch has ended, because this instance is stopping.");
-    }
-
-    /// <summary>Watches the view of a viewer, who is the calling user unless another is named.</summary>
-    private IAsyncEnumerable<TopicVersion> WatchViewAsync(RoomKey room, string? viewer, Caller caller, Watcher watcher, CancellationToken cancellation)
-    {
-        viewer ??= caller.User;
-        if (!context.Types.Find(room.Type)!.MustCheck(caller))
-            return WatchAsync(room, Topics.OfViewer(viewer), right: null, watcher, cancellation);
-        return viewer == caller.User
-            ? WatchAsync(room, Topics.OfOwnView(viewer), right: null, watcher, cancellation)
-            : WatchAsync(room, Topics.OfViewer(viewer), new ReadRight(caller.User), watcher, cancellation);
     }
 
     private async Task<Membership> JoinAsync(RoomKey room, string name, Watcher watcher, CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Watching;
@@ -43,7 +44,6 @@ internal static class WatchReply
     public const int MaxPartBytes = 100_000;
 
     private const int MaxBytes = 64 * 1024;
-    private const int MaxKeptBytes = 16 * 1024;
     private const byte Incomplete = byte.MaxValue;
     private const byte Repeated = Incomplete - 1;
     private const byte WithRuns = Incomplete - 2;
@@ -52,9 +52,6 @@ internal static class WatchReply
     // A feed numbers its topics from 1.
     private const long NumberMark = 0;
 
-    [ThreadStatic]
-    private static BinaryWriter? _idleWriter;
-
     /// <summary>Writes the first of the changes, and as many more as fit.</summary>
     /// <param name="sender">A random number for the room's side of the feed. Two instances of a room can both answer a feed's first poll.</param>
     /// <param name="number">Counts the replies to one poll from 1; <see langword="null"/> if the poll has no credit.</param>
@@ -62,9 +59,8 @@ internal static class WatchReply
     /// <param name="written">What the feed then has of each topic that was written.</param>
     public static byte[] Write(long sender, int? number, ReadOnlySpan<TopicChange> changes, out List<TopicValue> written)
     {
-        var writer = _idleWriter ?? new BinaryWriter(new MemoryStream());
-        var stream = (MemoryStream)writer.BaseStream;
-        stream.SetLength(0);
+        using var scratch = BinaryScratch.Rent();
+        var writer = scratch.Writer;
         writer.Write(sender);
         if (number > 1)
             WriteEmpty(writer, NumberMark, error: 0, start: number.Value);
@@ -72,7 +68,7 @@ internal static class WatchReply
         List<TopicChange>? distinct = number is null || changes.Length == 1 ? null : [];
         foreach (var change in changes)
         {
-            if (IndexOfSame(distinct, change) is >= 0 and var same && stream.Length <= MaxBytes)
+            if (IndexOfSame(distinct, change) is >= 0 and var same && scratch.Written.Length <= MaxBytes)
             {
                 WriteEmpty(writer, change.Number, Repeated, start: same);
                 written.Add(change.After);
@@ -80,14 +76,13 @@ internal static class WatchReply
             }
 
             var delta = ByteDelta.Between(change.Before?.Bytes, change.After.Bytes, findsRuns: number is not null && change.After.Error is null);
-            if (written.Count > 0 && stream.Length + delta.New.Length > MaxBytes)
+            if (written.Count > 0 && scratch.Written.Length + delta.New.Length > MaxBytes)
                 break;
             written.Add(delta.New.Length > MaxPartBytes ? WritePart(writer, change) : WriteWhole(writer, change, delta));
             distinct?.Add(change);
         }
 
-        _idleWriter = stream.Capacity <= MaxKeptBytes ? writer : null;
-        return stream.ToArray();
+        return scratch.Written.ToArray();
     }
 
     public static long SenderOf(byte[] reply) => BinaryPrimitives.ReadInt64LittleEndian(reply);

@@ -176,7 +176,7 @@ public class HistorySpecs
     {
         await using var rooms = new RoomHarness();
         await AppendAsync(rooms, known);
-        var heads = rooms.Runtime.Features.Feeds.WatchAsync(RoomHarness.Key, Topics.History, right: null, new Watcher(resumesInline: false), default);
+        var heads = rooms.Runtime.Features.Feeds.WatchHeadsAsync(RoomHarness.Key, right: null, new Watcher(resumesInline: false), default);
         var earlier = await heads.FirstAsync();
         await AppendAsync(rooms, 20);
         var follower = new HistoryFollower<long>(rooms.Runtime.Features, rooms.Runtime.Types.Find(RoomHarness.Key.Type)!, RoomHarness.Key, reader: null);
