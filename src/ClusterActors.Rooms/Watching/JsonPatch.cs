@@ -1,6 +1,6 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Rooms.Watching;
 
@@ -44,6 +44,9 @@ internal readonly record struct PatchOperation(string Name, string Path, JsonEle
 /// <summary>Collects the operations of a patch, and can take the last ones back.</summary>
 internal sealed class JsonPatch
 {
+    // A writer that runs short of room asks for 4 KB more.
+    private const int SpareBytes = 256;
+
     private readonly List<PatchOperation> _operations = [];
 
     public int Count => _operations.Count;
@@ -67,13 +70,13 @@ internal sealed class JsonPatch
 
     public byte[] ToJson()
     {
-        using var buffer = new OutputBuffer();
+        var buffer = new ArrayBufferWriter<byte>((int)Bytes + SpareBytes);
         using var output = new Utf8JsonWriter(buffer);
         output.WriteStartArray();
         foreach (var operation in _operations)
             operation.WriteTo(output);
         output.WriteEndArray();
         output.Flush();
-        return buffer.Pending.ToArray();
+        return buffer.WrittenSpan.ToArray();
     }
 }
