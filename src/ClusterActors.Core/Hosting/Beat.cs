@@ -11,10 +11,12 @@ namespace ClusterActors.Core.Hosting;
 internal sealed class Beat(TimeProvider time, Func<TimeSpan> interval)
 {
     // A caller that waits for each result gains nothing from a hold, however busy other processes keep the machine.
-    private const int UnheldAfterLoneItem = 8;
+    private const int MaxLoneItems = 6;
+    private const int UnheldAfterLoneItems = 64;
 
     private long? _lastBatch;
     private bool _isHeld;
+    private int _loneItems;
     private int _unheld;
 
     /// <summary>Creates a beat that follows the <see cref="CpuShortage"/> of this process.</summary>
@@ -39,7 +41,9 @@ internal sealed class Beat(TimeProvider time, Func<TimeSpan> interval)
     /// <param name="items">Its number of items.</param>
     public void Note(int items)
     {
-        _unheld = _isHeld && items <= 1 ? UnheldAfterLoneItem : Math.Max(_unheld - 1, 0);
+        if (_isHeld)
+            _loneItems = items > 1 ? 0 : _loneItems + 1;
+        _unheld = _isHeld && _loneItems >= MaxLoneItems ? UnheldAfterLoneItems : Math.Max(_unheld - 1, 0);
         _isHeld = false;
         _lastBatch = time.GetTimestamp();
     }

@@ -26,18 +26,18 @@ public class BeatSpecs
     }
 
     [Theory]
-    [InlineData(1, 10)]
-    [InlineData(2, 90)]
-    public void Holds_that_gather_nothing_become_rare(int items, int expectedHolds)
+    [InlineData(1, 21)]
+    [InlineData(2, 1000)]
+    public void Holds_become_rare_only_if_none_gathers_anything(int mostItems, int expectedHolds)
     {
         var beat = new Beat(_time, () => Interval);
-        beat.Note(items);
+        beat.Note(items: 1);
         var holds = 0;
 
-        for (var batch = 0; batch < 90; batch++)
+        for (var batch = 0; batch < 1000; batch++)
         {
             holds += beat.Hold() > TimeSpan.Zero ? 1 : 0;
-            beat.Note(items);
+            beat.Note(batch % 4 == 0 ? mostItems : 1);
         }
 
         Assert.Equal(expectedHolds, holds);
@@ -48,17 +48,18 @@ public class BeatSpecs
     {
         var shortage = new CpuShortage(_time, _pool.Enqueue);
 
-        Assert.Equal(TimeSpan.Zero, IntervalAfter(shortage, waitMilliseconds: 0.1));
-        Assert.InRange(IntervalAfter(shortage, waitMilliseconds: 1), TimeSpan.FromMilliseconds(2), CpuShortage.MaxInterval * 0.9);
-        Assert.Equal(CpuShortage.MaxInterval, IntervalAfter(shortage, waitMilliseconds: 50));
-        Assert.Equal(TimeSpan.Zero, IntervalAfter(shortage, waitMilliseconds: 0.1));
+        Assert.Equal(TimeSpan.Zero, IntervalAfter(shortage, _ => 0.4));
+        Assert.Equal(TimeSpan.Zero, IntervalAfter(shortage, probe => probe == 99 ? 50 : 0.1));
+        Assert.InRange(IntervalAfter(shortage, probe => probe % 8 == 0 ? 3 : 0.1), TimeSpan.FromMilliseconds(2), CpuShortage.MaxInterval * 0.9);
+        Assert.Equal(CpuShortage.MaxInterval, IntervalAfter(shortage, _ => 50));
+        Assert.Equal(TimeSpan.Zero, IntervalAfter(shortage, _ => 0.1));
     }
 
     [Fact]
     public void A_shortage_is_forgotten_during_a_pause_which_costs_no_probe()
     {
         var shortage = new CpuShortage(_time, _pool.Enqueue);
-        IntervalAfter(shortage, waitMilliseconds: 50);
+        IntervalAfter(shortage, _ => 50);
 
         _time.Advance(TimeSpan.FromSeconds(2));
 
@@ -66,17 +67,19 @@ public class BeatSpecs
         Assert.Equal(TimeSpan.Zero, shortage.BatchInterval());
     }
 
-    private TimeSpan IntervalAfter(CpuShortage shortage, double waitMilliseconds)
+    private TimeSpan IntervalAfter(CpuShortage shortage, Func<int, double> waitMilliseconds)
     {
-        var interval = TimeSpan.Zero;
         for (var probe = 0; probe < 100; probe++)
         {
             _time.Advance(TimeSpan.FromMilliseconds(50));
-            interval = shortage.BatchInterval();
-            _time.Advance(TimeSpan.FromMilliseconds(waitMilliseconds));
+            shortage.BatchInterval();
+            _time.Advance(TimeSpan.FromMilliseconds(waitMilliseconds(probe)));
             _pool.Dequeue().Execute();
         }
 
+        var interval = shortage.BatchInterval();
+        while (_pool.TryDequeue(out var last))
+            last.Execute();
         return interval;
     }
 }

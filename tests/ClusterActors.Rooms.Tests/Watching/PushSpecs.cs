@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Types;
 using ClusterActors.Rooms.Watching;
@@ -7,6 +8,7 @@ using ClusterActors.TestSupport;
 namespace ClusterActors.Rooms.Tests;
 
 /// <summary>The way of a change from its room to the watchers on another worker.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "xUnit calls DisposeAsync.")]
 public sealed class PushSpecs : IAsyncLifetime
 {
     private sealed class SameForAll : Room<int>, IRoomView<string>
