@@ -10,8 +10,8 @@ namespace ClusterActors.Core.Hosting;
 /// <param name="queue">Queues a work item behind all others.</param>
 internal sealed class CpuShortage(TimeProvider time, Action<IThreadPoolWorkItem> queue) : IThreadPoolWorkItem
 {
-    /// <summary>The longest interval.</summary>
-    public static readonly TimeSpan MaxInterval = TimeSpan.FromMilliseconds(16);
+    /// <summary>The longest interval. A call waits for up to three beats, and longer ones add more latency than their batches save.</summary>
+    public static readonly TimeSpan MaxInterval = TimeSpan.FromMilliseconds(8);
 
     private const int IntervalPerWait = 40;
 

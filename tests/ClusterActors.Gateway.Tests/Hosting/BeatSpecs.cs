@@ -50,7 +50,7 @@ public class BeatSpecs
 
         Assert.Equal(TimeSpan.Zero, IntervalAfter(shortage, _ => 0.4));
         Assert.Equal(TimeSpan.Zero, IntervalAfter(shortage, probe => probe == 99 ? 50 : 0.1));
-        Assert.InRange(IntervalAfter(shortage, probe => probe % 8 == 0 ? 3 : 0.1), TimeSpan.FromMilliseconds(2), CpuShortage.MaxInterval * 0.9);
+        Assert.InRange(IntervalAfter(shortage, probe => probe % 12 == 0 ? 3 : 0.1), TimeSpan.FromMilliseconds(1), CpuShortage.MaxInterval * 0.9);
         Assert.Equal(CpuShortage.MaxInterval, IntervalAfter(shortage, _ => 50));
         Assert.Equal(TimeSpan.Zero, IntervalAfter(shortage, _ => 0.1));
     }
