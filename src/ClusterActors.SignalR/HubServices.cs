@@ -49,6 +49,7 @@ public static class HubServices
         services.AddSignalR();
         if (!services.Any(service => service.ServiceType == typeof(HubMap)))
         {
+            InlineStreams.AddTo(services);
             ConnectFailures.AddTo(services);
             RoomRefusals.AddTo(services);
             HubMeasurement.AddTo(services);

@@ -42,6 +42,14 @@ internal abstract class ObservedStream
         }
     }
 
+    /// <summary>An observer never blocks, so the stream of a watch stays one. See <see cref="InlineStreams"/>.</summary>
+    private sealed class WatchItems<T>(IAsyncEnumerable<T> items, IRoomStream watch) : IAsyncEnumerable<T>, IRoomStream
+    {
+        public void ResumeInline() => watch.ResumeInline();
+
+        public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default) => items.GetAsyncEnumerator(cancellationToken);
+    }
+
     private static readonly ConcurrentDictionary<Type, Func<ObservedStream, object?, object>?> Wrappers = new();
 
     /// <summary>Returns the function that wraps the result of a hub method, or null if that is no stream. It makes an empty stream of null.</summary>
@@ -85,12 +93,12 @@ internal abstract class ObservedStream
         return new Reader<T>(empty.Reader, this);
     }
 
-    private IAsyncEnumerable<T> WrapEnumerable<T>(object? result)
+    private IAsyncEnumerable<T> WrapEnumerable<T>(object? result) => result switch
     {
-        // The method has returned a room's stream as it is, so its items go to the connection without passing the hub's code.
-        (result as IRoomStream)?.ResumeInline();
-        return result is null ? AsyncEnumerable.Empty<T>() : ReadAsync((IAsyncEnumerable<T>)result);
-    }
+        null => AsyncEnumerable.Empty<T>(),
+        IRoomStream watch => new WatchItems<T>(ReadAsync((IAsyncEnumerable<T>)result), watch),
+        _ => ReadAsync((IAsyncEnumerable<T>)result),
+    };
 
     private async IAsyncEnumerable<T> ReadAsync<T>(IAsyncEnumerable<T> source, [EnumeratorCancellation] CancellationToken cancellation = default)
     {

@@ -61,6 +61,42 @@ public sealed class LiveRoomSpecs(JavaScriptClient javaScript) : IClassFixture<J
         public Task Delete(string id) => rooms.Get<DiaryRoom>(id).DeleteAsync();
     }
 
+    /// <summary>Wraps the first stream, and blocks its thread at each change after the snapshot.</summary>
+    private sealed class BlockingFilter(ManualResetEventSlim unblocked) : IHubFilter
+    {
+        private bool _hasWrapped;
+
+        public async ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next)
+        {
+            var result = await next(invocationContext);
+            return result is IAsyncEnumerable<RoomChange> changes && !Interlocked.Exchange(ref _hasWrapped, true)
+                ? changes.Where((_, index) => index == 0 || unblocked.Wait(2 * Eventually.Limit))
+                : result;
+        }
+    }
+
+    [Fact]
+    public async Task A_filter_that_blocks_the_stream_of_one_page_delays_no_other_page()
+    {
+        using var data = new TemporaryFiles();
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        using var unblocked = new ManualResetEventSlim();
+        await using var app = await StartAsync(data, new BlockingFilter(unblocked));
+        await using var client = await HubClient.ConnectAsync($"{app.Urls.Single()}/diary");
+        await using var blocked = client.Connection.WatchAsync<Diary>("Watch", ["mine"]).GetAsyncEnumerator(limit.Token);
+        Assert.True(await blocked.MoveNextAsync());
+        await using var other = client.Connection.WatchAsync<Diary>("Watch", ["mine"]).GetAsyncEnumerator(limit.Token);
+        Assert.True(await other.MoveNextAsync());
+
+        await client.CallAsync("Write", "mine", "first");
+
+        Assert.True(await other.MoveNextAsync());
+        unblocked.Set();
+        Assert.True(await blocked.MoveNextAsync());
+        Assert.Equal(("first", "first"), (other.Current.Text, blocked.Current.Text));
+        await app.StopAsync();
+    }
+
     [SkippableFact]
     public async Task The_JavaScript_client_passes_its_specs_in_Node()
     {
@@ -132,9 +168,11 @@ public sealed class LiveRoomSpecs(JavaScriptClient javaScript) : IClassFixture<J
         async Task<FollowedChange<string>?> NextAsync() => await changes.MoveNextAsync() ? changes.Current : null;
     }
 
-    private static async Task<WebApplication> StartAsync(TemporaryFiles data)
+    private static async Task<WebApplication> StartAsync(TemporaryFiles data, IHubFilter? filter = null)
     {
         var builder = WebFleet.CreateBuilder($"dataDirectory={data.Root}");
+        if (filter is not null)
+            builder.Services.AddSignalR(options => options.AddFilter(filter));
         builder.Services.AddRoom<DiaryRoom>().AddSignalR().AddMessagePackProtocol().AddClusterActors();
         var app = builder.Build();
         app.MapClusterActorsScripts();
