@@ -18,6 +18,9 @@ internal sealed class SaveProcedure(ConnectionPool pool, ILogger log)
         FROM pg_class WHERE oid = ($1 || '.clusteractors_rooms')::regclass
         """;
 
+    // A look at the catalog cannot tell whether this cause is gone.
+    private const string ProxyRemedy = "A proxy wraps each statement in a transaction, in which a procedure cannot commit";
+
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromSeconds(10);
 
     // Guards the two fields below.
@@ -26,7 +29,7 @@ internal sealed class SaveProcedure(ConnectionPool pool, ILogger log)
     private long? _lookedAt;
 
     private volatile bool _isCallable = true;
-    private bool _hasWarned;
+    private string? _loggedRemedy;
 
     /// <summary>
     /// Whether a failed call has certainly written nothing, for a reason that may concern only one of its saves. The procedure commits before
@@ -58,7 +61,7 @@ internal sealed class SaveProcedure(ConnectionPool pool, ILogger log)
         if (isWrapped || failure.SqlState is PostgresErrorCodes.UndefinedFunction or PostgresErrorCodes.InsufficientPrivilege)
             _isCallable = false;
         if (isWrapped)
-            Warn(tables, "A proxy wraps each statement in a transaction, in which a procedure cannot commit");
+            Warn(tables, ProxyRemedy);
     }
 
     private async Task LookAsync(RoomTables tables)
@@ -76,6 +79,8 @@ internal sealed class SaveProcedure(ConnectionPool pool, ILogger log)
             _isCallable = mayCall == true;
             if (mayCall != true)
                 Warn(tables, mayCall is null ? "Run the package's schema.sql again as the owner of the schema" : "Grant this role EXECUTE on it");
+            else if (_loggedRemedy != ProxyRemedy && Interlocked.Exchange(ref _loggedRemedy, null) is not null)
+                log.LogInformation("Rooms save through the procedure {Schema}.clusteractors_rooms_save now", tables.Schema);
         }
         catch (Exception failure)
         {
@@ -100,7 +105,7 @@ internal sealed class SaveProcedure(ConnectionPool pool, ILogger log)
 
     private void Warn(RoomTables tables, string remedy)
     {
-        if (!Interlocked.Exchange(ref _hasWarned, true))
+        if (Interlocked.Exchange(ref _loggedRemedy, remedy) != remedy)
             log.LogWarning("Rooms save more slowly, because the procedure {Schema}.clusteractors_rooms_save cannot be called. {Remedy}", tables.Schema, remedy);
     }
 }

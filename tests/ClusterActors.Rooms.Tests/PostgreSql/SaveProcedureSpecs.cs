@@ -15,7 +15,7 @@ namespace ClusterActors.Rooms.Tests;
 [Trait("Subject", "PostgreSQL")]
 public sealed class SaveProcedureSpecs(IncidentDatabase database) : IClassFixture<IncidentDatabase>, IAsyncLifetime
 {
-    private sealed class Warnings : ConcurrentQueue<string>, ILogger
+    private sealed class LogLines : ConcurrentQueue<string>, ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
@@ -34,7 +34,7 @@ public sealed class SaveProcedureSpecs(IncidentDatabase database) : IClassFixtur
 
     private static readonly byte[] Empty = "{}"u8.ToArray();
 
-    private readonly Warnings _log = new();
+    private readonly LogLines _log = new();
     private readonly List<IDisposable> _stores = [];
     private string _schema = "";
 
@@ -156,7 +156,9 @@ public sealed class SaveProcedureSpecs(IncidentDatabase database) : IClassFixtur
 
         await ExecuteAsync(_schema, $"{PostgreSqlRoomServices.SchemaSql}; GRANT EXECUTE ON PROCEDURE clusteractors_rooms_save TO {Name}");
         await SaveUntilCalledAsync(store, "a");
-        Assert.Contains(remedy, Assert.Single(_log), StringComparison.Ordinal);
+        await Eventually.EqualsAsync(2, () => _log.Count, "the lines of the log");
+        Assert.Contains(remedy, _log.First(), StringComparison.Ordinal);
+        Assert.StartsWith("Rooms save through the procedure", _log.Last(), StringComparison.Ordinal);
     }
 
     [Fact]
