@@ -23,7 +23,7 @@ internal sealed class LinkOutbox : IThreadPoolWorkItem, IDisposable
     private readonly ITimer _timer;
     private volatile IActorRef? _link;
 
-    // Whoever sets it may use the beat. It stays set until the end of the flush, and at first until there is an actor.
+    // The thread that sets it may use the beat. It is cleared when the actor attaches, and at the end of each flush.
     private bool _isClaimed = true;
 
     public LinkOutbox(Beat beat, TimeProvider time)
