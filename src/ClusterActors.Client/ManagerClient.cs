@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Security.Cryptography;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Inventory;
@@ -420,6 +421,7 @@ public sealed class ManagerClient : IAsyncDisposable
 /// <param name="Address">Its cluster port.</param>
 /// <param name="Epoch">The leader's epoch, or the epoch that the readmitted voter promised.</param>
 /// <param name="Took">The duration of the change.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AuthorityOutcome(string? Node, ServerAddress? Address, long? Epoch, TimeSpan? Took);
 
 /// <summary>The result of a command that a worker has executed (PROTOCOL.md section 4.4).</summary>
@@ -482,6 +484,7 @@ public sealed record CommandOutcome
 }
 
 /// <summary>Creates command ids. A worker executes each id only once (PROTOCOL.md section 4.4).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CommandSeq
 {
     private const int Bytes = 12;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
@@ -174,6 +175,7 @@ internal sealed class ManagerDials(LinkDialer dialer, TimeSpan headStart, TimeSp
 /// <summary>A failed attempt to use a manager.</summary>
 /// <param name="Manager">The manager.</param>
 /// <param name="Reason">A phrase that follows the address, such as "refuses connections".</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ManagerAttempt(ServerAddress Manager, string Reason);
 
 /// <summary>A reply and its sender. A reply in the CshBBrain format is translated and has <c>IsCshBBrain</c> set.</summary>

@@ -20,7 +20,6 @@ public interface IClient
     /// before the client joins a group. <see cref="IBusinessHost.SendToAll(string)"/> and
     /// <see cref="IBusinessHost.SendToFleet"/> skip a client that has one.
     /// </summary>
-    [EditorBrowsable(Never)]
     IMessageEncoder? Encoder
     {
         get => null;

@@ -94,7 +94,6 @@ public interface IGroups
 /// <summary>A connection in a group.</summary>
 /// <param name="ConnectionId">Its <see cref="IClient.ConnectionId"/>.</param>
 /// <param name="User">Its <see cref="ClientAdmission.User"/>, or <see langword="null"/> for an anonymous client.</param>
-[EditorBrowsable(Never)]
 public sealed record GroupMember(string ConnectionId, string? User);
 
 /// <summary>The members of a group, as returned by <see cref="IGroups.WhoIsInAsync"/>.</summary>

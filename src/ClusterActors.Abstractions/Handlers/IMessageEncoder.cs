@@ -5,7 +5,6 @@ namespace ClusterActors.Actors.Worker;
 /// different formats share a group. See <see cref="IClient.Encoder"/>.
 /// </summary>
 /// <remarks>Use one instance for all clients of a format: members with the same instance share the converted message.</remarks>
-[EditorBrowsable(Never)]
 public interface IMessageEncoder
 {
     /// <summary>

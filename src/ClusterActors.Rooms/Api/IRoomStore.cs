@@ -3,7 +3,6 @@ namespace ClusterActors.Rooms;
 /// <summary>The address of a room.</summary>
 /// <param name="Type">The name in the room's <see cref="RoomAttribute"/>. It contains no slash.</param>
 /// <param name="Id">The room's id.</param>
-[EditorBrowsable(Never)]
 public readonly record struct RoomKey(string Type, string Id)
 {
     /// <summary>Returns <c>type/id</c>.</summary>
@@ -13,7 +12,6 @@ public readonly record struct RoomKey(string Type, string Id)
 /// <summary>The stored record of a room.</summary>
 /// <param name="Json">The record, exactly as it was written.</param>
 /// <param name="Version">Identifies the write. A room never has the same version twice, even after its record has expired.</param>
-[EditorBrowsable(Never)]
 public sealed record StoredRoom(ReadOnlyMemory<byte> Json, string Version);
 
 /// <summary>An entry of the alarm index, which tells when to wake a room.</summary>
@@ -21,7 +19,6 @@ public sealed record StoredRoom(ReadOnlyMemory<byte> Json, string Version);
 /// <param name="Due">When to wake the room, in Unix milliseconds. Not negative, and below 2^48. It can lie after the year 9999.</param>
 /// <param name="Token">A positive random number. Together with the shard and the time it identifies the entry.</param>
 /// <param name="Room">The room.</param>
-[EditorBrowsable(Never)]
 public readonly record struct AlarmEntry(int Shard, long Due, long Token, RoomKey Room);
 
 /// <summary>Stores the records of rooms and the index of their alarms. Register one to replace the fleet store.</summary>
@@ -29,7 +26,6 @@ public readonly record struct AlarmEntry(int Shard, long Due, long Token, RoomKe
 /// All members are thread-safe. Operations on one room are linearizable, and a write is durable when its task completes.
 /// After an exception, a write may or may not take effect.
 /// </remarks>
-[EditorBrowsable(Never)]
 public interface IRoomStore
 {
     /// <summary>Reads the record of a room.</summary>

@@ -2,7 +2,6 @@ namespace ClusterActors.Rooms;
 
 /// <summary>One page of the result of <see cref="IRooms.ListAsync"/>.</summary>
 /// <typeparam name="TState">The state of the rooms.</typeparam>
-[EditorBrowsable(Never)]
 public sealed class RoomPage<TState>
 {
     /// <summary>The rooms with their saved states.</summary>
@@ -19,5 +18,4 @@ public sealed class RoomPage<TState>
 /// <typeparam name="TState">The state of the room.</typeparam>
 /// <param name="Id">The room's id.</param>
 /// <param name="State">A copy of its saved state.</param>
-[EditorBrowsable(Never)]
 public sealed record ListedRoom<TState>(string Id, TState State);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -8,7 +7,6 @@ using Microsoft.Net.Http.Headers;
 namespace ClusterActors;
 
 /// <summary>Extension methods that serve the browser clients, so that a page needs neither npm nor a build step.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ScriptEndpoints
 {
     /// <summary>
