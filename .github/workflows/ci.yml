@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  # The workflow Release runs these checks on its tag before it packs.
+  workflow_call:
 
 permissions:
   contents: read
@@ -41,6 +43,8 @@ jobs:
   # Most tests that start a node as a process need Linux. These projects run their nodes inside the test process.
   platform:
     name: ${{ matrix.os }}, .NET ${{ matrix.runtime }}
+    # A release depends only on the supported platform.
+    if: github.ref_type != 'tag'
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     strategy:

@@ -8,7 +8,11 @@ permissions:
   contents: read
 
 jobs:
+  test:
+    uses: ./.github/workflows/ci.yml
+
   pack:
+    needs: test
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
