@@ -37,6 +37,10 @@ public static class NodeRegistration
     /// Adds a node to an actor system. The host's start completes when the node's ports are open, and fails with a
     /// <see cref="StartupException"/> if a port cannot be opened.
     /// </summary>
+    /// <remarks>
+    /// Use this only for a HOCON file, the HTTP port or a shared actor system. Otherwise prefer <c>AddSignalR().AddClusterActors()</c> for hubs,
+    /// and <c>services.AddClusterActors&lt;THandler&gt;</c> for a handler.
+    /// </remarks>
     /// <example><c>services.AddAkka("shop", akka => akka.AddClusterActors(ConfigurationLoader.Load("shop.hocon", args), new
     /// Orders()))</c></example>
     /// <param name="builder">The builder of the actor system.</param>
@@ -62,7 +66,8 @@ public static class NodeRegistration
     /// from the <c>ClusterActors</c> section. See <see cref="ConfigurationLoader.Load(IConfiguration)"/>.
     /// </summary>
     /// <remarks>
-    /// This also registers <see cref="IBusinessHost"/>, <see cref="IFleetStore"/> and <see cref="IDataOrigins"/>. If the application
+    /// This is the recommended way to host a handler. For hubs, call <c>AddSignalR().AddClusterActors()</c> instead.
+    /// It also registers <see cref="IBusinessHost"/>, <see cref="IFleetStore"/> and <see cref="IDataOrigins"/>. If the application
     /// calls <c>AddAkka</c> too, before or after, the node runs in a separate actor system.
     /// </remarks>
     /// <typeparam name="THandler">The handler type. Its constructor can take any service of the host.</typeparam>

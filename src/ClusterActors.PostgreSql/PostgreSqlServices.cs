@@ -20,7 +20,10 @@ public static class PostgreSqlServices
     /// Keeps the fleet's membership, leadership, store and rooms in a PostgreSQL database. The schema (<c>postgreSql.schema</c>) and its
     /// tables are created on first use.
     /// </summary>
-    /// <remarks>Call it alone, or before or after any other method that adds a node to the services.</remarks>
+    /// <remarks>
+    /// This is the recommended way to use PostgreSQL, and needs no <c>AddPostgreSqlRoomStore</c>. Call it alone, or before or after any other
+    /// method that adds a node to the services.
+    /// </remarks>
     /// <param name="services">The services of the host.</param>
     /// <param name="connectionString">An Npgsql connection string. It may lead to PgBouncer in transaction mode.</param>
     /// <exception cref="ArgumentException">The connection string is invalid or has no host.</exception>

@@ -7,6 +7,10 @@ using Npgsql;
 namespace ClusterActors.Rooms;
 
 /// <summary>Stores rooms in PostgreSQL instead of the fleet store. Use the same database on every worker of the fleet.</summary>
+/// <remarks>
+/// Prefer <c>AddClusterActorsPostgreSql</c> of the package <c>ClusterActors.PostgreSql</c>, which stores the rooms too. With this class, the
+/// fleet still needs its voters and disks, and <c>backup export</c> leaves the rooms out.
+/// </remarks>
 public static class PostgreSqlRoomServices
 {
     /// <summary>The SQL that creates the tables in the current schema, for your migrations. The package has it as <c>schema.sql</c> too.</summary>

@@ -15,6 +15,7 @@ public static class HubServices
     /// Adds a node whose worker serves SignalR hubs. Settings are read from the <c>ClusterActors</c> section. Configure
     /// SignalR, authentication and authorization as in any ASP.NET Core application.
     /// </summary>
+    /// <remarks>Your middleware does not run for these hubs. Prefer <c>AddSignalR().AddClusterActors()</c>, which keeps them on Kestrel.</remarks>
     /// <example><c>services.AddClusterActorsHubs(configuration, hubs => hubs.MapHub&lt;ChatHub&gt;("/chat"))</c></example>
     /// <param name="services">The services of the host.</param>
     /// <param name="configuration">The configuration of the host.</param>

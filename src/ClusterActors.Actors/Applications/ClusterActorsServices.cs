@@ -14,6 +14,7 @@ public static class ClusterActorsServices
     /// <c>ClusterActors</c>. Without any, the application runs as a single instance.
     /// </summary>
     /// <remarks>
+    /// Use this in an application without hubs. With hubs, call <c>AddSignalR().AddClusterActors()</c>, which includes it.
     /// The node starts before the application's hosted services, or earlier at its first use, and stops after them. You can call this
     /// more than once. If you also add a node with a handler, as with <c>AddClusterActors&lt;THandler&gt;</c>, the application
     /// uses that node.

@@ -1,13 +1,16 @@
 namespace ClusterActors.Rooms;
 
 /// <summary>Marks a type as a call to a room that has no result. Calls travel as JSON.</summary>
+/// <remarks>The room handles it in a public method named <c>Handle</c> or <c>HandleAsync</c>.</remarks>
 public interface IRoomCall;
 
 /// <summary>Marks a type as a call to a room. Calls and replies travel as JSON.</summary>
+/// <remarks>The room handles it in a public method named <c>Handle</c> or <c>HandleAsync</c>.</remarks>
 /// <typeparam name="TReply">The type of the reply.</typeparam>
 public interface IRoomCall<TReply>;
 
-/// <summary>Declares that a room handles a call without a result. It is optional for a public method named <c>Handle</c> or <c>HandleAsync</c>.</summary>
+/// <summary>Declares that a room handles a call without a result.</summary>
+/// <remarks>Prefer a public method named <c>Handle</c> or <c>HandleAsync</c>, which needs no interface.</remarks>
 /// <typeparam name="TCall">The call.</typeparam>
 public interface IHandle<in TCall>
     where TCall : IRoomCall
@@ -18,7 +21,8 @@ public interface IHandle<in TCall>
     ValueTask HandleAsync(TCall call, CancellationToken cancel);
 }
 
-/// <summary>Declares that a room handles a call. It is optional for a public method named <c>Handle</c> or <c>HandleAsync</c>.</summary>
+/// <summary>Declares that a room handles a call.</summary>
+/// <remarks>Prefer a public method named <c>Handle</c> or <c>HandleAsync</c>, which needs no interface.</remarks>
 /// <typeparam name="TCall">The call.</typeparam>
 /// <typeparam name="TReply">The type of the reply.</typeparam>
 public interface IHandle<in TCall, TReply>

@@ -85,7 +85,9 @@ public abstract class Room
     }
 
     /// <summary>Sends a value as JSON to the subscribed clients, after the current call's changes are durable. Bytes are sent as a binary message.</summary>
-    /// <remarks>Use <see cref="PublishText"/> for a string. See <see cref="RoomOptions.PublishJson"/> for the names of members.</remarks>
+    /// <remarks>
+    /// Prefer this overload, with a record. Use <see cref="PublishText"/> for a string. See <see cref="RoomOptions.PublishJson"/> for the names of members.
+    /// </remarks>
     /// <exception cref="ArgumentException">The message is too long for a group.</exception>
     protected void Publish<T>(T value) => Turn.PublishValue(value, typeof(T), recipient: null);
 
@@ -101,12 +103,13 @@ public abstract class Room
             Turn.Publish(MessageKind.Text, Quote(text), subscriber.ConnectionId);
     }
 
-    /// <summary>Sends a raw text message to the subscribed clients. For the clients of a hub, use <see cref="PublishText"/>.</summary>
+    /// <summary>Sends a raw text message, for a handler's own format. For the clients of a hub, use <see cref="PublishText"/>.</summary>
     /// <remarks>A hub parses a text that is valid JSON, so its client receives <c>2024</c> as a number.</remarks>
     /// <exception cref="ArgumentException">The message is too long for a group.</exception>
     protected void Publish(string text) => Turn.Publish(MessageKind.Text, Encoding.UTF8.GetBytes(text));
 
-    /// <summary>Sends a message to the subscribed clients, after the current call's changes are durable.</summary>
+    /// <summary>Sends a raw message to the subscribed clients, after the current call's changes are durable.</summary>
+    /// <remarks>It is meant for a handler's own format. Otherwise prefer <see cref="Publish{T}(T)"/>.</remarks>
     /// <exception cref="ArgumentException">The message is too long for a group.</exception>
     protected void Publish(MessageKind kind, ReadOnlySpan<byte> payload) => Turn.Publish(kind, payload.ToArray());
 

@@ -64,6 +64,10 @@ public enum RoomError
     TooLarge,
 
     /// <summary>The room type is not registered, or it does not know the call or one of its arguments.</summary>
+    /// <remarks>
+    /// The room has not run this attempt. This is the opposite of a command's code <c>outcome-unknown</c>, which means that the call may have
+    /// taken effect. <see cref="RoomException.MayHaveHappened"/> also covers earlier attempts.
+    /// </remarks>
     Unknown,
 
     /// <summary>The call would wait for a room that is waiting for it.</summary>

@@ -16,7 +16,10 @@ public static class SignalRBuilderExtensions
     /// Makes the hubs that you map with <c>app.MapHub</c> work across all instances of the application. Their connections stay with
     /// its own server. The application also gets <see cref="IHubPresence{THub}"/>, <see cref="IHubUsers{THub}"/>, rooms and the fleet store.
     /// </summary>
-    /// <remarks>Settings are read from the configuration section <c>ClusterActors</c>. Without any, the application runs as a single instance.</remarks>
+    /// <remarks>
+    /// This is the recommended way to add ClusterActors to a web application. Settings are read from the configuration section
+    /// <c>ClusterActors</c>. Without any, the application runs as a single instance.
+    /// </remarks>
     /// <param name="builder">The result of <c>AddSignalR</c>.</param>
     /// <param name="configure">Sets options in code.</param>
     public static ISignalRServerBuilder AddClusterActors(this ISignalRServerBuilder builder, Action<ClusterActorsOptions>? configure = null)
