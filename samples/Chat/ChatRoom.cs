@@ -16,19 +16,19 @@ public sealed record Read : IRoomCall<IReadOnlyList<Line>>;
 
 /// <summary>Numbers, stores and publishes the lines. The fleet runs one object per room, and it handles one call at a time.</summary>
 [Room("chat")]
-public sealed class ChatRoom : Room<History>, IHandle<Say, int>, IHandle<Read, IReadOnlyList<Line>>
+public sealed class ChatRoom : Room<History>
 {
     private const int MaxLines = 20;
 
-    public ValueTask<int> HandleAsync(Say say, CancellationToken cancel)
+    public int Handle(Say say)
     {
         var line = new Line(State.Lines is [.., var last] ? last.Number + 1 : 1, say.Text);
         Save(new History([.. State.Lines.TakeLast(MaxLines - 1), line]));
         Publish(line);
-        return new(line.Number);
+        return line.Number;
     }
 
-    public ValueTask<IReadOnlyList<Line>> HandleAsync(Read read, CancellationToken cancel) => new(State.Lines);
+    public IReadOnlyList<Line> Handle(Read read) => State.Lines;
 
     protected override History Initial() => new([]);
 }

@@ -11,7 +11,7 @@ public sealed record Move(
 
 /// <summary>The rules of the game. One player draws a word, and the player who guesses it draws next, until a drawer fails.</summary>
 [Room("sketch")]
-public sealed class SketchRoom : Room<Game>, IHandle<Move, string?>
+public sealed class SketchRoom : Room<Game>
 {
     private static readonly string[] Words = "apple balloon bicycle cactus castle dragon guitar island pirate robot snail volcano".Split(' ');
 
@@ -19,7 +19,7 @@ public sealed class SketchRoom : Room<Game>, IHandle<Move, string?>
     private readonly List<object> _strokes = [];
     private int _size;
 
-    public ValueTask<string?> HandleAsync(Move call, CancellationToken cancel)
+    public string? Handle(Move call)
     {
         var (user, isDrawer) = (call.User, call.User == State.Drawer);
         switch (call)
@@ -31,21 +31,28 @@ public sealed class SketchRoom : Room<Game>, IHandle<Move, string?>
             case { Guess: { Length: > 0 and <= 60 } guess } when State.Drawer is not null && !isDrawer:
                 var isRight = guess.Trim().Equals(State.Word, StringComparison.OrdinalIgnoreCase);
                 Publish(new { by = user, news = isRight ? $"guessed it: {State.Word}!" : guess, isRight });
-                return isRight ? Begin(user, State.Stars.SetItem(user, State.Stars.GetValueOrDefault(user) + 1)) : default;
+                return isRight ? Begin(user, State.Stars.SetItem(user, State.Stars.GetValueOrDefault(user) + 1)) : null;
             case { Line.Length: <= 400, Color.Length: 7 } when isDrawer && (_size += 10 + call.Line.Length) < 100_000:
                 _strokes.Add(new { call.Line, call.Color });
                 Publish(new { strokes = _strokes[^1..] });
-                return default;
+                return null;
+            case { Leave: true } when isDrawer:
+                End("left.");
+                return null;
             default:
-                return call.Leave && isDrawer ? End("left.") : default;
+                return null;
         }
     }
 
     protected override Game Initial() => new([]);
 
-    protected override async ValueTask OnAlarmAsync(string name, CancellationToken cancel) => await End("ran out of time.");
+    protected override ValueTask OnAlarmAsync(string name, CancellationToken cancel)
+    {
+        End("ran out of time.");
+        return default;
+    }
 
-    private ValueTask<string?> Begin(string drawer, ImmutableDictionary<string, int> stars)
+    private string? Begin(string drawer, ImmutableDictionary<string, int> stars)
     {
         _strokes.Clear();
         _size = 0;
@@ -54,16 +61,15 @@ public sealed class SketchRoom : Room<Game>, IHandle<Move, string?>
         return Show(drawer);
     }
 
-    private ValueTask<string?> End(string why)
+    private void End(string why)
     {
         Publish(new { by = State.Drawer, news = $"{why} The word was: {State.Word}", round = new { State.Stars } });
         Delete();
-        return default;
     }
 
-    private ValueTask<string?> Show(string user)
+    private string? Show(string user)
     {
         Publish(new { round = new { State.Drawer, letters = State.Word.Length, State.Stars }, strokes = _strokes });
-        return new(user == State.Drawer ? State.Word : null);
+        return user == State.Drawer ? State.Word : null;
     }
 }

@@ -10,20 +10,20 @@ public sealed record Sale(string Customer, int Left);
 
 /// <summary>The stock of one product. It handles one call at a time in the whole fleet, so no item is sold twice.</summary>
 [Room("product")]
-public sealed class ProductRoom : Room<int>, IHandle<Buy, int?>, IRoomView<int>
+public sealed class ProductRoom : Room<int>, IRoomView<int>
 {
     /// <summary>The id of the shop's only product.</summary>
     public const string Teapot = "teapot";
 
     public int View(string? viewer) => State;
 
-    public ValueTask<int?> HandleAsync(Buy buy, CancellationToken cancel)
+    public int? Handle(Buy buy)
     {
         if (State == 0)
-            return new((int?)null);
+            return null;
         Save(State - 1);
         History.Append(new Sale(Caller!, State));
-        return new(State);
+        return State;
     }
 
     protected override int Initial() => 100;
