@@ -10,7 +10,7 @@ public sealed class ChatHub(IRooms rooms, IBusinessHost host) : Hub
 {
     private const int MaxLength = 500;
 
-    private IRoomRef Lobby => rooms.Get<ChatRoom>("lobby");
+    private IRoomRef Lobby => rooms.Get<ChatRoom>("lobby").As(Context.UserIdentifier);
 
     /// <summary>Sends the caller every new line from now on, as the client method <c>chat</c>, and returns the latest lines.</summary>
     public async Task<IReadOnlyList<Line>> Join()

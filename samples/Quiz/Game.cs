@@ -13,15 +13,17 @@ public sealed class QuizHub(IRooms rooms) : Hub
 {
     public async Task<IEnumerable<ListedRoom<Game>>> Lobby() =>
         (await rooms.ListAsync<GameRoom, Game>()).Rooms.Where(game => game.State.Players.Length > 0);
-    public IAsyncEnumerable<RoomChange> Leaderboard(CancellationToken cancel) => rooms.Get<LeaderboardRoom>("all").WatchChangesAsync(null, cancel);
-    public Task Start(string game) => rooms.Get<GameRoom>(game).CallAsync(new Start());
-    public Task<int> Guess(string game, int round, string choice, string key) =>
-        rooms.Get<GameRoom>(game).As(Context.UserIdentifier).CallOnceAsync(new Guess(round, choice), key);
+    public IAsyncEnumerable<RoomChange> Leaderboard(CancellationToken cancel) =>
+        rooms.Get<LeaderboardRoom>("all").As(Context.UserIdentifier).WatchChangesAsync(cancellation: cancel);
+    public Task Start(string game) => RoomOf(game).CallAsync(new Start());
+    public Task<int> Guess(string game, int round, string choice, string key) => RoomOf(game).CallOnceAsync(new Guess(round, choice), key);
     public async Task<IAsyncEnumerable<RoomChange>> Play(string game, CancellationToken cancel)
     {
-        await rooms.Get<GameRoom>(game).SubscribeAsync(Context);
-        return rooms.Get<GameRoom>(game).WatchChangesAsync(null, cancel);
+        await RoomOf(game).SubscribeAsync(Context);
+        return RoomOf(game).WatchChangesAsync(cancellation: cancel);
     }
+
+    private IRoomRef RoomOf(string game) => rooms.Get<GameRoom>(game).As(Context.UserIdentifier);
 }
 
 [Room("game")]

@@ -12,9 +12,11 @@ public sealed class SketchHandler(IRooms rooms, IBusinessHost host) : IAsyncBusi
 
     public async ValueTask OnMessageAsync(IClient client, ReceivedMessage message, CancellationToken cancellation)
     {
-        var move = (message.Json<Move>() ?? new()) with { User = client.Admission.User! };
-        if (client.State is null && move.Enter is { Length: > 0 and <= 30 } id && (client.State = rooms.Get<SketchRoom>(id)) is IRoomRef entered)
+        var move = message.Json<Move>() ?? new();
+        if (client.State is null && move.Enter is { Length: > 0 and <= 30 } id)
         {
+            var entered = rooms.Get<SketchRoom>(id).As(client.Admission.User);
+            client.State = entered;
             await entered.SubscribeAsync(client);
             await ShowPeopleAsync(entered);
         }
@@ -30,7 +32,7 @@ public sealed class SketchHandler(IRooms rooms, IBusinessHost host) : IAsyncBusi
         if (client.State is not IRoomRef room)
             return;
         room.Unsubscribe(client);
-        await Task.WhenAll(ShowPeopleAsync(room), room.CallAsync(new Move(client.Admission.User!, Leave: true)));
+        await Task.WhenAll(ShowPeopleAsync(room), room.CallAsync(new Move(Leave: true)));
     }
 
     private async Task ShowPeopleAsync(IRoomRef room) => host.SendJsonToGroup(room.Group, new { people = (await host.Groups.WhoIsInAsync(room.Group)).Users });

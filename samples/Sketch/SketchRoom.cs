@@ -5,9 +5,9 @@ namespace Sketch;
 
 public sealed record Game(ImmutableDictionary<string, int> Stars, string? Drawer = null, string Word = "");
 
-/// <summary>One action of a player. The reply is the word, if the player has to learn it.</summary>
+/// <summary>One action of the caller. The reply is the word, if the player has to learn it.</summary>
 public sealed record Move(
-    string User = "", string? Enter = null, bool Draw = false, string? Guess = null, short[]? Line = null, string? Color = null, bool Leave = false) : IRoomCall<string?>;
+    string? Enter = null, bool Draw = false, string? Guess = null, short[]? Line = null, string? Color = null, bool Leave = false) : IRoomCall<string?>;
 
 /// <summary>The rules of the game. One player draws a word, and the player who guesses it draws next, until a drawer fails.</summary>
 [Room("sketch")]
@@ -21,7 +21,8 @@ public sealed class SketchRoom : Room<Game>
 
     public string? Handle(Move call)
     {
-        var (user, isDrawer) = (call.User, call.User == State.Drawer);
+        var user = Caller!;
+        var isDrawer = user == State.Drawer;
         switch (call)
         {
             case { Enter: not null }:

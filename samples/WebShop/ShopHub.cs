@@ -8,14 +8,15 @@ namespace WebShop;
 [Authorize]
 public sealed class ShopHub(IRooms rooms) : Hub
 {
-    public IAsyncEnumerable<RoomChange> Stock(string product, CancellationToken cancel) => Get(product).WatchChangesAsync(null, cancel);
+    public IAsyncEnumerable<RoomChange> Stock(string product, CancellationToken cancel) => Get(product).WatchChangesAsync(cancellation: cancel);
 
     public IAsyncEnumerable<HistoryEntry<Sale>> Sales(string product, long after, CancellationToken cancel) =>
         Get(product).WatchHistoryAsync<Sale>(after, cancel);
 
     /// <summary>The page's <c>command</c> adds the key, so an order that it repeats after a crash is one sale.</summary>
-    public Task<int?> Buy(string product, string key) => Get(product).As(Context.UserIdentifier).CallOnceAsync(new Buy(), key);
+    public Task<int?> Buy(string product, string key) => Get(product).CallOnceAsync(new Buy(), key);
 
-    private IRoomRef Get(string product) =>
-        product == ProductRoom.Teapot ? rooms.Get<ProductRoom>(product) : throw new HubException("The shop does not have this product.");
+    private IRoomRef Get(string product) => product == ProductRoom.Teapot
+        ? rooms.Get<ProductRoom>(product).As(Context.UserIdentifier)
+        : throw new HubException("The shop does not have this product.");
 }
