@@ -32,6 +32,12 @@ public sealed class TutorialSpecs
         ];
     }
 
+    [Theory]
+    [InlineData("src/ClusterActors.Actors/README.md")]
+    [InlineData("src/ClusterActors.SignalR/README.md")]
+    public void The_main_packages_begin_with_the_example_of_the_README(string page) =>
+        Assert.Equal(ManualPage.At("README.md").Examples("csharp").Single().Code, ManualPage.At(page).Examples("csharp").First().Code);
+
     [Fact]
     public void Both_READMEs_have_the_same_code_and_links()
     {

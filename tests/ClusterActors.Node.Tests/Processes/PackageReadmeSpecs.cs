@@ -29,6 +29,16 @@ public sealed partial class PackageReadmeSpecs : IDisposable
 
             public void OnMessage(IClient client, in ClientMessage message) => client.Send(time.GetUtcNow() < _end ? "accepted" : "ended");
         }
+
+        public sealed record Increment : IRoomCall;
+
+        [Room("counter")]
+        public sealed class CounterRoom : Room<int>
+        {
+            public void Handle(Increment call) => Save(State + 1);
+
+            protected override int Initial() => 0;
+        }
         """;
 
     private readonly ScratchFolder _folder = new();
@@ -38,7 +48,8 @@ public sealed partial class PackageReadmeSpecs : IDisposable
     [Fact]
     public async Task The_program_of_the_Actors_package_greets_a_client()
     {
-        var program = UserCode.Compile(Path.Combine(_folder.Path, "Shop.dll"), Assert.Single(ExamplesOf("ClusterActors.Actors")));
+        var source = Assert.Single(ExamplesOf("ClusterActors.Actors"), example => example.Contains("Greeter", StringComparison.Ordinal));
+        var program = UserCode.Compile(Path.Combine(_folder.Path, "Shop.dll"), source);
         foreach (var file in Directory.GetFiles(AppContext.BaseDirectory, "*.dll"))
             File.Copy(file, Path.Combine(_folder.Path, Path.GetFileName(file)));
         File.Copy(Path.Combine(AppContext.BaseDirectory, "ClusterActors.Node.runtimeconfig.json"), Path.ChangeExtension(program, "runtimeconfig.json"));
@@ -54,6 +65,7 @@ public sealed partial class PackageReadmeSpecs : IDisposable
         var examples = ExamplesOf("ClusterActors.Testing");
         var assembly = Assembly.Load(await File.ReadAllBytesAsync(UserCode.Compile(Path.Combine(_folder.Path, "Shop.Tests.dll"), $$"""
             using ClusterActors.Actors.Worker;
+            using ClusterActors.Rooms;
             using ClusterActors.Testing;
             using Microsoft.Extensions.DependencyInjection;
             using Microsoft.Extensions.Time.Testing;
