@@ -141,6 +141,8 @@
       href: reference/http-api.md
     - name: Errors and troubleshooting
       href: reference/errors.md
+    - name: Compatibility
+      href: reference/compatibility.md
     - name: Limits
       href: reference/limits.md
     - name: Metrics
