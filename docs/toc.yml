@@ -111,6 +111,8 @@
       href: operate/leadership.md
     - name: Upgrade
       href: operate/upgrade.md
+    - name: Upgrade from 0.8 or older
+      href: operate/upgrade-older.md
     - name: Back up
       href: operate/backup.md
     - name: Recover
