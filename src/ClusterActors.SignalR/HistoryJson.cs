@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Watching;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 using HttpJsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;
@@ -30,26 +31,24 @@ internal sealed class HistoryJson
     }
 
     private class Converter<TEntry>(ValueWriter entryWriter, ValueReader entryReader) : JsonConverter<TEntry>
+        where TEntry : class
     {
         public override TEntry Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             entryReader.Read<TEntry>(RawJson.Read(ref reader));
 
-        public override void Write(Utf8JsonWriter writer, TEntry value, JsonSerializerOptions options) => WriteAs(writer, value);
+        public override void Write(Utf8JsonWriter writer, TEntry value, JsonSerializerOptions options) =>
+            writer.WriteRawValue(SharedEntry.JsonOf(value, this, static (converter, entry) => converter.JsonOf(entry)), skipInputValidation: true);
 
-        protected void WriteAs<TValue>(Utf8JsonWriter writer, TValue value) =>
-            writer.WriteRawValue(entryWriter.Write(value, typeof(TValue)), skipInputValidation: true);
+        protected virtual byte[] JsonOf(TEntry entry) => JsonAs(entry);
+
+        protected byte[] JsonAs<TValue>(TValue value) => entryWriter.Write(value, typeof(TValue));
     }
 
     // An erased entry has the default value, which cannot be serialized for a struct such as JsonElement or ImmutableArray.
     private sealed class StructChangeConverter<T>(ValueWriter entryWriter, ValueReader entryReader) : Converter<HistoryChange<T>>(entryWriter, entryReader)
     {
-        public override void Write(Utf8JsonWriter writer, HistoryChange<T> value, JsonSerializerOptions options)
-        {
-            if (value.Kind == HistoryChangeKind.Erased)
-                WriteAs(writer, new { value.Number, value.Kind });
-            else
-                WriteAs(writer, value);
-        }
+        protected override byte[] JsonOf(HistoryChange<T> entry) =>
+            entry.Kind == HistoryChangeKind.Erased ? JsonAs(new { entry.Number, entry.Kind }) : JsonAs(entry);
     }
 
     private readonly bool _hasRooms;

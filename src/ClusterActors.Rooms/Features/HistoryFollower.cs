@@ -6,12 +6,40 @@ using ClusterActors.Rooms.Watching;
 
 namespace ClusterActors.Rooms.Features;
 
+/// <summary>Begins to follow a room's history.</summary>
+internal static class HistoryFollower
+{
+    /// <inheritdoc cref="IRoomRef.WatchHistoryChangesAsync"/>
+    public static IAsyncEnumerable<HistoryChange<T>> ChangesAsync<T>(
+        RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
+        new RoomStream<HistoryChange<T>>(watcher =>
+            new HistoryFollower<T, HistoryChange<T>>(features, type, room, reader, static (number, kind, value) => new(number, kind, value))
+                .FollowAsync(watcher, after, withEdits: true, cancellation));
+
+    /// <inheritdoc cref="IRoomRef.WatchHistoryAsync"/>
+    public static IAsyncEnumerable<HistoryEntry<T>> EntriesAsync<T>(
+        RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
+        new RoomStream<HistoryEntry<T>>(watcher =>
+            new HistoryFollower<T, HistoryEntry<T>>(features, type, room, reader, static (number, _, value) => new(number, value!))
+                .FollowAsync(watcher, after, withEdits: false, cancellation));
+}
+
 /// <summary>Follows a room's history for one reader. It waits through an outage of any length, and goes past entries that it cannot read.</summary>
-internal sealed class HistoryFollower<T> : HistoryReader
+/// <typeparam name="T">The type of the entries' values.</typeparam>
+/// <typeparam name="TItem">What the reader gets for an entry.</typeparam>
+internal sealed class HistoryFollower<T, TItem> : HistoryReader
+    where TItem : class
 {
     private static readonly TimeSpan AskPause = TimeSpan.FromSeconds(1);
 
+    private readonly RoomFeeds _feeds;
     private readonly RoomType _type;
+    private readonly CheckedReader? _reader;
+    private readonly Func<long, HistoryChangeKind, T?, TItem> _toItem;
+
+    // The newest head, and whether the reader may get the same objects for its entries as other readers.
+    private TopicVersion? _head;
+    private bool _sharesEntries;
 
     // The history that is followed; empty until it has an entry.
     private string _id = "";
@@ -26,27 +54,31 @@ internal sealed class HistoryFollower<T> : HistoryReader
     // The edits up to this revision have been told.
     private long _revision;
 
-    public HistoryFollower(RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader)
-        : base(features.Context, features.Segments, room, reader) => _type = type;
+    public HistoryFollower(RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, Func<long, HistoryChangeKind, T?, TItem> toItem)
+        : base(features.Context, features.Segments, room, reader)
+    {
+        _feeds = features.Feeds;
+        _type = type;
+        _reader = reader;
+        _toItem = toItem;
+    }
 
-    /// <inheritdoc cref="IRoomRef.WatchHistoryChangesAsync"/>
-    public static IAsyncEnumerable<HistoryChange<T>> ChangesAsync(
-        RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
-        new RoomStream<HistoryChange<T>>(watcher => FollowAsync(features, type, room, reader, after, withEdits: true, watcher, cancellation));
-
-    /// <inheritdoc cref="IRoomRef.WatchHistoryAsync"/>
-    public static IAsyncEnumerable<HistoryEntry<T>> EntriesAsync(
-        RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
-        new RoomStream<HistoryEntry<T>>(watcher => FollowAsync(features, type, room, reader, after, withEdits: false, watcher, cancellation)
-            .Select(change => new HistoryEntry<T>(change.Number, change.Value!)));
+    /// <summary>Watches the heads of the history, and gives what is new to the reader.</summary>
+    public IAsyncEnumerable<TItem> FollowAsync(Watcher watcher, long after, bool withEdits, CancellationToken cancellation)
+    {
+        _sharesEntries = watcher.ResumesInline;
+        var right = _reader is not null && _type.MustCheck(_reader.Caller) ? new ReadRight(_reader.Caller.User) : null;
+        return FollowAsync(_feeds.WatchHeadsAsync(Room, right, watcher, CancellationToken.None), right, after, withEdits, cancellation);
+    }
 
     /// <summary>Gives what is new to the reader with each head. The first head decides where a negative position begins.</summary>
-    public async IAsyncEnumerable<HistoryChange<T>> FollowAsync(
+    public async IAsyncEnumerable<TItem> FollowAsync(
         IAsyncEnumerable<TopicVersion> heads, ReadRight? right, long after, bool withEdits, [EnumeratorCancellation] CancellationToken cancellation)
     {
         long? generation = null;
-        await foreach (var version in heads.ConfigureAwait(false))
+        await foreach (var version in heads.WithCancellation(cancellation).ConfigureAwait(false))
         {
+            _head = version;
             await UseAsync(version.History, after, cancellation).ConfigureAwait(false);
             if (version.Generation != (generation ?? version.Generation))
                 await CheckRestoreAsync(cancellation).ConfigureAwait(false);
@@ -110,23 +142,6 @@ internal sealed class HistoryFollower<T> : HistoryReader
         }
     }
 
-    private static async IAsyncEnumerable<HistoryChange<T>> FollowAsync(
-        RoomFeatures features,
-        RoomType type,
-        RoomKey room,
-        CheckedReader? reader,
-        long after,
-        bool withEdits,
-        Watcher watcher,
-        [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        var follower = new HistoryFollower<T>(features, type, room, reader);
-        var right = reader is not null && type.MustCheck(reader.Caller) ? new ReadRight(reader.Caller.User) : null;
-        var heads = features.Feeds.WatchHeadsAsync(room, right, watcher, cancellation);
-        await foreach (var change in follower.FollowAsync(heads, right, after, withEdits, cancellation).ConfigureAwait(false))
-            yield return change;
-    }
-
     /// <summary>Takes the log from a head. With the first one that has entries, it finds where the reader begins.</summary>
     private async ValueTask UseAsync(HistoryHead head, long after, CancellationToken cancellation)
     {
@@ -177,7 +192,7 @@ internal sealed class HistoryFollower<T> : HistoryReader
     }
 
     /// <summary>Reads the entries that were passed, and have been edited since.</summary>
-    private async IAsyncEnumerable<HistoryChange<T>> ReadEditsAsync([EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<TItem> ReadEditsAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         var edits = Log.Edits!;
         var number = 0L;
@@ -202,13 +217,21 @@ internal sealed class HistoryFollower<T> : HistoryReader
     }
 
     /// <summary>Returns what to tell the reader about an entry. Clients rely on it that an edit is never for a number beyond their last.</summary>
-    private HistoryChange<T>? ChangeOf(long number, HistoryItem item)
+    private TItem? ChangeOf(long number, HistoryItem item)
     {
         var isNew = number > _given;
-        if (!TryRead(number, item, out var value))
-            return isNew ? null : new(number, HistoryChangeKind.Erased, default);
+        var kind = isNew ? HistoryChangeKind.Appended : HistoryChangeKind.Replaced;
+        var sharedBy = _sharesEntries && _head!.History.Holds(number, item) ? _head : null;
+        if (sharedBy?.FindEntry<TItem>(number, kind) is not { } change)
+        {
+            if (!TryRead(number, item, out var value))
+                return isNew ? null : _toItem(number, HistoryChangeKind.Erased, default);
+            change = _toItem(number, kind, value);
+            sharedBy?.ShareEntry(number, kind, change);
+        }
+
         _given = Math.Max(_given, number);
-        return new(number, isNew ? HistoryChangeKind.Appended : HistoryChangeKind.Replaced, value);
+        return change;
     }
 
     private bool TryRead(long number, HistoryItem item, out T? value)

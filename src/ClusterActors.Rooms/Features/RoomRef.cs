@@ -143,13 +143,13 @@ internal sealed class RoomRef : IRoomRef
     public IAsyncEnumerable<HistoryEntry<T>> WatchHistoryAsync<T>(long after = 0, CancellationToken cancellation = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(after, -HistoryReader.MaxLimit);
-        return HistoryFollower<T>.EntriesAsync(_features, _type, Key, Reader, after, cancellation);
+        return HistoryFollower.EntriesAsync<T>(_features, _type, Key, Reader, after, cancellation);
     }
 
     public IAsyncEnumerable<HistoryChange<T>> WatchHistoryChangesAsync<T>(long after = 0, CancellationToken cancellation = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(after, -HistoryReader.MaxLimit);
-        return HistoryFollower<T>.ChangesAsync(_features, _type, Key, Reader, after, cancellation);
+        return HistoryFollower.ChangesAsync<T>(_features, _type, Key, Reader, after, cancellation);
     }
 
     /// <summary>Checks that the room has a view that can be read as a type, and that the viewer is valid.</summary>

@@ -3,7 +3,8 @@ namespace ClusterActors.Rooms.Watching;
 /// <summary>A watch of a view or a history, before it is read.</summary>
 internal interface IRoomStream
 {
-    /// <summary>Promises that its reader never blocks a thread. It then needs no work item for each change. See <see cref="WakeUpPass"/>.</summary>
+    /// <summary>Promises that its reader neither blocks a thread nor changes an item.</summary>
+    /// <remarks>It then needs no work item for each change (<see cref="WakeUpPass"/>), and no copy of each entry (<see cref="SharedEntry"/>).</remarks>
     void ResumeInline();
 }
 

@@ -179,7 +179,8 @@ public class HistorySpecs
         var heads = rooms.Runtime.Features.Feeds.WatchHeadsAsync(RoomHarness.Key, right: null, new Watcher(resumesInline: false), default);
         var earlier = await heads.FirstAsync();
         await AppendAsync(rooms, 20);
-        var follower = new HistoryFollower<long>(rooms.Runtime.Features, rooms.Runtime.Types.Find(RoomHarness.Key.Type)!, RoomHarness.Key, reader: null);
+        var follower = new HistoryFollower<long, HistoryEntry<long>>(
+            rooms.Runtime.Features, rooms.Runtime.Types.Find(RoomHarness.Key.Type)!, RoomHarness.Key, reader: null, (number, _, value) => new(number, value));
 
         await using var changes = follower.FollowAsync(heads.Prepend(earlier), right: null, after: -2, withEdits: false, default).Read();
 
