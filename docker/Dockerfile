@@ -4,7 +4,7 @@
 # Only the project files, so that the restore below stays cached when the code changes.
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS projects
 WORKDIR /source
-COPY Directory.Build.props Directory.Build.targets Directory.Packages.props ./
+COPY CompilerServer.targets Directory.Build.props Directory.Build.targets Directory.Packages.props ./
 COPY src ./src
 RUN find . -type f ! -name '*.csproj' ! -name '*.props' ! -name '*.targets' -delete && find . -type d -empty -delete
 
