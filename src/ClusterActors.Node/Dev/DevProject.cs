@@ -22,13 +22,16 @@ internal sealed record DevProject(string Folder, string Assembly)
         if (builds)
             console.WriteLine($"Building {name}");
 
-        // Without a target, MSBuild only evaluates the properties. Build servers would outlive this command.
-        string[] verb = builds ? ["build", "--disable-build-servers", "-target:Build", "-verbosity:quiet"] : ["msbuild"];
+        // Without a target, MSBuild only evaluates the properties. A reused node would outlive this command, and keep its output open.
+        string[] verb = builds ? ["build", "-nodeReuse:false", "-target:Build", "-verbosity:quiet"] : ["msbuild"];
         using var build = Start(new ProcessStartInfo(
             "dotnet", [.. verb, file, "-nologo", "-getProperty:TargetPath,OutputType", $"-getResultOutputFile:{result}"])
         {
             // The project's global.json selects the SDK.
             WorkingDirectory = Path.GetDirectoryName(file),
+
+            // MSBuild would spend a third of a short build on optimizing its own code.
+            Environment = { ["DOTNET_TieredPGO"] = "0", ["DOTNET_TC_CallCountThreshold"] = "0x1000" },
         });
         await using (stop.Register(() => build.Kill(entireProcessTree: true)))
             await build.WaitForExitAsync(CancellationToken.None);
