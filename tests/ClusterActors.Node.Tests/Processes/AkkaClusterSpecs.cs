@@ -214,6 +214,7 @@ public static class AkkaClusterSpecs
         }
     }
 
+    [Trait("Category", "Slow")]
     public class APortThatIsInUse
     {
         [Fact]

@@ -1,6 +1,7 @@
 namespace ClusterActors.Node.Tests.Processes;
 
 /// <summary>The shipped alert rules, checked by Prometheus's own tool.</summary>
+[Trait("Category", "Slow")]
 public sealed class AlertRulesSpecs
 {
     [SkippableTheory]

@@ -52,6 +52,7 @@ public static class FleetSpecs
         }
 
         [Fact]
+        [Trait("Category", "Slow")]
         public async Task A_killed_worker_is_not_allocated_until_it_restarts()
         {
             await using var manager = await NodeProcess.RunManagerAsync();
@@ -137,6 +138,7 @@ public static class FleetSpecs
         }
     }
 
+    [Trait("Category", "Slow")]
     public class ANodeThatIsBoth
     {
         [Fact]

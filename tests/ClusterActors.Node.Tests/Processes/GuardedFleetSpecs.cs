@@ -5,6 +5,7 @@ using ClusterActors.TestSupport;
 namespace ClusterActors.Node.Tests.Processes;
 
 /// <summary>Servers that share a secret, and who is let in by them (security.secretFile).</summary>
+[Trait("Category", "Slow")]
 public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassFixture<GuardedFleetSpecs.Guarded>
 {
     public sealed class Guarded : IAsyncLifetime

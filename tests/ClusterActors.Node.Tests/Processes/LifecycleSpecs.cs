@@ -6,6 +6,7 @@ namespace ClusterActors.Node.Tests.Processes;
 /// <summary>How a node starts, ends, and says what is wrong.</summary>
 public static class LifecycleSpecs
 {
+    [Trait("Category", "Slow")]
     public class Leaving
     {
         [Theory]
@@ -59,6 +60,7 @@ public static class LifecycleSpecs
         }
 
         [Fact]
+        [Trait("Category", "Slow")]
         public async Task A_node_prints_an_error_and_exits_with_3_when_a_port_is_in_use()
         {
             await using var first = await NodeProcess.RunAsync("clustersSwitch=0", "port=[0]");
@@ -91,6 +93,7 @@ public static class LifecycleSpecs
         }
 
         [Fact]
+        [Trait("Category", "Slow")]
         public async Task A_node_loads_its_handler_from_an_assembly_beside_the_program()
         {
             await using var node = await NodeProcess.RunAsync("clustersSwitch=0", "port=[0]", SleepingHandler.Setting);
@@ -105,6 +108,7 @@ public static class LifecycleSpecs
         }
 
         [Fact]
+        [Trait("Category", "Slow")]
         public async Task A_node_exits_with_3_when_its_saved_changes_are_invalid()
         {
             using var folder = new ScratchFolder();
@@ -119,6 +123,7 @@ public static class LifecycleSpecs
         }
 
         [Fact]
+        [Trait("Category", "Slow")]
         public async Task Warns_at_every_start_that_security_is_off()
         {
             await using var node = await NodeProcess.RunManagerAsync("security.insecure=on");

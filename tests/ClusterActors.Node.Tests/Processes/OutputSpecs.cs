@@ -3,6 +3,7 @@ using ClusterActors.Client.Tests;
 namespace ClusterActors.Node.Tests.Processes;
 
 /// <summary>What becomes of a command's output when it does not go to a terminal.</summary>
+[Trait("Category", "Slow")]
 public sealed class OutputSpecs : IDisposable
 {
     private readonly ScratchFolder _folder = new();

@@ -6,6 +6,7 @@ using ClusterActors.TestSupport;
 namespace ClusterActors.Node.Tests.Processes;
 
 /// <summary>Clients that are sent to another address than the one a worker listens on, or to one with TLS.</summary>
+[Trait("Category", "Slow")]
 public sealed class PublicAddressSpecs : IAsyncLifetime
 {
     private NodeProcess _manager = null!;

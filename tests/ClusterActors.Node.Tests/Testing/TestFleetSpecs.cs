@@ -51,6 +51,7 @@ public class TestFleetSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_stopped_worker_sends_a_close_frame_and_a_killed_one_does_not()
     {
         await using var fleet = await TestFleet.StartAsync<Announcer>(2, services => services.AddSingleton<Ticker>().AddHostedService(s => s.GetRequiredService<Ticker>()));
@@ -69,6 +70,7 @@ public class TestFleetSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_killed_worker_keeps_its_disk_unless_that_is_lost()
     {
         using var folder = new ScratchFolder();

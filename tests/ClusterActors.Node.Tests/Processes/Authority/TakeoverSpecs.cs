@@ -79,6 +79,7 @@ public sealed class TakeoverSpecs(FleetOfThree fleet) : AuthoritySpecs(fleet.Fle
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_leader_that_shuts_down_hands_over_and_no_client_is_refused()
     {
         await using var patient = Cluster.Load(isPatient: true);

@@ -3,6 +3,7 @@ using ClusterActors.TestSupport;
 namespace ClusterActors.Node.Tests.Processes.Data;
 
 /// <summary>A data directory that cannot be used: the node ends with a sentence, and nothing is touched.</summary>
+[Trait("Category", "Slow")]
 public sealed class UnusableDirectorySpecs : IDisposable
 {
     private const int NotUsable = 3;
@@ -48,7 +49,6 @@ public sealed class UnusableDirectorySpecs : IDisposable
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData]
     [InlineData("env", "DOTNET_SYSTEM_IO_DISABLEFILELOCKING=1")]
     public async Task A_second_node_with_the_same_name_and_directory_exits_with_3_and_the_first_keeps_serving(params string[] outer)
