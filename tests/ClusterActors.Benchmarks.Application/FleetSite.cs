@@ -45,7 +45,7 @@ internal static class FleetSite
 internal sealed class RoomHub(IRooms rooms) : Hub
 {
     public IAsyncEnumerable<RoomChange> Watch(string lot, CancellationToken cancel) =>
-        rooms.Get<AuctionRoom>(lot).WatchChangesAsync(Context.UserIdentifier, cancel);
+        rooms.Get<AuctionRoom>(lot).As(Context.UserIdentifier).WatchChangesAsync(cancellation: cancel);
 
     public Task<decimal> Bid(string lot, decimal amount, string key) =>
         rooms.Get<AuctionRoom>(lot).As(Context.UserIdentifier).CallOnceAsync(new Bid(amount), key);
