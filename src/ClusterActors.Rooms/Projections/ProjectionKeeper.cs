@@ -49,14 +49,22 @@ internal sealed class ProjectionKeeper(RoomContext context, Projection projectio
     }
 
     /// <summary>Delivers what it can before the worker stops, and removes those markers, so that no other worker repeats them. It never fails.</summary>
-    public Task FlushAsync() => TryAsync("remove the markers of delivered rooms", async () =>
+    public Task FlushAsync() => Task.WhenAll(
+        TryAsync("note that a worker lacks it", WithdrawWitnessAsync),
+        TryAsync("remove the markers of delivered rooms", DrainAsync));
+
+    // This may be the last worker that sees one without the projection, and that one can crash before its scanner has removed the witness.
+    private Task WithdrawWitnessAsync() =>
+        context.PeersOf(projection.Class).HasOutsiders ? RemoveAsync(projection.Index.Witness).AsTask() : Task.CompletedTask;
+
+    private async Task DrainAsync()
     {
         while (projection.With((queue, _) => queue.IsFlowing))
             await context.Clock.DelayAsync(PassRunner.PollInterval, projection.Stopped).ConfigureAwait(false);
         await _syncing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await SyncAsync().ConfigureAwait(false);
         await SettleAsync(now: long.MaxValue).ConfigureAwait(false);
-    });
+    }
 
     private async Task TryAsync(string purpose, Func<Task> step)
     {
@@ -92,10 +100,10 @@ internal sealed class ProjectionKeeper(RoomContext context, Projection projectio
         await Parallel.ForEachAsync(removable, Limit, (marker, _) => RemoveAsync(marker)).ConfigureAwait(false);
     }
 
-    private async ValueTask RemoveAsync(AlarmEntry marker)
+    private async ValueTask RemoveAsync(AlarmEntry entry)
     {
         using var timeout = projection.NewTimeout();
-        await Store.RemoveAlarmAsync(marker, timeout.Token).ConfigureAwait(false);
+        await Store.RemoveAlarmAsync(entry, timeout.Token).ConfigureAwait(false);
     }
 
     private Task VisitAllAsync() => Parallel.ForEachAsync(projection.With((_, ledger) => ledger.TakeVisits(context.Clock.Uptime)), Limit, VisitAsync);

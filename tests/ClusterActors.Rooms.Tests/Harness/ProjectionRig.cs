@@ -114,6 +114,15 @@ internal sealed class ProjectionRig : IAsyncDisposable
         await DisposeAsync();
     }
 
+    /// <summary>Ends the process gracefully, while a worker without the projection has just joined.</summary>
+    public async Task StopBesideOutsiderAsync()
+    {
+        _peers = ProjectionPeers.Unknown with { HasOutsiders = true };
+        await Rooms.Runtime.Projections.FlushAsync();
+        await DisposeAsync();
+        _peers = ProjectionPeers.Alone;
+    }
+
     public Task<ProjectionPass?> ReadPassAsync() => ProjectionPass.ReadAsync(Store, Name, default);
 
     public Task PassEndsAsync() => JobRig.UntilAsync(async () => await ReadPassAsync() is { EndedAt: not null });

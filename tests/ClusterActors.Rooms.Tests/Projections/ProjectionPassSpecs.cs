@@ -133,6 +133,20 @@ public class ProjectionPassSpecs
     }
 
     [Fact]
+    public async Task A_worker_that_stops_beside_one_without_the_projection_leaves_a_pass_to_its_successor()
+    {
+        await using var rig = await new ProjectionRig().StartAsync();
+        await rig.Rooms["a"].CallAsync(new Increment());
+        await rig.SettlesAsync();
+
+        await rig.StopBesideOutsiderAsync();
+        await rig.PutAsync("a", count: 7);
+        rig.Start();
+
+        await rig.Table.ShowsAsync("a=7");
+    }
+
+    [Fact]
     public async Task What_a_release_without_the_projection_has_changed_is_delivered_when_the_projection_returns()
     {
         await using var rig = await new ProjectionRig().StartAsync();
