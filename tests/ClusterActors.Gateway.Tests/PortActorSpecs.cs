@@ -1,8 +1,8 @@
 using System.Net;
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.TestHarness;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Listening;
 using ClusterActors.Transport.Loops;
@@ -10,7 +10,7 @@ using ClusterActors.Transport.Polling;
 
 namespace ClusterActors.Gateway.Tests;
 
-public sealed class PortActorSpecs : TestKit
+public sealed class PortActorSpecs : ActorKit
 {
     private sealed class NoConnections : IConnectionFactory
     {

@@ -1,13 +1,13 @@
 using Akka.Actor;
 using Akka.Event;
-using Akka.TestKit.Xunit2;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Membership.Tests;
 
 public sealed class LogRelayActorSpecs : IDisposable
 {
     private sealed class Node(string level)
-        : TestKit($"akka {{ loglevel = {level}, stdout-loglevel = OFF, loggers = [], coordinated-shutdown.default-phase-timeout = 2m }}");
+        : ActorKit($"akka {{ loglevel = {level}, stdout-loglevel = OFF, loggers = [], coordinated-shutdown.default-phase-timeout = 2m }}");
 
     private readonly List<Node> _nodes = [];
 

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Actors.Membership;
@@ -16,7 +15,7 @@ namespace ClusterActors.Membership.Tests;
 /// A membership in a real actor system with a real Akka.Cluster on loopback; the test plays gateway, manager and authority. Its clock stands
 /// until it is moved, its seconds come from Akka's scheduler.
 /// </summary>
-public abstract class MembershipKit : TestKit
+public abstract class MembershipKit : ActorKit
 {
     // Faster than a node, so that a test need not wait: who is silent is missed after half a second.
     private static readonly Config Fast = ConfigurationFactory.ParseString(

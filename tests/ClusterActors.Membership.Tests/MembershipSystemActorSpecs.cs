@@ -1,13 +1,13 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Membership.Tests;
 
 /// <summary>The lives of the actor system that is a member, whatever becomes of it; here one without a cluster.</summary>
-public sealed class MembershipSystemActorSpecs : TestKit
+public sealed class MembershipSystemActorSpecs : ActorKit
 {
     private static readonly Config Quiet = ConfigurationFactory.ParseString(
         """
@@ -20,7 +20,7 @@ public sealed class MembershipSystemActorSpecs : TestKit
     private string? _reason;
 
     public MembershipSystemActorSpecs()
-        : base("akka { loglevel = WARNING, stdout-loglevel = OFF, loggers = [\"Akka.TestKit.TestEventListener, Akka.TestKit\"], test.filter-leeway = 30s }") =>
+        : base("akka { loglevel = WARNING, stdout-loglevel = OFF, loggers = [\"Akka.TestKit.TestEventListener, Akka.TestKit\"] }") =>
         _membership = Sys.ActorOf(MembershipSystemActor.Props(_startup, () => Task.FromResult(Create()), TimeProvider.System));
 
     private ActorSystem Create()

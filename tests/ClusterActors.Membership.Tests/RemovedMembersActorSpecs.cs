@@ -1,12 +1,12 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;
-using Akka.TestKit.Xunit2;
+using ClusterActors.TestHarness;
 using Cluster = Akka.Cluster.Cluster;
 
 namespace ClusterActors.Membership.Tests;
 
-public sealed class RemovedMembersActorSpecs() : TestKit(Settings, "fleet")
+public sealed class RemovedMembersActorSpecs() : ActorKit(Settings, "fleet")
 {
     // Akka.Remote's own failure detector never ends a watch here.
     private static Config Settings => ConfigurationFactory.ParseString("""

@@ -1,16 +1,16 @@
 using Akka.Event;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Engine;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Tests.Engine;
 using ClusterActors.Store.Log;
+using ClusterActors.TestHarness;
 using ClusterActors.Testing;
 
 namespace ClusterActors.Actors.Tests.FleetStore;
 
 /// <summary>The only partition of a fleet changes its primary in place (rule B16).</summary>
-public sealed class RoleChangeSpecs : TestKit
+public sealed class RoleChangeSpecs : ActorKit
 {
     private readonly TemporaryFiles _files = new();
 

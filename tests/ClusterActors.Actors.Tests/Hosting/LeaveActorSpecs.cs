@@ -1,17 +1,17 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Manager.Leadership;
+using ClusterActors.TestHarness;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 
 namespace ClusterActors.Actors.Tests.Hosting;
 
 /// <summary>Authority is handed over before anything else of a node leaves. Akka's scheduler stands still until it is moved.</summary>
-public sealed class LeaveActorSpecs : TestKit
+public sealed class LeaveActorSpecs : ActorKit
 {
     private static readonly Config Hocon = ConfigurationFactory.ParseString(
         "akka { loglevel = OFF, stdout-loglevel = OFF, scheduler.implementation = \"Akka.TestKit.TestScheduler, Akka.TestKit\" }");

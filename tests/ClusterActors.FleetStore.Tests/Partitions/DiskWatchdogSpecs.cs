@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Core.Worker;
 using ClusterActors.Manager.Tests.Registry;
@@ -10,7 +9,7 @@ using ClusterActors.TestHarness;
 
 namespace ClusterActors.FleetStore.Tests.Partitions;
 
-public sealed class DiskWatchdogSpecs() : TestKit(NodeAkka.Defaults)
+public sealed class DiskWatchdogSpecs() : ActorKit(NodeAkka.Defaults)
 {
     private static readonly OriginView Serving = new("worker-1", OriginState.Serving) { Owner = "worker-1", Acks = AckLevel.One };
 

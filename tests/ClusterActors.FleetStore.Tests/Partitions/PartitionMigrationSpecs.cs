@@ -1,16 +1,16 @@
 using Akka.Event;
-using Akka.TestKit.Xunit2;
 using ClusterActors.FleetStore.Partitions;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Engine;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Tests.Engine;
+using ClusterActors.TestHarness;
 using static ClusterActors.Replication.Tests.Engine.EngineKit;
 
 namespace ClusterActors.FleetStore.Tests.Partitions;
 
 /// <summary>A partition in the layout of version 0.7, with a committed and an uncommitted record, moves into the engine.</summary>
-public sealed class PartitionMigrationSpecs : TestKit
+public sealed class PartitionMigrationSpecs : ActorKit
 {
     private const string Name = "primary-3";
 

@@ -1,7 +1,6 @@
 using System.Buffers;
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.FleetStore.Partitions;
 using ClusterActors.FleetStore.Placement;
@@ -14,7 +13,7 @@ using ClusterActors.TestHarness;
 namespace ClusterActors.FleetStore.Tests.Routing;
 
 /// <summary>The router of the worker "self" while the only partition moves from "old" to "new". The test plays the links.</summary>
-public sealed class MovingPartitionSpecs : TestKit
+public sealed class MovingPartitionSpecs : ActorKit
 {
     private static readonly StoreRequest Write = new(0, StoreOperation.Add, 0, "key"u8.ToArray()) { Number = 1 };
 
@@ -24,7 +23,6 @@ public sealed class MovingPartitionSpecs : TestKit
     private readonly TestProbe _new;
 
     public MovingPartitionSpecs()
-        : base("akka.test.single-expect-default = 2m")
     {
         (_old, _new) = (CreateTestProbe(), CreateTestProbe());
         StoreLoopDispatcher.Register(Sys);

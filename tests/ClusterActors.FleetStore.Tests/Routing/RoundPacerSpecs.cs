@@ -1,7 +1,6 @@
 using System.Buffers;
 using Akka.Actor;
 using Akka.Dispatch;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Core.Hosting;
 using ClusterActors.FleetStore.Partitions;
@@ -16,7 +15,7 @@ using ClusterActors.TestHarness;
 namespace ClusterActors.FleetStore.Tests.Routing;
 
 /// <summary>The test plays the store loop.</summary>
-public sealed class RoundPacerSpecs : TestKit
+public sealed class RoundPacerSpecs : ActorKit
 {
     private sealed class Loop : IRoundScheduler
     {
@@ -61,8 +60,7 @@ public sealed class RoundPacerSpecs : TestKit
     private readonly RoundPacer _pacer;
     private TimeSpan _interval = TimeSpan.FromMilliseconds(8);
 
-    public RoundPacerSpecs()
-        : base("akka.test.single-expect-default = 2m") => _pacer = new RoundPacer(new Beat(_clock, () => _interval), _loop, () => 0);
+    public RoundPacerSpecs() => _pacer = new RoundPacer(new Beat(_clock, () => _interval), _loop, () => 0);
 
     [Fact]
     public void With_spare_CPU_every_request_starts_in_its_own_round()

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.FleetStore.Links;
@@ -14,7 +13,7 @@ using ClusterActors.TestSupport;
 namespace ClusterActors.FleetStore.Tests.Routing;
 
 /// <summary>The shared links of the worker "a" to the worker "b". The test plays the gateway and the link.</summary>
-public sealed class SharedLinksActorSpecs : TestKit
+public sealed class SharedLinksActorSpecs : ActorKit
 {
     private static readonly HostAndPort Address = new("127.0.0.1", 9191);
     private static readonly BackupMessage Message = new BackupMessage.Fence(1);
@@ -28,7 +27,6 @@ public sealed class SharedLinksActorSpecs : TestKit
     private readonly IActorRef _links;
 
     public SharedLinksActorSpecs()
-        : base("akka.test.single-expect-default = 2m")
     {
         (_gateway, _link, _partitions) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
         StoreLoopDispatcher.Register(Sys);

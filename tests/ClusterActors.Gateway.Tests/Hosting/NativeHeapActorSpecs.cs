@@ -1,11 +1,11 @@
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Core.Hosting;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Hosting;
 
-public class NativeHeapActorSpecs() : TestKit("""akka.scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit" """)
+public class NativeHeapActorSpecs() : ActorKit("""akka.scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit" """)
 {
     private long _compiled;
     private int _trims;

@@ -1,12 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Core.Logs;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Logs;
 
-public class LogLevelsSpecs() : TestKit("akka.loglevel = INFO")
+public class LogLevelsSpecs() : ActorKit("akka.loglevel = INFO")
 {
     private sealed class Talker : ReceiveActor
     {

@@ -1,11 +1,11 @@
 using Akka.Event;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Core.Logs;
+using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Gateway.Tests.Logs;
 
-public sealed class LogThrottleSpecs : TestKit
+public sealed class LogThrottleSpecs : ActorKit
 {
     private readonly FakeTimeProvider _time = new();
     private readonly LogThrottle _throttle;

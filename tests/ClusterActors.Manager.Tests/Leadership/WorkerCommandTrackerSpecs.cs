@@ -1,16 +1,16 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Manager.Tests.Leadership;
 
 /// <summary>Commands that wait until the worker has acknowledged a new holder.</summary>
-public sealed class WorkerCommandTrackerSpecs : TestKit
+public sealed class WorkerCommandTrackerSpecs : ActorKit
 {
     private readonly FakeTimeProvider _clock = new();
     private readonly LeadershipGate _gate;

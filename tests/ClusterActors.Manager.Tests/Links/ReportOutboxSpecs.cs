@@ -1,13 +1,13 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Manager.Links;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.TestHarness;
 
 namespace ClusterActors.Manager.Tests.Links;
 
-public class ReportOutboxSpecs : TestKit
+public class ReportOutboxSpecs : ActorKit
 {
     private readonly ReportOutbox _outbox = new();
 

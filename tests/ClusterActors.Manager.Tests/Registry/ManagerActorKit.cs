@@ -1,13 +1,13 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 using static ClusterActors.Actors.Manager.ManagerEvents;
 using static ClusterActors.Actors.Manager.ManagerQueries;
@@ -15,7 +15,7 @@ using static ClusterActors.Actors.Manager.ManagerQueries;
 namespace ClusterActors.Manager.Tests.Registry;
 
 /// <summary>Akka's scheduler and the manager's clock both stand still until <see cref="Advance"/> moves them together.</summary>
-public abstract class ManagerActorKit : TestKit
+public abstract class ManagerActorKit : ActorKit
 {
     private static readonly Config Hocon = ConfigurationFactory.ParseString(
         """

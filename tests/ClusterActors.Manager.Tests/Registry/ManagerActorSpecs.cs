@@ -1,11 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 using static ClusterActors.Actors.Manager.ManagerEvents;
 using static ClusterActors.Actors.Manager.ManagerQueries;
@@ -172,7 +172,7 @@ public class ManagerActorSpecs
         }
     }
 
-    public class A_supervisor_that_resumes : TestKit
+    public class A_supervisor_that_resumes : ActorKit
     {
         private sealed class BrokenRandom : Random
         {

@@ -4,7 +4,6 @@ using Akka.Actor.Setup;
 using Akka.Cluster;
 using Akka.Configuration;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Membership.Remote;
 using ClusterActors.Protocol.Access;
@@ -13,7 +12,7 @@ using ClusterActors.TestHarness;
 namespace ClusterActors.Membership.Tests.Remote;
 
 /// <summary>A member of a fleet that has a secret, with a real Akka.Cluster on loopback, and others that know the secret or do not.</summary>
-public abstract class FleetKit : TestKit
+public abstract class FleetKit : ActorKit
 {
     private static readonly Config Quiet = ConfigurationFactory.ParseString(
         """
@@ -22,7 +21,6 @@ public abstract class FleetKit : TestKit
           scheduler.tick-duration = 10ms
           loggers = ["Akka.TestKit.TestEventListener, Akka.TestKit"]
           cluster { gossip-interval = 100ms, leader-actions-interval = 100ms }
-          test.filter-leeway = 30s
           coordinated-shutdown { exit-clr = off, run-by-clr-shutdown-hook = off, run-by-actor-system-terminate = off }
         }
         """);
@@ -92,7 +90,7 @@ public abstract class FleetKit : TestKit
         settings = settings with { Security = settings.Security with { Secret = secret } };
         var dispatchers = AkkaClusterConfig.WithoutUsersCode().WithFallback(SleepingDispatcher.Settings(settings.Authority.Lease));
         var config = BootstrapSetup.Create().WithConfig(Quiet.WithFallback(AkkaClusterConfig.Of(settings)).WithFallback(dispatchers)
-            .WithFallback(DefaultConfig));
+            .WithFallback(Timeouts).WithFallback(DefaultConfig));
         return secret is null ? ActorSystemSetup.Create(config) : config.And(new FleetTls(secret));
     }
 }

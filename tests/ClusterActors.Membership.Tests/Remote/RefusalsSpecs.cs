@@ -1,11 +1,11 @@
 using System.Net;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Membership.Remote;
+using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Membership.Tests.Remote;
 
-public class RefusalsSpecs : TestKit
+public class RefusalsSpecs : ActorKit
 {
     private readonly FakeTimeProvider _time = new();
     private readonly Refusals _refusals;

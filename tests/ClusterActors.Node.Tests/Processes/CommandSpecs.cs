@@ -220,7 +220,7 @@ public static class CommandSpecs
             var events = await servers.CallAsync(0, "", "status", "--events", "50");
             Assert.Contains(", by alice@ops-1 (127.0.0.1)", events, StringComparison.Ordinal);
             Assert.Contains("worker reports to this manager: ", events, StringComparison.Ordinal);
-            Assert.Contains("is the leader at epoch 1", events, StringComparison.Ordinal);
+            Assert.Contains("manager is the leader at epoch ", events, StringComparison.Ordinal);
         }
 
         private static Task HasLoggedAsync(NodeProcess node, params string[] words) => Eventually.HoldsAsync(

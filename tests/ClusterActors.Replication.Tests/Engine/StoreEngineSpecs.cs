@@ -1,14 +1,14 @@
 using Akka.Event;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Engine;
 using ClusterActors.Store.Log;
+using ClusterActors.TestHarness;
 using static ClusterActors.Replication.Tests.Engine.EngineKit;
 
 namespace ClusterActors.Replication.Tests.Engine;
 
-public sealed class StoreEngineSpecs : TestKit
+public sealed class StoreEngineSpecs : ActorKit
 {
     private readonly EngineKit _kit;
     private readonly StoreEngine _engine;

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Data;
@@ -19,7 +18,7 @@ using ClusterActors.TestHarness;
 namespace ClusterActors.Replication.Tests.Primaries;
 
 /// <summary>The owner of business data over a real store.</summary>
-public class PrimaryActorSpecs : TestKit
+public class PrimaryActorSpecs : ActorKit
 {
     private sealed class Waiter : IDataWaiter
     {

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Text;
 using Akka.Event;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
@@ -20,7 +19,7 @@ using ClusterActors.TestHarness;
 namespace ClusterActors.Replication.Tests.Primaries;
 
 /// <summary>A serving primary of a partition, with a clock that the test sets. The test plays the replica.</summary>
-public abstract class PrimarySpecBase : TestKit, IDataWaiter
+public abstract class PrimarySpecBase : ActorKit, IDataWaiter
 {
     private protected static readonly BackupRules Rules = new() { Lease = TimeSpan.FromSeconds(5), Replicas = 1, Acks = AckLevel.One, Degrades = true, IsPlaced = true };
 

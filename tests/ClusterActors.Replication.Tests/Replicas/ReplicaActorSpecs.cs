@@ -1,6 +1,5 @@
 using System.Text;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Data;
@@ -15,7 +14,7 @@ using ClusterActors.TestHarness;
 namespace ClusterActors.Replication.Tests.Replicas;
 
 /// <summary>The copy of an origin over a real store, at the end of a link that does what links do not do on good days.</summary>
-public sealed class ReplicaActorSpecs : TestKit
+public sealed class ReplicaActorSpecs : ActorKit
 {
     private const int Records = 60;
     private const int Reserve = 1000;

@@ -1,16 +1,16 @@
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.TestHarness;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Worker.Clients;
 using ClusterActors.Worker.Commands;
 
 namespace ClusterActors.Worker.Tests.Clients;
 
-public sealed class ReaderWriterActorSpecs : TestKit
+public sealed class ReaderWriterActorSpecs : ActorKit
 {
     private readonly TestProbe _io;
     private readonly IActorRef _actor;

@@ -2,17 +2,17 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.TestHarness;
 using ClusterActors.Worker.Exchange;
 using ClusterActors.Worker.Threads;
 
 namespace ClusterActors.Worker.Tests.Exchange;
 
 /// <summary>Content that comes from other workers, and business code that awaits before it answers.</summary>
-public class ExchangeActorSpecs : TestKit
+public class ExchangeActorSpecs : ActorKit
 {
     private sealed class Awaiting : IAsyncBusinessHandler
     {

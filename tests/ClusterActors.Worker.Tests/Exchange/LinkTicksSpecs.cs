@@ -1,10 +1,10 @@
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
+using ClusterActors.TestHarness;
 using ClusterActors.Worker.Exchange;
 
 namespace ClusterActors.Worker.Tests.Exchange;
 
-public class LinkTicksSpecs() : TestKit("""akka.scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit" """)
+public class LinkTicksSpecs() : ActorKit("""akka.scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit" """)
 {
     [Theory]
     [InlineData(false, 40, 40)]

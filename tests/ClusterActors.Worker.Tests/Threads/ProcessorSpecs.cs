@@ -1,10 +1,10 @@
-using Akka.TestKit.Xunit2;
+using ClusterActors.TestHarness;
 using ClusterActors.Worker.Threads;
 
 namespace ClusterActors.Worker.Tests.Threads;
 
 /// <summary>Processors are kept awake while messages come often.</summary>
-public sealed class ProcessorSpecs : TestKit
+public sealed class ProcessorSpecs : ActorKit
 {
     private readonly TemporaryFiles _files = new();
     private long _rounds;

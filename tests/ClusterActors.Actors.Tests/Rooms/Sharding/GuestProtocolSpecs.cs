@@ -2,19 +2,19 @@ using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
+using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 using Cluster = Akka.Cluster.Cluster;
 
 namespace ClusterActors.Actors.Tests.Rooms.Sharding;
 
 /// <summary>Each test runs one side of the protocol in a cluster of one member, and plays the other side.</summary>
-public sealed class GuestProtocolSpecs() : TestKit(Member, "fleet"), IAsyncLifetime, IRoomReplyTarget, IRoomParent
+public sealed class GuestProtocolSpecs() : ActorKit(Member, "fleet"), IAsyncLifetime, IRoomReplyTarget, IRoomParent
 {
     /// <summary>Passes all messages to a probe.</summary>
     private sealed class Relay(IActorRef probe) : UntypedActor
@@ -31,7 +31,6 @@ public sealed class GuestProtocolSpecs() : TestKit(Member, "fleet"), IAsyncLifet
           remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
           cluster { roles = ["{{RoomTypeRoles.Of("counter")}}"], leader-actions-interval = 50ms, periodic-tasks-initial-delay = 10ms }
           coordinated-shutdown { run-by-clr-shutdown-hook = off, run-by-actor-system-terminate = off }
-          test.single-expect-default = 2m
         }
         """).WithFallback(ShardedRooms.Serializers());
 

@@ -4,20 +4,20 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
+using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 using Cluster = Akka.Cluster.Cluster;
 
 namespace ClusterActors.Actors.Tests.Rooms.Sharding;
 
 /// <summary>A link in a real cluster of two. The test plays the region, and the link of the other worker.</summary>
-public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarget
+public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTarget
 {
     private static readonly Config Member = ConfigurationFactory.ParseString(
         $$"""
@@ -27,7 +27,6 @@ public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarg
           cluster { roles = ["{{ShardedRooms.Role}}"], gossip-interval = 50ms, leader-actions-interval = 50ms, periodic-tasks-initial-delay = 10ms }
           cluster.failure-detector.acceptable-heartbeat-pause = 5m
           coordinated-shutdown { run-by-clr-shutdown-hook = off, run-by-actor-system-terminate = off }
-          test.single-expect-default = 2m
         }
         """).WithFallback(ShardedRooms.Serializers());
 
