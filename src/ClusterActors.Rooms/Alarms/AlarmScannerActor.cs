@@ -14,8 +14,9 @@ namespace ClusterActors.Rooms.Alarms;
 /// </summary>
 /// <remarks>
 /// Most passes list only the last seconds. A full pass also finds what was missed while no scanner ran, and the entries
-/// whose room could not be woken. Two scanners of one shard do no harm. After its start, and after its clock was set back, a scanner
-/// also looks through the future for entries that a wrong clock has put there.
+/// whose room could not be woken. Two scanners of one shard do no harm. A scanner also looks through the future for entries
+/// that a wrong clock has put there. It does that after its start and after its own clock was set back. Another worker's clock, or a brief
+/// error, goes unseen, so it repeats the look after a pause that grows with the number of entries.
 /// </remarks>
 internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent, OverdueAlarms overdue, Func<AlarmEntry, bool> isWitness) : UntypedActor
 {
@@ -24,6 +25,8 @@ internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent,
     private sealed record Listed(IReadOnlyList<AlarmEntry> Entries, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record Woken(AlarmEntry Entry, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private sealed record LookedAhead(long Pause) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private const int PageSize = 256;
     private const int MaxWaking = 64;
@@ -34,6 +37,8 @@ internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent,
     private const long Overlap = 2000;
     private const long OverdueAfter = 2000;
     private const long FullPassInterval = 10_000;
+    private const long LookAheadPause = 60_000;
+    private const long LookAheadPausePerEntry = 100;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
@@ -51,8 +56,10 @@ internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent,
     private int _fullPasses;
     private bool _isFullPass;
     private bool _isListing;
-    private bool _mustLookAhead = true;
-    private Task _lookingAhead = Task.CompletedTask;
+    private bool _wasSetBack;
+
+    // Null during a look.
+    private long? _nextLookAhead = 0;
 
     public static Props Props(RoomContext context, IRoomParent parent, OverdueAlarms overdue, Func<AlarmEntry, bool> isWitness) =>
         Akka.Actor.Props.Create(() => new AlarmScannerActor(context, parent, overdue, isWitness));
@@ -82,6 +89,9 @@ internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent,
             case Woken woken when _waking.Remove(woken.Entry):
                 OnWoken(woken);
                 break;
+            case LookedAhead looked:
+                _nextLookAhead = context.Clock.Uptime + looked.Pause;
+                break;
             case StopRoom:
                 Context.Stop(Self);
                 return;
@@ -98,24 +108,28 @@ internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent,
     }
 
     /// <summary>Wakes the rooms whose entry was due soon when it was added, and is far away now. They then correct their times.</summary>
-    private static async Task WakeMisplacedAsync(RoomContext context, int shard, IRoomParent parent)
+    private static async Task<LookedAhead> WakeMisplacedAsync(RoomContext context, int shard, IRoomParent parent)
     {
         try
         {
+            var entries = 0L;
             for ((long, long)? position = (context.Node.Now + ClockCorrection.LongestPause, 0); position is { } after && parent.MayAct;)
             {
                 using var timeout = context.Clock.NewTimeout(context.Options.CurrentCallTimeout);
                 var page = await context.Node.Store.ListAlarmsAsync(shard, after, long.MaxValue, PageSize, timeout.Token).ConfigureAwait(false);
+                entries += page.Count;
                 position = page.Count == PageSize && IndexEntry.Of(page[^1]) is IndexEntry.Wake ? (page[^1].Due, page[^1].Token) : null;
                 await Parallel.ForEachAsync(
                     page.Where(entry => IndexEntry.Of(entry) is IndexEntry.Wake { WasDueSoon: true }),
                     (entry, _) => new(WakeAsync(context, entry))).ConfigureAwait(false);
             }
+
+            return new LookedAhead(LookAheadPause + (entries * LookAheadPausePerEntry));
         }
         catch (Exception failure)
         {
             context.Monitor!.IndexFailed("look for alarms that a wrong clock has postponed", failure);
-            throw;
+            return new LookedAhead(Pause: 0);
         }
     }
 
@@ -132,7 +146,7 @@ internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent,
         overdue.Report(_shard, unfinished.Count(entry => entry.Due < now - OverdueAfter));
         if (_position is not null || _page.Count > 0)
             return;
-        _mustLookAhead |= now < _until - Tolerances.ClockSkew || _lookingAhead.Exception is not null;
+        _wasSetBack |= now < _until - Tolerances.ClockSkew;
         _isFullPass = context.Clock.Uptime >= _nextFullPass;
         if (_isFullPass)
         {
@@ -167,10 +181,11 @@ internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent,
         _position = listed.Entries is [.., var last] && listed.Entries.Count == PageSize ? (last.Due, last.Token) : null;
         if (_position is not null || !_isFullPass)
             return;
-        if (_mustLookAhead && _lookingAhead.IsCompleted)
+        if (_nextLookAhead is { } due && (_wasSetBack || context.Clock.Uptime >= due))
         {
-            _mustLookAhead = false;
-            _lookingAhead = WakeMisplacedAsync(context, _shard, parent);
+            _wasSetBack = false;
+            _nextLookAhead = null;
+            WakeMisplacedAsync(context, _shard, parent).PipeTo(Self);
         }
 
         foreach (var (entry, pass) in _failed)

@@ -3,6 +3,7 @@ using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Rooms.Tests;
@@ -10,6 +11,16 @@ namespace ClusterActors.Rooms.Tests;
 /// <summary>Rooms that have run under a clock that was a year ahead.</summary>
 public class CorrectedClockSpecs
 {
+    /// <summary>Real time, except that its uptime can skip ahead.</summary>
+    private sealed class SkippingUptime : TimeProvider
+    {
+        private long _skipped;
+
+        public override long GetTimestamp() => base.GetTimestamp() + Volatile.Read(ref _skipped);
+
+        public void Skip(int seconds) => Interlocked.Add(ref _skipped, seconds * TimestampFrequency);
+    }
+
     private static readonly TimeSpan Error = TimeSpan.FromDays(365);
 
     private readonly FakeTimeProvider _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(RoomClock.System.Now) + Error);
@@ -68,6 +79,28 @@ public class CorrectedClockSpecs
         await hasRun.Task.WaitAsync(Eventually.Limit);
 
         void Work() => (_isBroken ? throw new FormatException("broken") : hasRun).TrySetResult();
+    }
+
+    [Fact]
+    public async Task A_scanner_with_a_right_clock_finds_what_another_clock_has_put_into_the_future()
+    {
+        var time = new SkippingUptime();
+        await AddMisplacedEntryAsync();
+        await using var rooms = new RoomHarness(_store, services: services => _script.AddTo(services.AddSingleton(new RoomClock(time)))).WithKeeper();
+        await Eventually.EqualsAsync(0, () => _store.Alarms.Count, "the entries after the scanner's start");
+
+        await AddMisplacedEntryAsync();
+
+        await Eventually.HoldsAsync(
+            () =>
+            {
+                time.Skip(seconds: 1);
+                return _store.Alarms.Count == 0;
+            },
+            "the room is woken");
+
+        Task AddMisplacedEntryAsync() => _store.AddAlarmAsync(
+            AlarmIndex.EntryOf(RoomHarness.Key, new IndexEntry.Wake(_clock.GetUtcNow().ToUnixTimeMilliseconds(), WasDueSoon: true).NewPosition()), default);
     }
 
     [Fact]
