@@ -1,6 +1,7 @@
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Turns;
@@ -25,6 +26,8 @@ internal static class FailedCalls
     /// <returns>The reply to send, and whether the record has changed.</returns>
     public static (RoomReply Reply, bool ChangesRecord) Keep(RoomContext context, RoomInstance room, RoomTurn turn, RoomReply reply)
     {
+        if (turn is { Refusal: null, Request: { } failed } && KeepAttempt(room, failed))
+            return (reply, true);
         if (turn.Request is not { Body.Envelope.Key: { IsRequired: true } key } request)
             return (reply, false);
         var expires = context.Node.Now + (long)context.Options.KeyLifetime.TotalMilliseconds;
@@ -42,6 +45,24 @@ internal static class FailedCalls
         room.Keys.Table.Add(new UsedKey(MarkOf(key), expires, isRefusal: false, []));
         return (reply, true);
     }
+
+    /// <summary>Stores that an attempt of a one-way call has failed, if an earlier instance of its sender may have sent it too.</summary>
+    /// <remarks>The sender can set the call aside now. If the other copy then took effect, an operator's retry would be the second time.</remarks>
+    /// <returns>Whether the record has changed.</returns>
+    public static bool KeepAttempt(RoomInstance room, RoomRequest request)
+    {
+        if (request is not { IsResend: true, Body: OneWayRequest { Envelope.Attempt: > 0 and var attempt } call })
+            return false;
+        room.Relations = room.Relations.WithFailedAttempt(call.Position, attempt, request.SentAt);
+        return true;
+    }
+
+    /// <summary>Returns the reply to a copy of an attempt that <see cref="KeepAttempt"/> has stored; <see langword="null"/> for any other one.</summary>
+    public static RoomReply? ReplyToCopy(RoomInstance room, RoomRequest request, CallPosition call) =>
+        room.Relations.HasFailed(call, request.Body.Envelope?.Attempt ?? 0)
+            ? RoomReply.Of(request, RoomStatus.Failed, "This attempt has failed before. The log of the target's instance has the error.")
+                with { MayHaveEffects = CanAwait(room, request) }
+            : null;
 
     /// <summary>Returns the stored outcome of a key with the proof that nothing has happened, if it is a refusal that allows one.</summary>
     public static RoomReply WithProof(RoomInstance room, RoomRequest request, RoomReply stored) =>

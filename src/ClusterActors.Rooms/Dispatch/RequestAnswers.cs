@@ -61,6 +61,7 @@ internal static class RequestAnswers
             return;
         }
 
+        FailedCalls.KeepAttempt(room.Instance, request);
         var reply = RoomReply.Of(request, RoomStatus.Failed, UnfinishedTurn.Problem) with { ErrorType = RoomReply.CrashType };
         room.Outbox.Answer(request, reply, changesRecord: true);
     }
@@ -85,7 +86,7 @@ internal static class RequestAnswers
                 room.Acknowledge(request);
                 break;
             case EndOfStreamRequest end:
-                room.Instance.Relations = room.Instance.Relations.WithEnded(end.Last.Stream, request.SentAt);
+                room.Instance.Relations = room.Instance.Relations.WithEnded(end.Last, request.SentAt);
                 room.Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);
                 break;
             case DeleteRequest delete:
@@ -134,13 +135,15 @@ internal static class RequestAnswers
     private static bool TryAnswerRepetition(RoomDispatcher room, RoomRequest request, CallPosition position)
     {
         var hasReceived = room.Instance.Relations.HasReceived(position, request.SentAt);
-        if (hasReceived == false)
-            return false;
-        var reply = hasReceived == true
-            ? RoomReply.Of(request, RoomStatus.Done)
-            : RoomReply.Of(request, RoomStatus.Failed, "The attempt is too old to tell whether it is a repetition.");
-        room.Outbox.Answer(request, reply, changesRecord: false);
-        return true;
+        var reply = hasReceived switch
+        {
+            true => RoomReply.Of(request, RoomStatus.Done),
+            false => FailedCalls.ReplyToCopy(room.Instance, request, position),
+            null => RoomReply.Of(request, RoomStatus.Failed, "The attempt is too old to tell whether it is a repetition."),
+        };
+        if (reply is not null)
+            room.Outbox.Answer(request, reply, changesRecord: false);
+        return reply is not null;
     }
 
     private static bool TryAnswerSubscribed(RoomDispatcher room, RoomRequest request, Subscription subscription)

@@ -105,9 +105,11 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
         var request = new OneWayRequest(new SerializedCall(call.Call, call.Json), call.Position);
         var origin = call.Origin ?? call.Position;
         var oldest = instance.Relations.OldestRepeatable(origin);
-        return call.Origin is null && oldest == call.Sequence
-            ? request
-            : request.In(new Requests.Envelope(Caller.None, IsRequired: false) { Key = KeyHashes.OfStream(origin, oldest) });
+        return request.In(new Requests.Envelope(Caller.None, IsRequired: false)
+        {
+            Key = call.Origin is null && oldest == call.Sequence ? null : KeyHashes.OfStream(origin, oldest),
+            Attempt = call.Failures + 1,
+        });
     }
 
     private Task<NoReply> SendAsync(OneWayCall call)

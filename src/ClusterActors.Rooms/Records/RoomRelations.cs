@@ -9,7 +9,12 @@ namespace ClusterActors.Rooms.Records;
 /// <param name="Stream">The stream.</param>
 /// <param name="Sequence">The call.</param>
 /// <param name="EndedAt">When the sender ended the stream, in Unix milliseconds; 0 if it has not.</param>
-internal sealed record StreamPosition(long Stream, long Sequence, long EndedAt = 0);
+internal sealed record StreamPosition(long Stream, long Sequence, long EndedAt = 0)
+{
+    /// <summary>The attempt of the next call that is known to have failed; 0 for none. Version 0.10 drops it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int FailedAttempt { get; init; }
+}
 
 /// <summary>A subscription to a room that knows its subscribers.</summary>
 /// <param name="ConnectionId">The subscriber's connection.</param>
@@ -124,12 +129,22 @@ internal sealed record RoomRelations(
         : sentAt > ForgottenUpTo ? false : null;
 
     /// <summary>Returns the relations after a one-way call has taken effect.</summary>
-    public RoomRelations WithReceived(CallPosition call) =>
-        this with { Incoming = Incoming.RemoveAll(each => each.Stream == call.Stream).Add(new(call.Stream, call.Sequence)) };
+    public RoomRelations WithReceived(CallPosition call) => With(new StreamPosition(call.Stream, call.Sequence));
 
-    /// <summary>Returns the relations after the sender of a stream has ended it.</summary>
-    public RoomRelations WithEnded(long stream, long time) =>
-        this with { Incoming = Incoming.ConvertAll(each => each.Stream == stream ? each with { EndedAt = time } : each) };
+    /// <summary>Whether this attempt of a one-way call, or a later one, is known to have failed.</summary>
+    public bool HasFailed(CallPosition call, int attempt) =>
+        attempt > 0 && Incoming.Exists(each => each.Stream == call.Stream && each.Sequence == call.Sequence - 1 && each.FailedAttempt >= attempt);
+
+    /// <summary>Returns the relations after an attempt has failed. A stream in which nothing has taken effect is forgotten like one that has ended.</summary>
+    public RoomRelations WithFailedAttempt(CallPosition call, int attempt, long sentAt)
+    {
+        var isOpen = Incoming.Exists(each => each.Stream == call.Stream && each.EndedAt == 0);
+        return With(new StreamPosition(call.Stream, call.Sequence - 1, isOpen ? 0 : sentAt) { FailedAttempt = attempt });
+    }
+
+    /// <summary>Returns the relations after the sender of a stream has ended it. None of its calls runs afterwards, also if none has taken effect.</summary>
+    public RoomRelations WithEnded(CallPosition last, long time) =>
+        With(new StreamPosition(last.Stream, Math.Max(last.Sequence, Incoming.Find(each => each.Stream == last.Stream)?.Sequence ?? 0), time));
 
     public RoomRelations With(Subscription subscription) => this with { Subscriptions = Subscriptions.Add(subscription) };
 
@@ -201,6 +216,8 @@ internal sealed record RoomRelations(
         if (Outgoing.Contains(null!) || Incoming.Contains(null!) || Subscriptions.Contains(null!))
             throw new FormatException("A list contains null.");
     }
+
+    private RoomRelations With(StreamPosition position) => this with { Incoming = Incoming.RemoveAll(each => each.Stream == position.Stream).Add(position) };
 
     private OneWayCall Fitted(OneWayCall before, OneWayCall failed) =>
         before.Problem is not null || Outgoing.Count(each => each.Problem is not null) < MaxProblems ? failed : failed with { Problem = null };

@@ -45,6 +45,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
         Released = 4,
         NeedsRules = 8,
         Round = 16,
+        Attempt = 32,
     }
 
     /// <summary>The key of a call that must take effect once.</summary>
@@ -58,6 +59,9 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
 
     /// <summary>The round of the outer call, if this is a nested one. See <see cref="Keys.ReadRounds"/>. Version 0.10 ignores it.</summary>
     public ulong Round { get; init; }
+
+    /// <summary>Which attempt of a one-way call this is, from 1; 0 if that is not known. Version 0.10 neither sends nor reads it.</summary>
+    public int Attempt { get; init; }
 
     /// <summary>Returns the envelope of a request to a room that has access rules.</summary>
     public static Envelope ForRules(Caller caller) => new(caller, IsRequired: true) { NeedsRules = true };
@@ -77,6 +81,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
             Key = parts.HasFlag(Parts.Key) ? CallKey.Read(reader) : null,
             Released = parts.HasFlag(Parts.Released) ? [.. Enumerable.Range(0, reader.ReadByte()).Select(_ => reader.ReadUInt128())] : [],
             Round = parts.HasFlag(Parts.Round) ? reader.ReadUInt64() : 0,
+            Attempt = parts.HasFlag(Parts.Attempt) ? reader.Read7BitEncodedInt() : 0,
         };
     });
 
@@ -114,7 +119,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
         writer.Write((byte)Caller.Kind);
         writer.Write((byte)(
             (Caller.User is null ? Parts.None : Parts.User) | (Key is null ? Parts.None : Parts.Key) | (Released.Length == 0 ? Parts.None : Parts.Released)
-            | (NeedsRules ? Parts.NeedsRules : Parts.None) | (Round == 0 ? Parts.None : Parts.Round)));
+            | (NeedsRules ? Parts.NeedsRules : Parts.None) | (Round == 0 ? Parts.None : Parts.Round) | (Attempt == 0 ? Parts.None : Parts.Attempt)));
         if (Caller.User is { } user)
             writer.Write(user);
         Key?.Write(writer);
@@ -124,5 +129,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
             writer.WriteUInt128(id);
         if (Round != 0)
             writer.Write(Round);
+        if (Attempt != 0)
+            writer.Write7BitEncodedInt(Attempt);
     }
 }

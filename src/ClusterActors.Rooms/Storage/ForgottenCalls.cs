@@ -32,7 +32,7 @@ internal sealed class ForgottenCalls
     /// <summary>Lets the streams that ended in the future end now. They would otherwise stay, and leave no space for the present ones.</summary>
     public RoomRelations WithPresentEnds(RoomRelations relations, long now, long longestCall) => relations.Incoming
         .Where(stream => Corrected(stream.EndedAt, now, longestCall) != stream.EndedAt)
-        .Aggregate(relations, (all, stream) => all.WithEnded(stream.Stream, now));
+        .Aggregate(relations, (all, stream) => all with { Incoming = all.Incoming.Replace(stream, stream with { EndedAt = now }) });
 
     /// <summary>Returns the reply to a request that the room would have refused without the correction, and that bears a wrong time.</summary>
     public RoomReply? Find(RoomRequest request, long now) => request.SentAt <= _wrongUpTo && request.SentAt > now + Tolerances.ClockSkew

@@ -171,7 +171,7 @@ public sealed class OneWaySpecs : IAsyncLifetime
     public void A_late_attempt_is_recognized_while_its_stream_is_known_and_refused_afterwards()
     {
         var call = new CallPosition(Stream: 7, Sequence: 1);
-        var ended = RoomRelations.None.WithReceived(call).WithEnded(call.Stream, time: 2000);
+        var ended = RoomRelations.None.WithReceived(call).WithEnded(call, time: 2000);
 
         var forgotten = ended.Trimmed(now: 20_000);
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
@@ -7,6 +8,7 @@ using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.OneWay;
 using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
@@ -20,6 +22,8 @@ namespace ClusterActors.Rooms.Tests;
 /// <summary>One-way calls whose target fails.</summary>
 public sealed class SetAsideSpecs : IAsyncLifetime
 {
+    private static readonly CallPosition FirstCall = new(Stream: 7, Sequence: 1);
+
     private readonly Script _script = new();
     private readonly ConcurrentQueue<int> _attempts = new();
     private readonly TestRoom _room;
@@ -199,6 +203,33 @@ public sealed class SetAsideSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_late_copy_of_a_failed_attempt_does_not_run_but_the_next_attempt_does()
+    {
+        await using var rooms = new RoomHarness(script: _script);
+        await Assert.ThrowsAsync<RoomException>(() => DeliverAsync(rooms, attempt: 1, isResend: true));
+        _isBroken = false;
+
+        var failure = await Assert.ThrowsAsync<RoomException>(() => DeliverAsync(rooms, attempt: 1));
+        Assert.Contains("has failed before", failure.Message, StringComparison.Ordinal);
+        Assert.Single(_attempts);
+
+        await DeliverAsync(rooms, attempt: 2);
+        Assert.Equal(2, _attempts.Count);
+    }
+
+    [Fact]
+    public async Task A_late_copy_of_a_call_does_not_run_after_the_end_of_its_stream()
+    {
+        await using var rooms = new RoomHarness(script: _script);
+        await DeliverAsync(rooms, new EndOfStreamRequest(FirstCall), isResend: false);
+
+        await DeliverAsync(rooms, attempt: 1);
+
+        Assert.Empty(_attempts);
+        Assert.False((await KeySpecs.RecordAsync(rooms)).Relations.IsInUse);
+    }
+
+    [Fact]
     public async Task An_outage_sets_no_call_aside()
     {
         await using var rooms = new RoomHarness(script: _script, options: options => options.MaxSendAttempts = 1, route: router => new Relay(request =>
@@ -254,6 +285,20 @@ public sealed class SetAsideSpecs : IAsyncLifetime
     }
 
     private static OneWayCall[] OutgoingOf(RoomHarness rooms) => [.. rooms.Runtime.Operations.InspectAsync(RoomHarness.Key, default).Result?.Relations.Outgoing ?? []];
+
+    /// <summary>The request passes through its wire format.</summary>
+    private static Task<NoReply> DeliverAsync(RoomHarness rooms, RequestBody body, bool isResend)
+    {
+        var now = rooms.Runtime.Clock.Now;
+        var call = new OutgoingCall(RoomHarness.Key, RequestBody.Decode(body.Wire), now, rooms.Runtime.Caller.DeadlineAfter(now)) { IsResend = isResend };
+        return rooms.Runtime.Caller.Start<NoReply>(call, CancellationToken.None);
+    }
+
+    private Task<NoReply> DeliverAsync(RoomHarness rooms, int attempt, bool isResend = false)
+    {
+        var call = new SerializedCall(nameof(Run), JsonSerializer.SerializeToUtf8Bytes(_poison, JsonSerializerOptions.Web));
+        return DeliverAsync(rooms, new OneWayRequest(call, FirstCall).In(new Envelope(Caller.None, IsRequired: false) { Attempt = attempt }), isResend);
+    }
 
     private Task<string> PoisonAsync(ScriptRoom room, CancellationToken cancel) => _script.RunAsync(_poison.Step, room, cancel);
 
