@@ -58,11 +58,13 @@ internal static class FailedCalls
     }
 
     /// <summary>Returns the reply to a copy of an attempt that <see cref="KeepAttempt"/> has stored; <see langword="null"/> for any other one.</summary>
-    public static RoomReply? ReplyToCopy(RoomInstance room, RoomRequest request, CallPosition call) =>
-        room.Relations.HasFailed(call, request.Body.Envelope?.Attempt ?? 0)
-            ? RoomReply.Of(request, RoomStatus.Failed, "This attempt has failed before. The log of the target's instance has the error.")
-                with { MayHaveEffects = CanAwait(room, request) }
-            : null;
+    public static RoomReply? ReplyToCopy(RoomInstance room, RoomRequest request, CallPosition call)
+    {
+        if (!room.Relations.HasFailed(call, request.Body.Envelope?.Attempt ?? 0))
+            return null;
+        var reply = RoomReply.Of(request, RoomStatus.Failed, "This attempt has failed before. The log of the target's instance has the error.");
+        return reply with { MayHaveEffects = CanAwait(room, request) };
+    }
 
     /// <summary>Returns the stored outcome of a key with the proof that nothing has happened, if it is a refusal that allows one.</summary>
     public static RoomReply WithProof(RoomInstance room, RoomRequest request, RoomReply stored) =>
