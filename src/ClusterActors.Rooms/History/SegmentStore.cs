@@ -64,6 +64,7 @@ internal sealed class SegmentStore(RoomContext context)
     /// <param name="edits">The edits by the numbers of their entries, in ascending order.</param>
     /// <param name="cancellation">Stops waiting.</param>
     /// <returns>The numbers of the entries that the store has lost.</returns>
+    /// <exception cref="RoomReplacedException">Another instance of the room has started.</exception>
     public async Task<List<long>> EditAsync(
         RoomStorage room, HistoryLog log, IEnumerable<KeyValuePair<long, HistoryItem>> edits, CancellationToken cancellation)
     {
@@ -90,6 +91,9 @@ internal sealed class SegmentStore(RoomContext context)
             await ReplaceAsync(SegmentRecords.KeyOf(room.Key, log.Id, start), JsonOf(edited), version, cancellation).ConfigureAwait(false);
         }
 
+        // A later instance may have trimmed or deleted those entries.
+        if (lost.Count > 0)
+            await room.RequireCurrentAsync(cancellation).ConfigureAwait(false);
         return lost;
     }
 

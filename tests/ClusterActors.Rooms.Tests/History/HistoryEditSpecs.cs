@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
@@ -289,6 +290,22 @@ public partial class HistoryEditSpecs
             await rooms.RunAsync(step);
             await HistorySpecs.SettleAsync(rooms);
         }
+    }
+
+    [Fact]
+    public async Task A_replaced_instance_does_not_report_the_entries_of_a_deleted_history_as_lost()
+    {
+        await using var rooms = new RoomHarness();
+        await AppendTextsAsync(rooms, 70);
+        await HistorySpecs.SettleAsync(rooms);
+        await rooms.StopRoomsAsync();
+        var replaced = await RoomStorage.LoadAsync(rooms.Store, RoomHarness.Key, format: null, RequestKind.Call, () => true, default);
+
+        await rooms.Room.DeleteAsync();
+        await HistorySpecs.SettleAsync(rooms);
+
+        await Assert.ThrowsAsync<RoomReplacedException>(
+            () => rooms.Runtime.Features.Segments.EditAsync(replaced.Storage, replaced.Record.History, [new(3, new HistoryItem(Time: 0))], default));
     }
 
     [Fact]
