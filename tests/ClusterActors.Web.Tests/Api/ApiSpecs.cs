@@ -31,9 +31,14 @@ public sealed class ApiSpecs(ApiSpecs.SharedNode shared) : IClassFixture<ApiSpec
         Assert.Equal("undrain node-1", (await PostAsync("/api/v1/servers/node-1/commands", """{"command":"undrain"}""")).GetProperty("commandLine").GetString());
         Assert.Equal("node-1", (await PostAsync("/api/v1/authority", """{"node":"node-1"}""")).GetProperty("node").GetString());
         Assert.Equal("""{"node":"node-1","count":0,"clients":[]}""", (await GetAsync(node, "/api/v1/servers/node-1/clients?user=bo")).GetRawText());
-        var fleet = await GetAsync(node, "/api/v1/fleet?events=100");
-        Assert.Contains(fleet.GetProperty("events").EnumerateArray(), happened =>
-            happened.GetProperty("kind").GetString() == "command" && happened.GetProperty("by").GetString()!.StartsWith("somebody@127.0.0.1", StringComparison.Ordinal));
+
+        // The events come with the worker's next report.
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        while (!(await GetAsync(node, "/api/v1/fleet?events=100")).GetProperty("events").EnumerateArray().Any(IsOwnCommand))
+            await Task.Delay(TimeSpan.FromMilliseconds(50), limit.Token);
+
+        static bool IsOwnCommand(JsonElement happened) => happened.GetProperty("kind").GetString() == "command"
+            && happened.GetProperty("by").GetString()!.StartsWith("somebody@127.0.0.1", StringComparison.Ordinal);
 
         async Task<JsonElement> PostAsync(string path, string json)
         {

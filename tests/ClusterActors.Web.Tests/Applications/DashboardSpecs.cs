@@ -46,7 +46,11 @@ public sealed class DashboardSpecs
         var reply = await app.Client.PostAsJsonAsync(Commands, new { command = "drain" });
 
         Assert.True(reply.IsSuccessStatusCode, await reply.Content.ReadAsStringAsync());
-        Assert.Contains("ann@127.0.0.1", await app.Client.GetStringAsync("/fleet/api/v1/fleet?events=20"), StringComparison.Ordinal);
+
+        // The event comes with the worker's next report.
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        while (!(await app.Client.GetStringAsync("/fleet/api/v1/fleet?events=20", limit.Token)).Contains("ann@127.0.0.1", StringComparison.Ordinal))
+            await Task.Delay(TimeSpan.FromMilliseconds(50), limit.Token);
         var health = await app.HealthAsync(entry => entry.Status == HealthStatus.Unhealthy);
         Assert.Contains("drain", health.Description, StringComparison.Ordinal);
     }
