@@ -34,8 +34,10 @@ internal sealed class ScriptedHandler(bool neverBlocks) : IBusinessHandler
     /// <summary>Every call in order, as <c>id call</c>.</summary>
     public ConcurrentQueue<string> Journal { get; } = new();
 
-    /// <summary>Clients in the order they connected.</summary>
+    /// <summary>The clients that have connected. Those of different threads can be in any order.</summary>
     public ConcurrentQueue<IClient> Clients { get; } = new();
+
+    public IClient SenderOf(string text) => Clients.Single(client => JournalOf(client).Contains(text));
 
     public IReadOnlyList<string> JournalOf(IClient client) =>
         [.. Journal.Where(line => line.StartsWith($"{client.Id} ", StringComparison.Ordinal)).Select(line => line[$"{client.Id} ".Length..])];

@@ -25,7 +25,7 @@ public sealed class ClientLimitSpecs
         // The clock stands still, so that nothing more may come however long this takes.
         for (var i = 0; i < 10; i++)
             Assert.Equal("served", await EchoAsync(other, "served"));
-        Assert.Equal(11, handler.JournalOf(handler.Clients.First()).Count);
+        Assert.Equal(11, handler.JournalOf(handler.SenderOf("0")).Count);
 
         var began = _time.GetUtcNow();
         for (var i = 10; i < 25; i++)

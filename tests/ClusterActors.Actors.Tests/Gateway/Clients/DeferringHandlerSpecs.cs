@@ -115,7 +115,7 @@ public sealed class DeferringHandlerSpecs : IAsyncLifetime
         }
 
         // Its connection is not read; the end is seen when something is sent to it.
-        var handle = _handler.Clients.Last();
+        var handle = _handler.SenderOf("write");
         await Eventually.HoldsAsync(() => !handle.Say("are you there"), "the client is gone");
         await Eventually.HoldsAsync(() => _handler.JournalOf(handle).Contains("disconnected"), "its end is told");
         Pay();
