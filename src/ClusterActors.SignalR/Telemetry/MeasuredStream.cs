@@ -40,5 +40,7 @@ internal sealed class MeasuredStream : ObservedStream
         return false;
     }
 
-    protected override void OnEnd(bool isCanceled) => End(isCanceled ? CallResult.Canceled : CallResult.Success, failure: null);
+    // A stream that reacts to the disconnect itself can end before its own token is canceled.
+    protected override void OnEnd(bool isCanceled) =>
+        End(isCanceled || _disconnected.IsCancellationRequested ? CallResult.Canceled : CallResult.Success, failure: null);
 }

@@ -52,9 +52,12 @@ public sealed class TillHub(IRooms rooms) : Hub
 
     public ChannelReader<int> ReceiptsInChannel(string how)
     {
-        var channel = Channel.CreateUnbounded<int>();
+        var channel = Channel.CreateUnbounded<int>(new UnboundedChannelOptions { AllowSynchronousContinuations = true });
         channel.Writer.TryWrite(1);
-        _ = Task.Run(() => End(how)).ContinueWith(ended => channel.Writer.Complete(ended.Exception?.InnerException), TaskScheduler.Default);
+
+        // At a disconnect, the reader sees this end before its own token is canceled.
+        Context.ConnectionAborted.Register(() => channel.Writer.TryComplete());
+        _ = Task.Run(() => End(how)).ContinueWith(ended => channel.Writer.TryComplete(ended.Exception?.InnerException), TaskScheduler.Default);
         return channel.Reader;
     }
 
