@@ -66,6 +66,8 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
                     + "Set dataDirectory to keep them");
         }
 
+        if (ConfigurationSummary.UnreachableAddress(settings) is { } unreachable)
+            log.LogWarning("{Warning}", unreachable);
         if (settings is { ClustersSwitch: true, PostgreSql.IsOn: true, IsLoopbackHost: true })
             log.LogInformation(
                 "ClusterActors forms a fleet with the instances on this machine. "

@@ -60,13 +60,8 @@ public static class ConfigurationSummary
         if (settings.Http is { Enabled: true, IsOnLoopback: false } http)
             warnings.AddRange(OpenHttp(settings.Security, http));
 
-        if (settings.ClustersSwitch && settings.IsAdvertisedButLoopbackOnly)
-        {
-            warnings.Add(
-                $"Other nodes are given the address {settings.ClustersHost}, "
-                    + "but the cluster ports listen on loopback only and cannot be reached from other machines. "
-                + "Set security.secretFile to open them to nodes that have the secret.");
-        }
+        if (UnreachableAddress(settings) is { } unreachable)
+            warnings.Add(unreachable);
 
         if (settings.ClustersSwitch && settings.Voters.Count() == 2)
         {
@@ -106,6 +101,24 @@ public static class ConfigurationSummary
         }
 
         return warnings;
+    }
+
+    /// <summary>Returns a warning if the cluster ports do not listen at the address that the node advertises; otherwise null.</summary>
+    internal static string? UnreachableAddress(NodeSettings settings)
+    {
+        var (advertised, bound) = (settings.ClustersHost, settings.ClustersBindAddress);
+        if (!settings.ClustersSwitch || !IPAddress.IsLoopback(bound))
+            return null;
+        if (settings.IsAdvertisedButLoopbackOnly)
+        {
+            return $"Other nodes are given the address {advertised}, but the cluster ports listen on loopback only and cannot be reached from other machines. "
+                + "Set security.secretFile to open them to nodes that have the secret.";
+        }
+
+        return IPAddress.TryParse(advertised, out var address) && !address.Equals(bound)
+            ? $"Other nodes are given the address {advertised}, but the cluster ports listen on {bound}. "
+                + $"To run several nodes on one machine, give all of them the address {bound}, and each its own ports."
+            : null;
     }
 
     private static IEnumerable<string> OpenHttp(SecuritySettings security, HttpSettings http)

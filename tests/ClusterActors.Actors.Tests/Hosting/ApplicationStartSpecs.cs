@@ -100,6 +100,21 @@ public sealed class ApplicationStartSpecs : IDisposable
         await host.StopAsync();
     }
 
+    [Theory]
+    [InlineData("127.0.0.4")]
+    [InlineData("192.0.2.4")]
+    public async Task An_instance_warns_if_it_does_not_listen_at_its_advertised_address(string address)
+    {
+        await using var application = new TestApplication();
+        application.Configuration["ClusterActors:clustersSwitch"] = "1";
+        application.Configuration["ClusterActors:clustersHost"] = address;
+        application.Services.AddClusterActors(JoinAbsentFleet);
+
+        await application.StartAsync();
+
+        Assert.Contains(application.Log, line => line.StartsWith($"Warning: Other nodes are given the address {address},", StringComparison.Ordinal));
+    }
+
     private static IFleetStore StoreOf(IHost host) => host.Services.GetRequiredService<IFleetStore>();
 
     private static void JoinAbsentFleet(ClusterActorsOptions options)

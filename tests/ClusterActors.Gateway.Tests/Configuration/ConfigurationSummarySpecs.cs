@@ -98,6 +98,8 @@ public class ConfigurationSummarySpecs
         [Theory]
         [InlineData("security.insecure is on", "security.insecure=on")]
         [InlineData("the cluster ports listen on loopback only", "host=10.0.0.2")]
+        [InlineData("the address 127.0.0.4, but the cluster ports listen on 127.0.0.1", "host=127.0.0.4")]
+        [InlineData("the address ::1, but the cluster ports listen on 127.0.0.1", "clustersHost=\"::1\"")]
         [InlineData("No client port is configured", "port=[]")]
         [InlineData("Set node to a unique id", "port=0", "clustersPort=0")]
         [InlineData("links.timeout (10s) is not longer than report.interval (1m)", "report.interval=1m")]
