@@ -7,6 +7,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Gateway;
+using ClusterActors.Gateway.Links;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Rooms;
@@ -133,11 +134,11 @@ public sealed class TestFleet : IAsyncDisposable
             _folder.Delete(recursive: true);
     }
 
-    /// <summary>Waits until the workers would answer <c>/readyz</c> with 200, and every running worker knows the others.</summary>
+    /// <summary>Waits until the manager can allocate clients to the workers, and every running worker knows the others.</summary>
     internal async Task WaitUntilReadyAsync(IReadOnlyList<TestFleetWorker> workers)
     {
         var waited = Stopwatch.StartNew();
-        while (workers.Select(WhyNotReady).FirstOrDefault(reason => reason is not null) is { } reason)
+        while ((WhyNoLeader() ?? workers.Select(WhyNotReady).FirstOrDefault(reason => reason is not null)) is { } reason)
         {
             if (waited.Elapsed > ReadyTimeout)
                 throw new TimeoutException($"The fleet is not ready after two minutes: {reason}.\n{string.Join('\n', LastLines(LinesInErrors))}");
@@ -214,6 +215,9 @@ public sealed class TestFleet : IAsyncDisposable
             "clustersSwitch=1", $"clustersServer=[\"127.0.0.1:{ManagerPort}\"]", .. fixedSettings,
         ]);
 
+    // Workers report to a manager before it is elected, and until then it refuses clients.
+    private string? WhyNoLeader() => NodeContext.Of(_manager!.System).Get<IManagerLinks>().IsLeader ? null : "the manager is not the leader yet";
+
     private string? WhyNotReady(TestFleetWorker worker)
     {
         if (worker.RunningNode is not { } node)
@@ -222,8 +226,9 @@ public sealed class TestFleet : IAsyncDisposable
             return $"{worker.Name}: {reason}";
         var figures = ManagerStatistics.Of(_manager!.System);
         var (listed, running) = (figures.ServersIn(ServerState.Up) + figures.ServersIn(ServerState.Draining), _workers.Count(each => each.IsRunning));
+        var entry = figures.Servers.FirstOrDefault(server => server.Node == worker.Name);
         return listed < running ? $"the manager lists {listed} of {running} workers"
-            : figures.Servers.Any(server => server.Node == worker.Name && server.Report.LastResort) ? $"the manager lists {worker.Name} as starting"
+            : entry is { Report.LastResort: true } or { Eligibility: Eligibility.NoPort } ? $"the manager lists {worker.Name} as starting"
             : null;
     }
 

@@ -51,6 +51,17 @@ public class TestFleetSpecs
     }
 
     [Fact]
+    public async Task The_manager_allocates_clients_as_soon_as_the_fleet_has_started()
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        await using var fleet = await TestFleet.StartAsync(workers: 1, "authority.lease=10s", "report.interval=2s");
+
+        using var response = await http.PostAsync($"http://127.0.0.1:{fleet.ManagerClientPort}/hub/negotiate?negotiateVersion=1", content: null);
+
+        Assert.Contains($"127.0.0.1:{fleet.Workers[0].Port}/hub", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     [Trait("Category", "Slow")]
     public async Task A_stopped_worker_sends_a_close_frame_and_a_killed_one_does_not()
     {
