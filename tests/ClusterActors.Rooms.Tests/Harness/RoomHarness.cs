@@ -154,8 +154,9 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
     public Task RefreshSchedulesAsync() => Task.WhenAll(Runtime.Schedules.Own.Select(Runtime.Schedules.RefreshAsync));
 
     /// <summary>Waits until each room has handled its current message. A reply or a write can be seen before that.</summary>
-    public Task FinishMessagesAsync() => Task.WhenAll(
-        Runtime.Types.All.SelectMany(type => type.Live.Values).Select(room => room.Actor.Ask<ActorIdentity>(new Identify(null), Eventually.Limit)));
+    /// <remarks>A message can get lost while its actor stops, so the stop counts too.</remarks>
+    public Task FinishMessagesAsync() => Task.WhenAll(Runtime.Types.All.SelectMany(type => type.Live.Values).Select(
+        room => Task.WhenAny(room.Actor.Ask<ActorIdentity>(new Identify(null), Eventually.Limit), room.Actor.WatchAsync()).Unwrap()));
 
     public Task StopRoomsAsync()
     {
