@@ -1,7 +1,6 @@
-using System.Runtime.InteropServices;
-using System.Text.Json;
-using ClusterActors.Rooms.Json;
-using Items = System.ArraySegment<System.Text.Json.JsonElement>;
+using System.Globalization;
+using System.Text;
+using Items = System.ArraySegment<ClusterActors.Rooms.Watching.JsonSlice>;
 
 namespace ClusterActors.Rooms.Watching;
 
@@ -17,18 +16,6 @@ internal sealed class JsonDiff
         ByPosition,
     }
 
-    private sealed class RawComparer : IEqualityComparer<JsonElement>
-    {
-        public bool Equals(JsonElement x, JsonElement y) => AreEqual(x, y);
-
-        public int GetHashCode(JsonElement obj)
-        {
-            var hash = default(HashCode);
-            hash.AddBytes(Raw(obj));
-            return hash.ToHashCode();
-        }
-    }
-
     // The operations in a value may be this much larger than its replacement, because a page keeps the parts that they leave alone.
     private const int SpareBytes = 128;
 
@@ -38,8 +25,11 @@ internal sealed class JsonDiff
     // A list that gains or loses up to this many items at its ends is recognized without a search.
     private const int MaxShift = 16;
 
-    private static readonly RawComparer SameJson = new();
-    private static readonly string[] IdNames = ["id", "Id", "key", "Key", "name", "Name"];
+    // The names of a larger object are checked for duplicates with a hash set.
+    private const int MaxPairwiseMembers = 24;
+
+    private static readonly JsonSlice[] IdNames =
+        Array.ConvertAll(["id", "Id", "key", "Key", "name", "Name"], name => JsonSlice.Of(Encoding.UTF8.GetBytes($"\"{name}\"")));
 
     private readonly JsonPatch _patch = new();
     private long _maxBytes;
@@ -51,29 +41,25 @@ internal sealed class JsonDiff
 
     /// <summary>Returns a patch, or a snapshot if that is smaller or there is no earlier value.</summary>
     public static byte[] Between(byte[]? before, byte[] after) =>
-        before is not null && HasParts(after) && PatchOf(before, after) is var patch && patch.Length <= SnapshotStart.Length + after.Length
+        before is not null && HasParts(after) && PatchOf(JsonSlice.Of(before), JsonSlice.Of(after)) is var patch
+        && patch.Length <= SnapshotStart.Length + after.Length
             ? patch
             : [.. SnapshotStart, .. after, .. "}]"u8];
 
     private static bool HasParts(byte[] json) => json is [(byte)'{' or (byte)'[' or (byte)'"', ..];
 
-    private static byte[] PatchOf(byte[] before, byte[] after)
+    private static byte[] PatchOf(JsonSlice before, JsonSlice after)
     {
-        using JsonDocument first = JsonDocument.Parse(before, RawJson.Deep), second = JsonDocument.Parse(after, RawJson.Deep);
         var diff = new JsonDiff();
-        if (!AreEqual(first.RootElement, second.RootElement))
-            diff.Change("", first.RootElement, second.RootElement);
+        if (!before.Equals(after))
+            diff.Change("", before, after);
         return diff._patch.ToJson();
     }
-
-    private static ReadOnlySpan<byte> Raw(JsonElement value) => JsonMarshal.GetRawUtf8Value(value);
-
-    private static bool AreEqual(JsonElement first, JsonElement second) => Raw(first).SequenceEqual(Raw(second));
 
     private static string PathOf(string parent, string member) =>
         $"{parent}/{member.Replace("~", "~0", StringComparison.Ordinal).Replace("/", "~1", StringComparison.Ordinal)}";
 
-    private static string PathOf(string parent, int index) => FormattableString.Invariant($"{parent}/{index}");
+    private static string PathOf(string parent, int index) => string.Create(CultureInfo.InvariantCulture, $"{parent}/{index}");
 
     /// <summary>Whether JavaScript may sort a member with this name to the front of its object.</summary>
     private static bool IsNumber(string name) => name.Length > 0 && !name.AsSpan().ContainsAnyExceptInRange('0', '9');
@@ -84,43 +70,56 @@ internal sealed class JsonDiff
     /// <summary>Whether each client can add a member at its place. A .NET client of version 0.9 fails if metadata such as <c>$type</c> is last.</summary>
     private static bool CanPlace(string name, string next) => !name.StartsWith('$') && (IsIndex(name) || !IsNumber(next));
 
-    private static JsonElement IdOf(JsonElement item)
+    private static JsonSlice IdOf(JsonSlice item)
     {
-        foreach (var name in item.ValueKind == JsonValueKind.Object ? IdNames : [])
+        var id = item;
+        var best = IdNames.Length;
+        foreach (var member in item.IsObject ? item.Members() : [])
         {
-            if (item.TryGetProperty(name, out var id))
-                return id;
+            if (IdNames.AsSpan(0, best).IndexOf(member.Name) is >= 0 and var rank)
+            {
+                id = member.Value;
+                best = rank;
+            }
         }
 
-        return item;
+        return id;
     }
 
-    private static List<(int Before, int After)> PairsOf(JsonElement[] before, JsonElement[] after)
+    /// <summary>Whether two small objects have the same distinct names in the same order, as the values of one class do.</summary>
+    private static bool HaveSameNames(JsonMember[] before, JsonMember[] after)
     {
-        var common = CommonItems.Find(before, after, SameJson);
+        if (before.Length != after.Length || after.Length > MaxPairwiseMembers)
+            return false;
+        for (var index = 0; index < after.Length; index++)
+        {
+            for (var other = 0; other <= index; other++)
+            {
+                if (after[index].Name.Equals(before[other].Name) != (other == index))
+                    return false;
+            }
+        }
+
+        return true;
+    }
+
+    private static List<(int Before, int After)> PairsOf(JsonSlice[] before, JsonSlice[] after)
+    {
+        var common = CommonItems.Find(before, after, EqualityComparer<JsonSlice>.Default);
         if (before.Length != after.Length)
             return common;
 
         // Many rows of a grid are equal. Those that have changed must be compared with the ones that had their places.
-        List<(int, int)> unmoved = [.. Enumerable.Range(0, after.Length).Where(index => AreEqual(before[index], after[index])).Select(index => (index, index))];
+        List<(int, int)> unmoved = [.. Enumerable.Range(0, after.Length).Where(index => before[index].Equals(after[index])).Select(index => (index, index))];
         return unmoved.Count >= common.Count ? unmoved : common;
     }
 
-    private static JsonElement[] ItemsOf(JsonElement list)
-    {
-        var items = new JsonElement[list.GetArrayLength()];
-        var index = 0;
-        foreach (var item in list.EnumerateArray())
-            items[index++] = item;
-        return items;
-    }
-
     /// <summary>Returns how many items of a list come before the start of another, if all the rest follow in that one too; otherwise 0.</summary>
-    private static int ShiftOf(ReadOnlySpan<JsonElement> list, ReadOnlySpan<JsonElement> other)
+    private static int ShiftOf(ReadOnlySpan<JsonSlice> list, ReadOnlySpan<JsonSlice> other)
     {
         for (var shift = 1; shift <= Math.Min(MaxShift, list.Length / 2); shift++)
         {
-            if (other.StartsWith(list[shift..], SameJson))
+            if (other.StartsWith(list[shift..]))
                 return shift;
         }
 
@@ -128,7 +127,7 @@ internal sealed class JsonDiff
     }
 
     /// <summary>Adds the operations for two values that differ.</summary>
-    private void Change(string path, JsonElement before, JsonElement after)
+    private void Change(string path, JsonSlice before, JsonSlice after)
     {
         var replacement = new PatchOperation("replace", path, after);
         var count = _patch.Count;
@@ -143,28 +142,37 @@ internal sealed class JsonDiff
         _maxBytes = outerMaxBytes;
     }
 
-    private bool TryChangeInside(string path, JsonElement before, JsonElement after)
+    private bool TryChangeInside(string path, JsonSlice before, JsonSlice after)
     {
-        switch (before.ValueKind == after.ValueKind ? after.ValueKind : JsonValueKind.Undefined)
+        if (before.IsObject && after.IsObject)
+            return TryChangeObject(path, before.Members().ToArray(), after.Members().ToArray());
+        if (before.IsList && after.IsList)
+            ChangeList(path, before.Items().ToArray(), after.Items().ToArray());
+        else if (before.IsText && before.Bytes[..^1] is var start && after.Bytes.StartsWith(start))
+            _patch.Add(new("append", path, after) { Known = start.Length });
+        else
+            return false;
+        return true;
+    }
+
+    private bool TryChangeObject(string path, JsonMember[] before, JsonMember[] after)
+    {
+        if (!HaveSameNames(before, after))
+            return TryChangeMembers(path, before, after);
+        for (var index = 0; index < after.Length && !IsFull; index++)
         {
-            case JsonValueKind.Object:
-                return TryChangeMembers(path, [.. before.EnumerateObject()], [.. after.EnumerateObject()]);
-            case JsonValueKind.Array:
-                ChangeList(path, ItemsOf(before), ItemsOf(after));
-                return true;
-            case JsonValueKind.String when Raw(before)[..^1] is var start && Raw(after).StartsWith(start):
-                _patch.Add(new("append", path, after) { Known = start.Length });
-                return true;
-            default:
-                return false;
+            if (!before[index].Value.Equals(after[index].Value))
+                Change(PathOf(path, after[index].Name.ReadText()), before[index].Value, after[index].Value);
         }
+
+        return true;
     }
 
     /// <summary>Changes an object so that its members end up in the new order. A member that has moved is removed and added.</summary>
-    private bool TryChangeMembers(string path, JsonProperty[] before, JsonProperty[] after)
+    private bool TryChangeMembers(string path, JsonMember[] before, JsonMember[] after)
     {
-        var oldNames = Array.ConvertAll(before, member => member.Name);
-        var names = Array.ConvertAll(after, member => member.Name);
+        var oldNames = Array.ConvertAll(before, member => member.Name.ReadText());
+        var names = Array.ConvertAll(after, member => member.Name.ReadText());
         if (oldNames.ToHashSet(StringComparer.Ordinal).Count < before.Length || names.ToHashSet(StringComparer.Ordinal).Count < after.Length)
             return false;
         var kept = oldNames.AsSpan().SequenceEqual(names)
@@ -181,7 +189,7 @@ internal sealed class JsonDiff
             if (next == names[index])
             {
                 var old = before[kept[passed++].Before].Value;
-                if (!AreEqual(old, after[index].Value))
+                if (!old.Equals(after[index].Value))
                     Change(PathOf(path, next), old, after[index].Value);
                 continue;
             }
@@ -194,14 +202,14 @@ internal sealed class JsonDiff
         return true;
     }
 
-    private void ChangeList(string path, JsonElement[] before, JsonElement[] after)
+    private void ChangeList(string path, JsonSlice[] before, JsonSlice[] after)
     {
         var start = 0;
         var end = 0;
         var shorter = Math.Min(before.Length, after.Length);
-        while (start < shorter && AreEqual(before[start], after[start]))
+        while (start < shorter && before[start].Equals(after[start]))
             start++;
-        while (start + end < shorter && AreEqual(before[^(end + 1)], after[^(end + 1)]))
+        while (start + end < shorter && before[^(end + 1)].Equals(after[^(end + 1)]))
             end++;
         Items oldItems = new Items(before)[start..^end], items = new Items(after)[start..^end];
         if (!TryShift(path, oldItems, items))
@@ -213,7 +221,7 @@ internal sealed class JsonDiff
     {
         // Equal rows of a grid would look like a shift.
         var middle = Math.Min(before.Count, after.Count) / 2;
-        if (middle < 2 || AreEqual(before[middle], after[middle]))
+        if (middle < 2 || before[middle].Equals(after[middle]))
             return false;
         var added = ShiftOf(after, before);
         var removed = added > 0 ? 0 : ShiftOf(before, after);
@@ -257,7 +265,7 @@ internal sealed class JsonDiff
                 _patch.Add(new("add", PathOf(path, after.Offset + index), after[index]));
             else if (index >= after.Count)
                 _patch.Add(new("remove", PathOf(path, after.Offset + after.Count)));
-            else if (!AreEqual(before[index], after[index]))
+            else if (!before[index].Equals(after[index]))
                 Change(PathOf(path, after.Offset + index), before[index], after[index]);
         }
     }

@@ -1,6 +1,5 @@
-using System.Buffers;
-using System.Runtime.InteropServices;
 using System.Text.Json;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Watching;
 
@@ -8,7 +7,7 @@ namespace ClusterActors.Rooms.Watching;
 /// <param name="Name">Its <c>op</c>.</param>
 /// <param name="Path">A JSON Pointer.</param>
 /// <param name="Value">The new value; the default for a removal.</param>
-internal readonly record struct PatchOperation(string Name, string Path, JsonElement Value = default)
+internal readonly record struct PatchOperation(string Name, string Path, JsonSlice Value = default)
 {
     // The names and the punctuation.
     private const int Overhead = 28;
@@ -22,31 +21,37 @@ internal readonly record struct PatchOperation(string Name, string Path, JsonEle
     /// <summary>Its approximate size as JSON.</summary>
     public int Bytes => Overhead + Name.Length + Path.Length + (Before?.Length ?? 0) + Rest.Length;
 
-    private ReadOnlySpan<byte> Rest => Value.ValueKind == JsonValueKind.Undefined ? [] : JsonMarshal.GetRawUtf8Value(Value)[Known..];
+    private ReadOnlySpan<byte> Rest => Value.Bytes[Known..];
 
-    public void WriteTo(Utf8JsonWriter output)
+    public void WriteTo(Stream output)
     {
-        output.WriteStartObject();
-        output.WriteString("op"u8, Name);
-        output.WriteString("path"u8, Path);
+        WriteText(output, """{"op":"""u8, Name);
+        WriteText(output, ""","path":"""u8, Path);
         if (Before is not null)
-            output.WriteString("before"u8, Before);
+            WriteText(output, ""","before":"""u8, Before);
         if (!Rest.IsEmpty)
         {
-            output.WritePropertyName("value"u8);
-            output.WriteRawValue(Known == 0 ? Rest : [(byte)'"', .. Rest], skipInputValidation: true);
+            output.Write(""","value":"""u8);
+            if (Known > 0)
+                output.WriteByte((byte)'"');
+            output.Write(Rest);
         }
 
-        output.WriteEndObject();
+        output.WriteByte((byte)'}');
+    }
+
+    private static void WriteText(Stream output, ReadOnlySpan<byte> prefix, string text)
+    {
+        output.Write(prefix);
+        output.WriteByte((byte)'"');
+        output.Write(JsonEncodedText.Encode(text).EncodedUtf8Bytes);
+        output.WriteByte((byte)'"');
     }
 }
 
 /// <summary>Collects the operations of a patch, and can take the last ones back.</summary>
 internal sealed class JsonPatch
 {
-    // A writer that runs short of room asks for 4 KB more.
-    private const int SpareBytes = 256;
-
     private readonly List<PatchOperation> _operations = [];
 
     public int Count => _operations.Count;
@@ -70,13 +75,17 @@ internal sealed class JsonPatch
 
     public byte[] ToJson()
     {
-        var buffer = new ArrayBufferWriter<byte>((int)Bytes + SpareBytes);
-        using var output = new Utf8JsonWriter(buffer);
-        output.WriteStartArray();
-        foreach (var operation in _operations)
-            operation.WriteTo(output);
-        output.WriteEndArray();
-        output.Flush();
-        return buffer.WrittenSpan.ToArray();
+        using var scratch = BinaryScratch.Rent();
+        var output = scratch.Writer.BaseStream;
+        output.WriteByte((byte)'[');
+        for (var index = 0; index < Count; index++)
+        {
+            if (index > 0)
+                output.WriteByte((byte)',');
+            _operations[index].WriteTo(output);
+        }
+
+        output.WriteByte((byte)']');
+        return scratch.Written.ToArray();
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ClusterActors.Rooms.Watching;
@@ -10,7 +11,7 @@ public class JsonDiffSpecs
 {
     private const string Long = "\"a text that is long enough to make any patch smaller than a snapshot of the whole value, also one with three operations\"";
 
-    private static readonly string[] Words = ["", "a", "ab", "a/b", "~0", "ä", "😀", "\"", "\\", "__proto__"];
+    private static readonly string[] Words = ["", "a", "ab", "a/b", "~0", "ä", "😀", "\"", "\\", "__proto__", "]", "{[", "\"},", "\\\":"];
 
     [Theory]
     [InlineData("\"he\"", "\"hello\"", """{"op":"append","path":"/v","value":"llo"}""")]
@@ -32,6 +33,7 @@ public class JsonDiffSpecs
     [InlineData("""{"a":1,"c":3}""", """{"a":1,"b":2,"c":3}""", """{"op":"add","path":"/v/b","before":"c","value":2}""")]
     [InlineData("""{"7":1}""", """{"a":2,"7":1}""", """{"op":"replace","path":"/v","value":{"a":2,"7":1}}""")]
     [InlineData("""{"a":1}""", """{"$type":"B","a":1}""", """{"op":"replace","path":"/v","value":{"$type":"B","a":1}}""")]
+    [InlineData("""{"a":1,"a":2}""", """{"a":3,"a":2}""", """{"op":"replace","path":"/v","value":{"a":3,"a":2}}""")]
     [InlineData("[1,2,3,4,5,6,7,8,9]", "[]", """{"op":"replace","path":"/v","value":[]}""")]
     public void A_change_is_a_few_operations(string before, string after, string operations) =>
         Assert.Equal($"[{operations}]", Between($$"""{"v":{{before}},"w":{{Long}}}""", $$"""{"v":{{after}},"w":{{Long}}}"""));
@@ -40,16 +42,32 @@ public class JsonDiffSpecs
     public void A_patch_that_would_be_larger_than_the_value_is_a_snapshot() =>
         Assert.Equal("""[{"op":"replace","path":"","value":[4,5,6]}]""", Between("[1,2,3]", "[4,5,6]"));
 
-    [Fact]
-    public void Any_patch_turns_the_earlier_value_into_the_later_one()
+    [Theory]
+    [InlineData("""{"a":[1,2}""")]
+    [InlineData("""{"a":"b}""")]
+    [InlineData("""{"a":"b\}""")]
+    [InlineData("""{"a":]}""")]
+    [InlineData("""{"a"}""")]
+    public void A_value_without_an_end_is_refused(string json) => Assert.ThrowsAny<JsonException>(() => Between("""{"a":1}""", json));
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public void Any_patch_turns_the_earlier_value_into_the_later_one(bool isIndented, bool isRelaxed)
     {
+        var options = new JsonSerializerOptions(JsonSerializerOptions.Default)
+        {
+            WriteIndented = isIndented,
+            Encoder = isRelaxed ? JavaScriptEncoder.UnsafeRelaxedJsonEscaping : null,
+        };
         var random = new Random(49);
         for (var round = 0; round < 3000; round++)
         {
             var before = new JsonArray(Create(random, depth: 3), new string('x', 2000));
             var after = new JsonArray(Mutate(random, before[0]), new string('x', 2000));
 
-            var patched = Apply(before.DeepClone(), Between(before.ToJsonString(), after.ToJsonString()));
+            var patched = Apply(before.DeepClone(), Between(before.ToJsonString(options), after.ToJsonString(options)));
 
             Assert.Equal(after.ToJsonString(), patched!.ToJsonString());
         }
