@@ -24,10 +24,15 @@ DO $$ BEGIN
     IF to_regclass(format('%I.clusteractors_rooms_expiry', current_schema())) IS NULL THEN
         CREATE INDEX IF NOT EXISTS clusteractors_rooms_expiry ON clusteractors_rooms (expires_at) WHERE expires_at IS NOT NULL;
 
-        -- The server compresses a record of more than 2 KB at each save, and lz4 does that faster. Only a new table can be changed without a wait.
-        IF pg_relation_size('clusteractors_rooms') = 0
-            AND EXISTS (SELECT FROM pg_settings WHERE name = 'default_toast_compression' AND 'lz4' = ANY (enumvals)) THEN
-            EXECUTE 'ALTER TABLE clusteractors_rooms ALTER record SET COMPRESSION lz4';
+        -- Only a new table can be changed without a wait.
+        IF pg_relation_size('clusteractors_rooms') = 0 THEN
+            -- A record that fits into a page stays in its row. In the TOAST table, each save would delete and insert rows and index entries.
+            ALTER TABLE clusteractors_rooms ALTER record SET STORAGE MAIN;
+
+            -- The server compresses a record of more than 2 KB at each save, and lz4 does that faster.
+            IF EXISTS (SELECT FROM pg_settings WHERE name = 'default_toast_compression' AND 'lz4' = ANY (enumvals)) THEN
+                EXECUTE 'ALTER TABLE clusteractors_rooms ALTER record SET COMPRESSION lz4';
+            END IF;
         END IF;
     END IF;
 
@@ -61,15 +66,17 @@ DO $migration$ BEGIN
 
         -- These end with the transaction. The plan must use the index even if the table is still small, and triggers keep their search path.
         settings := set_config('lock_timeout', '5ms', true) || set_config('enable_seqscan', 'off', true)
+            || set_config('plan_cache_mode', 'force_generic_plan', true)
             || set_config('search_path', concat_ws(',', own_schema, nullif(current_setting('search_path'), '')), true);
-        written := '{}';
-        FOR place IN 1..cardinality(ids) LOOP
-            UPDATE clusteractors_rooms SET version = versions[place], record = records[place], expires_at = now() + lifetimes[place]
-            WHERE type = types[place] AND id = ids[place] AND version = expected[place] AND (expires_at IS NULL OR expires_at > now());
-            IF FOUND THEN
-                written := written || versions[place];
-            END IF;
-        END LOOP;
+
+        -- ANY leaves the planner only a lookup for each room. With "=", it may read the whole index of a small table, and keep that plan.
+        WITH updated AS (
+            UPDATE clusteractors_rooms AS room SET version = saved.version, record = saved.record, expires_at = now() + saved.lifetime
+            FROM unnest(types, ids, versions, records, lifetimes, expected) AS saved (type, id, version, record, lifetime, earlier)
+            WHERE room.type = ANY (ARRAY[saved.type]) AND room.id = saved.id AND room.version = saved.earlier
+                AND (room.expires_at IS NULL OR room.expires_at > now())
+            RETURNING saved.version)
+        SELECT ARRAY(SELECT version FROM updated) INTO written;
 
         -- The rows are then never locked while the server waits for a client, which may have vanished.
         COMMIT;

@@ -87,6 +87,28 @@ public sealed class SaveProcedureSpecs(IncidentDatabase database) : IClassFixtur
         Assert.Equal(0, plans[10..].Min());
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(1000)]
+    public async Task The_kept_plan_looks_up_each_room_whatever_the_size_of_the_table(int rows)
+    {
+        var insert = $"INSERT INTO clusteractors_rooms SELECT 'test', id, 1, '1' FROM generate_series(1, {rows}) AS id";
+        await ExecuteAsync(_schema, $"DROP FUNCTION incident CASCADE; {insert}; ANALYZE clusteractors_rooms");
+        const string Explain = "-c session_preload_libraries=auto_explain -c auto_explain.log_min_duration=0 -c auto_explain.log_nested_statements=on";
+        await using var connection = new NpgsqlConnection($"{_schema};Pooling=false;Options={Explain} -c client_min_messages=log");
+        await connection.OpenAsync();
+        var plans = "";
+        connection.Notice += (_, arguments) => plans += arguments.Notice.MessageText;
+
+        var tables = new RoomTables(Name);
+        await using var call = new NpgsqlCommand(tables.CallSave, connection) { Parameters = { new() { Value = Name } } };
+        PendingSave.AddColumns(call.Parameters, [new() { Tables = tables, Room = new("test", "1"), Expected = 1, Version = 2, Json = Empty, Lifetime = null }]);
+        await call.ExecuteScalarAsync();
+
+        Assert.Matches(@"Index Cond: .*saved\.type.*saved\.id", plans);
+    }
+
     [Fact]
     public async Task Fleets_that_share_the_sessions_of_PgBouncer_call_the_procedure_of_their_own_schema()
     {
@@ -127,6 +149,20 @@ public sealed class SaveProcedureSpecs(IncidentDatabase database) : IClassFixtur
         await Open(_schema).TryWriteAsync(new RoomKey("test", "a"), Encoding.UTF8.GetBytes($"\"{new string('a', 5000)}\""), null, null, default);
 
         Assert.Equal("lz4", await ExecuteAsync(_schema, "SELECT pg_column_compression(record) FROM clusteractors_rooms"));
+    }
+
+    [Theory]
+    [InlineData(5000, false)]
+    [InlineData(50_000, true)]
+    public async Task A_new_table_keeps_a_record_in_its_row_if_it_fits_into_a_page(int bytes, bool isToasted)
+    {
+        await ExecuteAsync(_schema, "DROP FUNCTION incident CASCADE");
+        var json = Encoding.UTF8.GetBytes($"\"{new Random(bytes).GetHexString(bytes)}\"");
+
+        await Open(_schema).TryWriteAsync(new RoomKey("test", "a"), json, null, null, default);
+
+        const string HasToast = "SELECT pg_relation_size(reltoastrelid) > 0 FROM pg_class WHERE oid = 'clusteractors_rooms'::regclass";
+        Assert.Equal(isToasted, await ExecuteAsync(_schema, HasToast));
     }
 
     [Fact]
