@@ -40,7 +40,7 @@ internal sealed class ClusterDispatcher : MessageDispatcher
             base.Dispatch(cell, envelope);
     }
 
-    protected override void ExecuteTask(IRunnable run) => ThreadPool.UnsafeQueueUserWorkItem(run, preferLocal: true);
+    protected override void ExecuteTask(IRunnable run) => WorkChain.Dispatch(run);
 
     // The dispatcher has no thread of its own.
     protected override void Shutdown()

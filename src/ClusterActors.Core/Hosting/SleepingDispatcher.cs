@@ -58,7 +58,7 @@ internal sealed class SleepingDispatcher : MessageDispatcher
         if (InlineTurn.IsOpen && !_pool.IsStarved())
             InlineTurn.Add(run);
         else if (!IoLoop.IsOnAnyLoop || !TryHandOver(run))
-            ThreadPool.UnsafeQueueUserWorkItem(run, preferLocal: true);
+            WorkChain.Dispatch(run);
     }
 
     // The dispatcher has no thread of its own.

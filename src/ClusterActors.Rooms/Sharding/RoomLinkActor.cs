@@ -185,6 +185,8 @@ internal sealed class RoomLinkActor : UntypedActor
 
     private void Unpack(LinkBatch batch)
     {
+        // The actor of the feeds then takes all pushes of the batch together, on this thread.
+        using var turn = InlineTurn.Begin();
         var origin = Sender.Path.Address;
         if (_peers.TryGetValue(origin, out var peer))
             peer.Link = Sender;

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms.Api;
@@ -190,7 +191,11 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     void IThreadPoolWorkItem.Execute()
     {
         TurnFlow.Enter();
-        _ = RunAsync();
+        var run = RunAsync();
+        if (run.IsCompletedSuccessfully && !_isAbandoned)
+            WorkChain.TellLast(_actor!, this);
+        else
+            _ = EndAfterAsync(run);
     }
 
     /// <summary>Remembers a call that the turn may be waiting for. Thread-safe.</summary>
@@ -375,6 +380,11 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
         _isOver = true;
         if (_scope is { } scope)
             await EndScopeAsync(scope).ConfigureAwait(false);
+    }
+
+    private async Task EndAfterAsync(Task run)
+    {
+        await run.ConfigureAwait(false);
 
         // A constructor that has blocked returns its object only now.
         if (_isAbandoned)

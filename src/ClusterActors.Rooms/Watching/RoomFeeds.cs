@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Requests;
 
@@ -26,7 +27,12 @@ internal sealed class RoomFeeds(RoomContext context) : IDisposable
 
     public static RoomException NotFound(RoomKey room) => new(RoomError.Refused, $"The room {room} does not exist.") { Code = "not-found" };
 
-    public void Attach(ActorSystem system) => _actor.TrySetResult(system.ActorOf(RoomFeedsActor.Props(context, this)));
+    public void Attach(ActorSystem system)
+    {
+        // A test's actor system may lack the dispatcher.
+        var props = RoomFeedsActor.Props(context, this);
+        _actor.TrySetResult(system.ActorOf(system.Dispatchers.HasDispatcher(SleepingDispatcher.Name) ? props.WithDispatcher(SleepingDispatcher.Name) : props));
+    }
 
     public void Count(RoomKey room, int watchers)
     {
