@@ -21,7 +21,7 @@ internal sealed class Timeline
     /// <summary>Whether an operator has ordered to drop or cancel its work.</summary>
     public bool MayHaveDroppedWork { get; set; }
 
-    /// <summary>Whether a write of an instance without the projection has arrived after that instance had gone.</summary>
+    /// <summary>Whether a write of an instance without the projection has arrived after that instance had gone, or just before the fleet crashed.</summary>
     public bool NeedsRebuild { get; set; }
 
     public IEnumerable<Run> Runs => _changes.Select(change => change.Run).OfType<Run>();

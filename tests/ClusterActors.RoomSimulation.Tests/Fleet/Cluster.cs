@@ -13,6 +13,9 @@ internal sealed class Cluster(World world)
     /// <summary>How many instances can be alive at a time.</summary>
     public const int MaxInstances = 5;
 
+    // In milliseconds. The manual asks for a rebuild if a release without the projection crashes this early, and no instance is left to notice it.
+    private const int FirstSeconds = 3000;
+
     private readonly Dictionary<RoomKey, Member> _owners = [];
     private readonly HashSet<RoomKey> _moving = [];
     private int _started;
@@ -50,6 +53,12 @@ internal sealed class Cluster(World world)
         if (!Instances.Remove(instance))
             return;
         world.Journal.Note($"{(isExpected ? "" : "fault: ")}{instance} {(isExpected ? "has stopped" : "crashes")}");
+        if (!isExpected && Instances.Count == 0 && Scheduler.Now - instance.StartedAt < FirstSeconds)
+        {
+            foreach (var room in instance.Unprojected)
+                world.Ledger[room].NeedsRebuild = true;
+        }
+
         instance.Dispose();
         Died?.Invoke(instance);
         var member = instance.Member!;

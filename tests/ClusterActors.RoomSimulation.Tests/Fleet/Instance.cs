@@ -60,6 +60,7 @@ internal sealed class Instance : IRoomRouter, IDisposable
         _world = world;
         Name = name;
         Release = release;
+        StartedAt = world.Scheduler.Now;
         Clock = new MachineClock(world.Scheduler, Machine) { Error = world.Clocks.NextError() };
         Host = ActorHost.Take(world.Scheduler, Machine);
         Services = release.NewServices(world.Settings)
@@ -77,6 +78,11 @@ internal sealed class Instance : IRoomRouter, IDisposable
     public string Name { get; }
 
     public Release Release { get; }
+
+    public long StartedAt { get; }
+
+    /// <summary>The accounts that it has written without the projection.</summary>
+    public HashSet<RoomKey> Unprojected { get; } = [];
 
     public Machine Machine { get; } = new();
 

@@ -25,8 +25,12 @@ internal sealed class StoreConnection(World world, SimulatedStore store, Instanc
         string? Write()
         {
             var version = store.TryWrite(room, bytes, expected, lifetime);
-            if (version is not null && room.Type == AccountRoom.Type && !instance.Release.HasProjection && !instance.Member!.MayAct)
-                world.Ledger[room].NeedsRebuild = true;
+            if (version is not null && room.Type == AccountRoom.Type && !instance.Release.HasProjection)
+            {
+                instance.Unprojected.Add(room);
+                world.Ledger[room].NeedsRebuild |= !instance.Member!.MayAct;
+            }
+
             return version;
         }
     }
