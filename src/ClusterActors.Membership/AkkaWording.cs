@@ -13,7 +13,7 @@ internal static partial class AkkaWording
     public static bool IsRedundant(LogEvent line) => line switch
     {
         Info => line.LogClass?.Namespace == typeof(SplitBrainResolverProvider).Namespace || RemotingStep().IsMatch(TextOf(line)),
-        Warning => TextOf(line).Contains("Marking node(s) as UNREACHABLE", StringComparison.Ordinal),
+        Warning => TextOf(line).Contains("Marking node(s) as UNREACHABLE", StringComparison.Ordinal) || MovedShards().IsMatch(TextOf(line)),
         _ => false,
     };
 
@@ -35,6 +35,10 @@ internal static partial class AkkaWording
 
     [GeneratedRegex(@"^(Shutting down remote daemon|Remote daemon shut down|Remoting shut down|Quarantined address \[)")]
     private static partial Regex RemotingStep();
+
+    // A stopping worker counts its shards until they have moved. One that moves during a count does not reply.
+    [GeneratedRegex(@"^rooms: (Shard region had zero shards to gather metadata from|Queried \[\d+\] shards)")]
+    private static partial Regex MovedShards();
 
     [GeneratedRegex(@"^Tried to associate with unreachable remote address \[(?<address>\S+)\]\..*?"
         + @"Reason: \[(\S+ cannot be connected to: )?(?<reason>.*?)\]( |$)")]

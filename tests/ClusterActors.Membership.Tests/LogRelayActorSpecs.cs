@@ -71,6 +71,8 @@ public sealed class LogRelayActorSpecs : IDisposable
             new Warning("cluster", typeof(string), "Cluster Node [a] - Marking node(s) as UNREACHABLE [b]"),
             new Warning(Remoting, typeof(string), "Tried to associate with unreachable remote address [b]. Gated. Reason: [b cannot be connected to: refused]"),
             new Warning(Remoting, typeof(string), "Association to [b] having UID [7] is irrecoverably failed."),
+            new Warning("region", typeof(string), "rooms: Shard region had zero shards to gather metadata from."),
+            new Warning("region", typeof(string), "rooms: Queried [27] shards: [25] responsive, [2] failed after 00:00:03."),
             new Warning("region", typeof(string), "rooms: Requested shard homes [1] from coordinator"),
             new Warning("region", typeof(string), "rooms: Dropping [1] buffered messages to shard [46] during hand off to avoid re-ordering"));
 
