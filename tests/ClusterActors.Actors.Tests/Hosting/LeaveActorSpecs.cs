@@ -47,6 +47,8 @@ public sealed class LeaveActorSpecs : ActorKit
     {
         var leave = Leave(_authority);
         await _authority.ExpectMsgAsync<LeadershipCommands.Leave>();
+        leave.Tell(new Identify(0), TestActor); // the actor sets its timer after it has sent that message
+        await ExpectMsgAsync<ActorIdentity>();
         var scheduler = (TestScheduler)Sys.Scheduler;
         scheduler.Advance(TimeSpan.FromSeconds(2.9));
         leave.Tell(new Identify(1), TestActor); // what came before it is done
