@@ -7,11 +7,12 @@ using System.Text;
 namespace ClusterActors.Node.Tests.Processes.Rooms;
 
 /// <summary>Increments counter rooms in turn through every running worker, and records the outcome of each call.</summary>
+/// <remarks>
+/// A client skips a room that has yet to answer its last call. At a fixed rate, the queues of a slow machine would grow until calls time out.
+/// </remarks>
 internal sealed class CounterLoad : IAsyncDisposable
 {
     private sealed record Call(int Room, long SentAt);
-
-    private const int MaxInFlight = 1000;
 
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentDictionary<(int Room, long Value), int> _acknowledged = [];
@@ -100,10 +101,10 @@ internal sealed class CounterLoad : IAsyncDisposable
         {
             for (; !receiving.IsCompleted && !(_stop.IsCancellationRequested && inFlight.IsEmpty); await Task.Delay(_interval))
             {
-                if (_stop.IsCancellationRequested || inFlight.Count >= MaxInFlight)
-                    continue;
                 var number = Interlocked.Increment(ref _next);
                 var (token, call) = (number.ToString(CultureInfo.InvariantCulture), new Call(number % _unknown.Length, Stopwatch.GetTimestamp()));
+                if (_stop.IsCancellationRequested || inFlight.Any(earlier => earlier.Value.Room == call.Room))
+                    continue;
                 inFlight[token] = call;
                 await socket.SendAsync(Encoding.UTF8.GetBytes($"{token} {NameOf(call.Room)} 1"), WebSocketMessageType.Text, true, CancellationToken.None);
             }
