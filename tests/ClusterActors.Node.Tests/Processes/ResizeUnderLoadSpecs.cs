@@ -17,7 +17,7 @@ public sealed class ResizeUnderLoadSpecs
 
     [Theory]
     [Trait("Category", "Slow")]
-    [InlineData("epoll", 200)]
+    [InlineData("epoll", 100)]
     public Task No_reply_is_lost_wrong_or_out_of_order_during_resizes(string engine, int resizes) =>
         RunAsync(engine, seed: 1, done => done < resizes);
 

@@ -5,7 +5,7 @@ namespace ClusterActors.Node.Tests.Processes.Authority;
 /// <summary>Fleets of two managers, with and without a third that votes.</summary>
 public static class TwoManagersSpecs
 {
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public sealed class WithAWitness
     {
         [Fact]

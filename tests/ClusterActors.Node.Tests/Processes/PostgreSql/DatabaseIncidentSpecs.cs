@@ -64,6 +64,7 @@ public sealed class DatabaseIncidentSpecs(ITestOutputHelper output) : IAsyncLife
     }
 
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public async Task A_leader_that_reaches_only_the_database_gives_way_and_is_not_ready_until_it_is_back()
     {
         Skip.If(await IsolatedNetwork.WhyNotAsync() is not null, await IsolatedNetwork.WhyNotAsync());

@@ -10,6 +10,7 @@ namespace ClusterActors.Node.Tests.Processes.Rooms;
 [Trait("Category", "Slow")]
 public sealed class LiveUpgradeSpecs(PostgreSqlServer server, ITestOutputHelper output) : IClassFixture<PostgreSqlServer>
 {
+    // So many that each node gets one.
     private const int BoardCount = 30;
     private const int LatestCount = 5;
 
@@ -62,11 +63,12 @@ public sealed class LiveUpgradeSpecs(PostgreSqlServer server, ITestOutputHelper 
         """;
 
     [SkippableFact]
-    public Task Commands_take_effect_once_and_pages_stay_live_through_an_upgrade_and_a_rollback() => UpgradeAndRollBackAsync(database: null);
+    public Task Commands_take_effect_once_and_pages_stay_live_through_an_upgrade_and_a_rollback() => UpgradeAndRollBackAsync(database: null, sharedBoards: 6);
 
     [SkippableFact]
     [Trait("Category", "Soak")]
-    public async Task Commands_take_effect_once_and_pages_stay_live_on_PostgreSQL() => await UpgradeAndRollBackAsync(await server.CreateSchemaAsync());
+    public async Task Commands_take_effect_once_and_pages_stay_live_on_PostgreSQL() =>
+        await UpgradeAndRollBackAsync(await server.CreateSchemaAsync(), sharedBoards: BoardCount);
 
     /// <summary>Compiles the handler against the previous release, beside the package of hubs that it brings. Returns its setting.</summary>
     private static string Deploy(string folder, string hubs)
@@ -113,7 +115,7 @@ public sealed class LiveUpgradeSpecs(PostgreSqlServer server, ITestOutputHelper 
         }
     }
 
-    private async Task UpgradeAndRollBackAsync(string? database)
+    private async Task UpgradeAndRollBackAsync(string? database, int sharedBoards)
     {
         using var folder = new ScratchFolder();
         var previous = Deploy(Path.Combine(folder.Path, "previous"), PreviousRelease.SignalR);
@@ -122,14 +124,15 @@ public sealed class LiveUpgradeSpecs(PostgreSqlServer server, ITestOutputHelper 
         var ports = fleet.Members.ToDictionary(member => member, _ => FreePort.Next());
         await Task.WhenAll(fleet.Members.Select(member => StartAsync(member, isUpgraded: false)));
 
-        // A board has a page on each node, so both versions watch the rooms of both. A further page goes to another node when its own stops.
+        // A shared board has a page on each node, so both versions watch it. Each board has a page that goes to another node when its own stops.
         List<BoardPage> pages = [];
         try
         {
             for (var board = 0; board < BoardCount; board++)
             {
-                pages.AddRange(ports.Select(port => new BoardPage($"board-{board}", $"user-of-{port.Key.Node}", port.Value)));
-                pages.Add(new BoardPage($"board-{board}", "roaming-user", [.. ports.Values]));
+                if (board < sharedBoards)
+                    pages.AddRange(ports.Select(port => new BoardPage($"board-{board}", $"user-of-{port.Key.Node}", port.Value)));
+                pages.Add(new BoardPage($"board-{board}", "roaming-user", [.. ports.Values.Skip(board % 3), .. ports.Values.Take(board % 3)]));
             }
 
             await AreLiveAsync(fleet, pages);

@@ -40,8 +40,12 @@ public sealed class ProjectionOperatorSpecs(PostgreSqlServer server) : IClassFix
     private const int Rooms = 20;
     private const string Name = "stock/StockRows";
 
+    [SkippableFact]
+    [Trait("Category", "Soak")]
+    public Task The_rows_follow_a_rebuild_and_a_restore_on_the_embedded_store() =>
+        An_operator_sees_a_failing_room_and_the_rows_follow_a_rebuild_and_a_restore(usesPostgreSql: false);
+
     [SkippableTheory]
-    [InlineData(false)]
     [InlineData(true)]
     public async Task An_operator_sees_a_failing_room_and_the_rows_follow_a_rebuild_and_a_restore(bool usesPostgreSql)
     {

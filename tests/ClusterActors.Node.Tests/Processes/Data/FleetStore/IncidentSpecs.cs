@@ -9,6 +9,8 @@ namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
 public sealed class IncidentSpecs(ITestOutputHelper output)
 {
     [SkippableTheory]
+    [Trait("Category", "Soak")]
+    [InlineData(1)]
     [InlineData(3)]
     public async Task No_write_is_lost_when_the_disk_of_a_worker_or_manager_reverts_to_a_snapshot(int voters)
     {
@@ -40,12 +42,6 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
         await fleet.ReadsAsync(fleet[2], "third");
         await fleet.IsWholeAsync();
     }
-
-    [SkippableTheory]
-    [Trait("Category", "Soak")]
-    [InlineData(1)]
-    public Task No_write_is_lost_when_a_disk_reverts_in_a_fleet_with_one_manager(int voters) =>
-        No_write_is_lost_when_the_disk_of_a_worker_or_manager_reverts_to_a_snapshot(voters);
 
     [SkippableFact]
     [Trait("Category", "Soak")]
@@ -152,6 +148,8 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
     }
 
     [SkippableTheory]
+    [Trait("Category", "Soak")]
+    [InlineData(1)]
     [InlineData(3)]
     public async Task A_single_cut_link_leaves_the_store_writable_through_the_workers_that_reach_the_leader(int voters)
     {
@@ -179,12 +177,6 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
         await network.MendAsync();
         await fleet.ReadsAsync(fleet[one], "third");
     }
-
-    [SkippableTheory]
-    [Trait("Category", "Soak")]
-    [InlineData(1)]
-    public Task A_single_cut_link_leaves_a_fleet_with_one_manager_writable(int voters) =>
-        A_single_cut_link_leaves_the_store_writable_through_the_workers_that_reach_the_leader(voters);
 
     [SkippableFact]
     [Trait("Category", "Soak")]

@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
 
 /// <summary>A rolling update as Kubernetes does it for a Deployment: new names, empty disks, readiness probes and SIGTERM.</summary>
-[Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
 public sealed class ReplacementSpecs(ITestOutputHelper output)
 {
     [Fact]
