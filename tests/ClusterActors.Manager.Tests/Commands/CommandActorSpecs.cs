@@ -58,6 +58,7 @@ public class CommandActorSpecs
             var link = await WorkerAsync();
             Order(new ServerCommand.AddThreads(2));
             await link.ExpectMsgAsync<LinkCommands.Send>();
+            await View(); // the actor sets its timer after it has sent the command
 
             Advance(TimeSpan.FromSeconds(5));
             Assert.Equal("timeout", (await ExpectMsgAsync<CommandAnswer>()).Reply.Code);
@@ -76,11 +77,13 @@ public class CommandActorSpecs
             var link = await WorkerAsync();
             Order(new ServerCommand.AddThreads(1), "a");
             await link.ExpectMsgAsync<LinkCommands.Send>();
+            await View();
             Advance(TimeSpan.FromSeconds(4));
             Order(new ServerCommand.AddThreads(2), "b");
             Advance(TimeSpan.FromSeconds(1));
             Assert.Contains("seq a", (await ExpectMsgAsync<CommandAnswer>()).Reply.Msg, StringComparison.Ordinal);
             Assert.Equal("b", (await link.ExpectMsgAsync<LinkCommands.Send>()).Request.Seq);
+            await View();
 
             Advance(TimeSpan.FromSeconds(5));
 

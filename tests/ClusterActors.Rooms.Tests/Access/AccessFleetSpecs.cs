@@ -28,7 +28,7 @@ public sealed class AccessFleetSpecs(PostgreSqlServer server) : IClassFixture<Po
     [InlineData(false)]
     public async Task Readers_on_another_worker_end_at_their_removal_after_the_worker_of_the_room_goes(bool isKilled)
     {
-        await using var fleet = await TestFleet.StartAsync<ClubHandler>(3, AddTo);
+        await using var fleet = await TestFleet.StartAsync<ClubHandler>(3, AddTo, FleetRooms.LongLease);
         await fleet.Workers[0].Rooms.Get<ClubRoom>("a").AsServer().CallAsync(new Add("ann", "bob"));
         var host = await fleet.HostOfAsync(new RoomKey("club", "a"));
         var worker = fleet.Workers.First(each => each != host);

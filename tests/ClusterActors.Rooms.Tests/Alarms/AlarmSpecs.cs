@@ -115,6 +115,7 @@ public class AlarmSpecs
     {
         await using var rooms = Harness();
         await rooms.RunAsync(room => room.Timers.Start("tick", Second / 100, Second / 100));
+        await rooms.FinishMessagesAsync(); // the room sets its timer after it has replied
 
         _clock.Advance(Second / 20);
 

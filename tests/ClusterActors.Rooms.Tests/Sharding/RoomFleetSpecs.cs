@@ -13,7 +13,7 @@ public class RoomFleetSpecs
     [Fact]
     public async Task A_room_keeps_its_state_when_its_worker_is_killed_and_its_subscribers_learn_of_the_gap()
     {
-        await using var fleet = await TestFleet.StartAsync<AuctionHandler>(3, services => services.AddRoom<AuctionRoom>());
+        await using var fleet = await TestFleet.StartAsync<AuctionHandler>(3, services => services.AddRoom<AuctionRoom>(), FleetRooms.LongLease);
         Assert.Contains("not running on any worker", Assert.Throws<InvalidOperationException>(() => fleet.WorkerOf<AuctionRoom>("lot-7")).Message);
         Assert.False(await fleet.Workers[0].Rooms.Get<AuctionRoom>("lot-7").CallAsync(new Bid("ann", 0m)));
         var survivors = fleet.Workers.Where(worker => worker != fleet.WorkerOf<AuctionRoom>("lot-7")).ToList();
@@ -53,7 +53,8 @@ public class RoomFleetSpecs
             await Task.Delay(50, cancel);
             return $"{room.Add()}".PadRight(60_000);
         });
-        var moving = rooms.Where(room => fleet.WorkerOf<ScriptRoom>(room.Id) != caller).Take(2).DefaultIfEmpty(rooms[0]).ToList();
+        var hosts = await Task.WhenAll(rooms.Select(room => fleet.HostOfAsync(new RoomKey("script", room.Id))));
+        var moving = rooms.Where((_, index) => hosts[index] != caller).Take(2).DefaultIfEmpty(rooms[0]).ToList();
 
         var stop = fleet.Workers[1].StopAsync();
         var counts = await Task.WhenAll(moving.Select(async room => (await Task.WhenAll(Enumerable.Range(0, 16).Select(_ => CallUntilStoppedAsync(room)))).Sum()));

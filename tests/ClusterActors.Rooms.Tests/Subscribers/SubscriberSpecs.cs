@@ -156,9 +156,10 @@ public class SubscriberSpecs
     public async Task Subscribers_on_all_workers_miss_nothing_and_are_reported_gone_when_their_worker_dies()
     {
         var store = new MemoryRoomStore();
-        await using var fleet = await TestFleet.StartAsync<MatchHandler>(3, services => AddMatch(services.AddSingleton<IRoomStore>(store).AddRoom<ScriptRoom>()));
+        await using var fleet = await TestFleet.StartAsync<MatchHandler>(
+            3, services => AddMatch(services.AddSingleton<IRoomStore>(store).AddRoom<ScriptRoom>()), FleetRooms.LongLease);
         await fleet.Workers[0].Rooms.Get<MatchRoom>("busy").CallAsync(new Look());
-        var home = fleet.WorkerOf<MatchRoom>("busy");
+        var home = await fleet.HostOfAsync(new RoomKey("match", "busy"));
         var (caller, doomed) = (fleet.Workers.First(worker => worker != home), fleet.Workers.Last(worker => worker != home));
         var room = caller.Rooms.Get<MatchRoom>("busy");
         var refusal = await Assert.ThrowsAsync<RoomException>(() => room.CallAsync(new Play("Nein, danke schön.", "no")));

@@ -29,7 +29,12 @@ public sealed class StuckRoomSpecs : IDisposable
     {
         await using var rooms = Harness();
         await rooms.Room.CallAsync(new Count());
-        await using var caller = new RoomHarness(route: _ => new Relay(request => rooms.Router.Send(request with { Deadline = request.SentAt + 200 })));
+        await using var caller = new RoomHarness(route: _ => new Relay(request =>
+        {
+            // After a stall, the room refuses an expired attempt without running it. So each has a new deadline, until one has run.
+            var start = rooms.Failures.Contains("call") ? request.SentAt : TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+            rooms.Router.Send(request with { Deadline = start + 200 });
+        }));
 
         _ = caller.Room.CallAsync(_script.Step((room, cancel) =>
         {

@@ -154,6 +154,7 @@ public sealed class TlsPortSpecs : IDisposable
         var link = Path.Combine(_files.Root, "live.pem");
         File.CreateSymbolicLink(link, _files.Write("archive/1.pem", Whole("one")));
         await using var node = await TestNode.StartAsync($"tls.certificate = \"{link}\"", time: time);
+        await HasCertificateTimerAsync(node);
         await using var first = await ShakeAsync(node.BusinessPort, host: "one");
         await OpenAsync(first);
 
@@ -202,11 +203,15 @@ public sealed class TlsPortSpecs : IDisposable
         var time = new FakeTimeProvider(now);
         await using var node = await TestNode.StartAsync($"tls.certificate = \"{_files.Write("short.pem", Whole("short", now.AddDays(20)))}\"", time: time);
         await node.HasLoggedAsync("expires in 20 days. Put a new one into ");
+        await HasCertificateTimerAsync(node);
 
         time.Advance(TimeSpan.FromDays(21));
 
         await node.HasLoggedAsync("has expired, so clients refuse to connect");
     }
+
+    // The actor sets its timer before it handles a message.
+    private static async Task HasCertificateTimerAsync(TestNode node) => await node.System.ActorSelection("/user/certificates").ResolveOne(Eventually.Limit);
 
     /// <summary>A certificate and its key in one text.</summary>
     private string Whole(string name, DateTimeOffset? end = null)
