@@ -10,7 +10,7 @@ namespace ClusterActors.Node.Tests.Processes.Rooms;
 /// Counter rooms are incremented through three workers while workers fail. With <c>CLUSTERACTORS_ROOMS_CHAOS=full</c> there are
 /// 1,000 rooms, a freeze lasts 20 seconds, and each fault hits the leader, the shard coordinator and a third worker.
 /// </summary>
-[Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
 public sealed class RoomChaosSpecs(ITestOutputHelper output)
 {
     private enum Fault
