@@ -6,7 +6,7 @@ namespace ClusterActors.Rooms.Tests;
 
 internal static class FleetRooms
 {
-    /// <summary>For a test that expects no gap. The lease of a <see cref="TestFleet"/> lapses in a stall of under two seconds.</summary>
+    /// <summary>For a test whose rooms must keep running. The lease of a <see cref="TestFleet"/> lapses in a stall of under two seconds.</summary>
     public const string LongLease = "authority.lease=5s";
 
     /// <summary>Returns the worker of a room. A room that is moving for balance, or whose lease has lapsed, is started again first.</summary>
