@@ -1,4 +1,5 @@
 using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Context;
@@ -18,16 +19,21 @@ internal readonly struct CallWriter(RoomContext context, RoomType type, string i
                 $"The room {type.Class.Name} does not handle {call.GetType().Name}. Add a public method Handle that takes that call and returns its reply.");
     }
 
+    /// <summary>Returns a call as an object if it may pass by reference, and otherwise as JSON.</summary>
+    public SerializedCall Serialize(object call)
+    {
+        var method = MethodOf(call);
+        return method.Call.TryShare(call, context.Options.MaxCallBytes) is { } shared
+            ? new SerializedCall(method.Name, shared)
+            : new SerializedCall(method.Name, Write(method, call));
+    }
+
     public byte[] Write(RoomMethod method, object call)
     {
         try
         {
             var json = method.Call.Write(call);
-            return json.Length > context.Options.MaxCallBytes
-                ? throw Failure(
-                    RoomError.TooLarge,
-                    $"The call {method.Name} to {Key} has {json.Length} bytes; RoomOptions.MaxCallBytes is {context.Options.MaxCallBytes}.")
-                : json;
+            return json.Length > context.Options.MaxCallBytes ? throw TooLarge(method, json.Length) : json;
         }
         catch (RefusedException refusal)
         {
@@ -40,5 +46,12 @@ internal readonly struct CallWriter(RoomContext context, RoomType type, string i
         var failure = new RoomException(error, message);
         context.Monitor?.CallFailed(type.Name, id, failure);
         return failure;
+    }
+
+    private RoomException TooLarge(RoomMethod method, int bytes)
+    {
+        var limit = context.Options.MaxCallBytes;
+        return new InvalidInput(InvalidInput.TooLarge, $"The call has {bytes} bytes; the limit is {limit}.")
+            .Mark(Failure(RoomError.TooLarge, $"The call {method.Name} to {Key} has {bytes} bytes; RoomOptions.MaxCallBytes is {limit}."));
     }
 }

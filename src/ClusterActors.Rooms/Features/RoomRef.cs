@@ -67,9 +67,10 @@ internal sealed class RoomRef : IRoomRef
 
     public IRoomRef As(string? user) => user is null || RoomNames.IsId(user)
         ? With(Caller.Of(user))
-        : throw new ArgumentException(
-            $"The user {Wording.Quote(user)} must have 1-{RoomNames.MaxIdBytes} bytes of UTF-8 without control characters, or be null for an anonymous user.",
-            nameof(user));
+        : throw new InvalidInput(
+            InvalidInput.User,
+            $"The user {Wording.Quote(user)} must have 1-{RoomNames.MaxIdBytes} bytes of UTF-8 without control characters, or be null for an anonymous user.")
+            .For(user, nameof(user));
 
     public IRoomRef AsServer() => With(Caller.Server);
 
@@ -134,21 +135,20 @@ internal sealed class RoomRef : IRoomRef
 
     public Task<IReadOnlyList<HistoryEntry<T>>> ReadHistoryAsync<T>(long? before = null, int limit = 50, CancellationToken cancellation = default)
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(before ?? 0, nameof(before));
-        ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, HistoryReader.MaxLimit);
+        InvalidInput.CheckRange(before ?? 0, min: 0, name: nameof(before));
+        InvalidInput.CheckRange(limit, min: 1, HistoryReader.MaxLimit);
         return new HistoryReader(Context, _features.Segments, Key, Reader).ReadAsync<T>(before, limit, cancellation);
     }
 
     public IAsyncEnumerable<HistoryEntry<T>> WatchHistoryAsync<T>(long after = 0, CancellationToken cancellation = default)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(after, -HistoryReader.MaxLimit);
+        InvalidInput.CheckRange(after, min: -HistoryReader.MaxLimit);
         return HistoryFollower.EntriesAsync<T>(_features, _type, Key, Reader, after, cancellation);
     }
 
     public IAsyncEnumerable<HistoryChange<T>> WatchHistoryChangesAsync<T>(long after = 0, CancellationToken cancellation = default)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(after, -HistoryReader.MaxLimit);
+        InvalidInput.CheckRange(after, min: -HistoryReader.MaxLimit);
         return HistoryFollower.ChangesAsync<T>(_features, _type, Key, Reader, after, cancellation);
     }
 
@@ -159,9 +159,10 @@ internal sealed class RoomRef : IRoomRef
             throw new InvalidOperationException($"The room {_type.Class.Name} has no view. Implement IRoomView<T> in it.");
         if (view != own && view != typeof(JsonElement))
             throw new InvalidOperationException($"The view of the room {_type.Class.Name} is {own.Name}, not {view.Name}.");
-        if (!string.IsNullOrEmpty(viewer) && !RoomNames.IsId(viewer))
-            throw new ArgumentException(
-                $"The viewer {Wording.Quote(viewer)} must have at most {RoomNames.MaxIdBytes} bytes of UTF-8 without control characters.", nameof(viewer));
+        if (string.IsNullOrEmpty(viewer) || RoomNames.IsId(viewer))
+            return;
+        var problem = $"The viewer {Wording.Quote(viewer)} must have at most {RoomNames.MaxIdBytes} bytes of UTF-8 without control characters.";
+        throw new InvalidInput(InvalidInput.Viewer, problem).For(viewer, nameof(viewer));
     }
 
     private RoomRef With(Caller caller) => new(_features, _type, Id) { Attempt = Attempt, Caller = caller };
@@ -178,10 +179,7 @@ internal sealed class RoomRef : IRoomRef
     {
         try
         {
-            var method = Writer.MethodOf(call);
-            var serialized = method.Call.TryShare(call, Context.Options.MaxCallBytes) is { } shared
-                ? new SerializedCall(method.Name, shared)
-                : new SerializedCall(method.Name, Writer.Write(method, call));
+            var serialized = Writer.Serialize(call);
             RequestBody body = Attempt is { } attempt ? new JobCallRequest(serialized, attempt) : new CallRequest(serialized);
             return Send<TReply>(body, cancellation, key is null ? null : KeyHashes.Given(Caller, key, serialized));
         }

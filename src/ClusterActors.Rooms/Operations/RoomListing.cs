@@ -26,8 +26,7 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
         RoomContext context, RoomType type, string prefix, string? after, int limit, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, MaxLimit);
+        InvalidInput.CheckRange(limit, min: 1, MaxLimit);
         CheckId(prefix);
         CheckId(after);
         return new RoomListing(type.Name, prefix, after, limit).ReadStatesAsync<TState>(context, type, cancellation);
@@ -64,9 +63,10 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
 
     private static void CheckId(string? text, [CallerArgumentExpression(nameof(text))] string name = "")
     {
-        if (!string.IsNullOrEmpty(text) && !RoomNames.IsId(text))
-            throw new ArgumentException(
-                $"The value {Wording.Quote(text)} must have at most {RoomNames.MaxIdBytes} bytes of UTF-8 without control characters.", name);
+        if (string.IsNullOrEmpty(text) || RoomNames.IsId(text))
+            return;
+        var problem = $"The value {Wording.Quote(text)} must have at most {RoomNames.MaxIdBytes} bytes of UTF-8 without control characters.";
+        throw new InvalidInput(InvalidInput.Id, problem).For(text, name);
     }
 
     /// <summary>Reads the page, and waits for the node and the store as long as a call would.</summary>

@@ -37,8 +37,12 @@ internal static class RoomNames
     /// <exception cref="ArgumentException">The text is not a valid id of a room.</exception>
     public static void CheckId(string id)
     {
-        ArgumentNullException.ThrowIfNull(id);
-        if (!IsId(id))
-            throw new ArgumentException($"The room id {Wording.Quote(id)} must have 1-{MaxIdBytes} bytes of UTF-8 without control characters.", nameof(id));
+        if (IsId(id))
+            return;
+        var problem = $"The room id {Describe(id)} must have 1-{MaxIdBytes} bytes of UTF-8 without control characters.";
+        throw new InvalidInput(InvalidInput.Id, problem).For(id, nameof(id));
     }
+
+    /// <summary>Quotes an invalid text for a sentence that continues with "must".</summary>
+    public static string Describe(string? text) => text is null ? "is null, and" : Wording.Quote(text);
 }
