@@ -163,6 +163,8 @@
       href: contribute/source-map.md
     - name: Internals
       href: contribute/internals.md
+    - name: The seam with the host
+      href: contribute/host-seam.md
     - name: Leadership rules
       href: contribute/leadership-rules.md
     - name: Replication rules

@@ -132,7 +132,8 @@ export interface FollowOptions<TValue = any> extends WatchOptions {
   onErased?: (number: number) => void;
   /**
    * Called when the next entries are no longer stored. The entries continue at `first` or later. If you have already seen that number,
-   * the history was deleted and has begun again. The default reports an error to `onError`.
+   * another history begins, as after a deletion or a change of the login, so clear what you show. Without this callback, `onError` is called,
+   * and the entries of another history are withheld.
    */
   onTrimmed?: (first: number) => void;
 }
@@ -166,8 +167,8 @@ export interface CommandError extends Error {
   /** The code of the refusal, if it has one, or `outcome-unknown`. */
   code?: string;
   /**
-   * Whether the command may have taken effect. It is false only if it is proven that nothing has changed. After an attempt without an outcome,
-   * only the room can prove it.
+   * Whether the command may have taken effect. It is false only if it is proven that nothing has changed. Only a refusal of the first
+   * attempt can prove it, and a hub's own `HubException` never does.
    */
   mayHaveHappened: boolean;
 }

@@ -262,6 +262,8 @@ globalThis.ClusterActors = (() => {
     /^An (unexpected error occurred invoking '[^']*' on the server|error occurred on the server while streaming results)\.(?! HubException: )/
       .test(error?.message);
 
+  const otherHistory = "other-history";
+
   // Keeps one stream open whenever there is a connection and its reader has room.
   class Stream {
     condition = reconnecting();
@@ -304,7 +306,7 @@ globalThis.ClusterActors = (() => {
         try {
           if (this.#subscription === subscription) handle(argument);
         } catch (error) {
-          this.#end(reconnecting(error));
+          this.#end(error?.code === otherHistory ? refused(error) : reconnecting(error));
         }
       };
       whileOpen(() => {
@@ -460,9 +462,9 @@ globalThis.ClusterActors = (() => {
   const trimNotice = /(?:^| HubException: )The history .*begins at entry (\d+)\.(?: The earlier entries were trimmed\.)?(?: \(trimmed\))?$/;
 
   function parseChange(item, method) {
-    const { number, kind = 0, value } = item?.Number === undefined ? item ?? {} : { number: item.Number, kind: item.Kind, value: item.Value };
+    const { number, kind = 0, value, historyid } = Object.fromEntries(Object.entries(item ?? {}).map(([name, member]) => [name.toLowerCase(), member]));
     if (!Number.isSafeInteger(Number(number))) throw new Error(`An item has no number. ${method} must return the result of WatchHistoryAsync.`);
-    return { number: Number(number), kind: changeKinds[kind] ?? String(kind).toLowerCase(), value };
+    return { number: Number(number), kind: changeKinds[kind] ?? String(kind).toLowerCase(), value, historyId: historyid };
   }
 
   function follow(connection, method, args, onValue, { after = 0, last, onReplaced, onErased, onTrimmed, onError } = {}) {
@@ -473,6 +475,9 @@ globalThis.ClusterActors = (() => {
 
     // The last argument of the hub method: the last number seen, 0 for the oldest entry, or the negative count of the newest ones.
     let position = after === 0 && last ? -last : after;
+
+    // The history that the page has entries of.
+    let history;
 
     // Edits do not count against the backlog, because the next stream would send them all again. Only the newest of each entry waits.
     let edits = new Map(), waitingEdits = 0;
@@ -513,7 +518,11 @@ globalThis.ClusterActors = (() => {
       isIdle: () => !isCalling,
       open: () => [...args, position],
       receive(item) {
-        const { number, kind, value } = parseChange(item, method);
+        const { number, kind, value, historyId } = parseChange(item, method);
+        if (historyId && historyId !== (history ??= historyId)) {
+          const message = `${method} gives another history than before, as after a deletion or a change of the login. Reload, or pass onTrimmed to continue.`;
+          throw Object.assign(new Error(message), { code: otherHistory });
+        }
         if (kind === "replaced") enqueueEdit(number, () => onReplaced?.(value, number));
         if (kind === "erased") enqueueEdit(number, () => onErased?.(number));
         if (kind !== "appended" || number <= position) return;
@@ -521,8 +530,16 @@ globalThis.ClusterActors = (() => {
         enqueue(() => onValue(value, number));
       },
       recover(error) {
+        if (error?.code === otherHistory && onTrimmed) {
+          [position, history, edits] = [last ? -last : 0, undefined, new Map()];
+          enqueue(() => onTrimmed(1));
+          return true;
+        }
         const first = Number(trimNotice.exec(error?.message)?.[1]);
         if (!(first > 0)) return false;
+
+        // The callback learns that the history has begun again.
+        if (onTrimmed && first <= position) history = undefined;
 
         // A busy history soon trims that entry too, so the server chooses the oldest one. Only version 0.9 refuses that.
         position = position === 0 ? first - 1 : 0;
@@ -557,23 +574,24 @@ globalThis.ClusterActors = (() => {
   const unserializable = (method, mayHaveHappened, cause) =>
     commandError(`${method}: an argument cannot be serialized. ${cause?.message ?? cause}`, "invalid-argument", mayHaveHappened, cause);
 
-  // A refusal is a prefix, the application's reason, and an ending with its code. The first prefix is ClusterActors', the second SignalR's.
+  // A refusal is a prefix, the application's reason, and an ending with its code. One prefix proves that the attempt has changed nothing.
+  // The claim of version 0.11 about all attempts is no proof, because a handler can block on a call.
   const refusalPrefix = new RegExp(
-    "^An (?:error occurred invoking the command(?<proof>, and no attempt has changed anything)?|unexpected error occurred invoking '[^']*' on the server)"
-    + "\\. HubException: ");
-  const refusalParts = /^(?<reason>.*?)(?<ending> \((?<code>[\w.-]{1,64})?(?<effects>; may have happened)?\))?$/s;
+    "^An (?:error occurred invoking the command(?:, and no attempt has changed anything)?"
+    + "|unexpected error occurred invoking '(?:(?<proof>a command that has changed nothing)|[^']*)' on the server)\\. HubException: ");
+  const refusalParts = /^(?<reason>.*?)(?<ending> \((?<code>[\w.-]{1,64})?(?:; may have happened)?\))?$/s;
   const noResult = "The room has given no result. (outcome-unknown)";
 
   // SignalR has these words for a method that it has not run.
   const isNotInvoked = error => /^(Failed to invoke|The client attempted to invoke the streaming) '/.test(error.message);
 
-  // SignalR closes the connection with these words when it cannot read a message, such as one that is too large.
-  const isUnreadable = error => /^Server returned an error on close: Connection closed with an error/.test(error?.message);
+  // SignalR closes the connection with these words when it cannot read a message, such as one that is too large. A proxy has a status for that.
+  const isUnreadable = error => /^Server returned an error on close: Connection closed with an error/.test(error.message) || error.statusCode === 413;
 
   const noOutcome = { kind: "no outcome" }, fault = { kind: "fault" };
 
   // Tells what the error of an invocation means for its command. The .NET client has the same rules, and both pass command-histories.json.
-  function failureOf(error, connection) {
+  function failureOf(error, connection, isOldServer) {
     if (!(error instanceof Error)) return noOutcome;
     const prefix = refusalPrefix.exec(error.message);
     const text = error.message.slice(prefix?.[0].length);
@@ -581,14 +599,14 @@ globalThis.ClusterActors = (() => {
     if (isUnexpected(error) || isUnreadable(error)) return fault;
     if (!prefix && (connection.state !== "Connected" || isClosedByServer(error))) return noOutcome;
 
-    // A room's refusal has no prefix in version 0.10, but it always has the ending. The errors of a transport have none.
-    const { reason, ending, code, effects } = refusalParts.exec(text).groups;
-    if (!prefix && !isNotInvoked(error) && !(ending && error.constructor === Error)) return isClosing(error) ? noOutcome : fault;
-    return { kind: "refusal", reason, code, hasEffects: effects !== undefined || code === outcomeUnknown, hasProof: prefix?.groups.proof !== undefined };
+    // A room's refusal has no prefix in version 0.10, but it always has the ending. Any other error may be that of a request of the transport.
+    const { reason, ending, code } = refusalParts.exec(text).groups;
+    if (!prefix && !isNotInvoked(error) && !(isOldServer && ending && error.constructor === Error)) return noOutcome;
+    return { kind: "refusal", reason, code, hasProof: prefix?.groups.proof !== undefined || isNotInvoked(error) };
   }
 
   // Decides the outcome of a refused command. Each attempt before the refused one has ended without an outcome.
-  const mayHaveHappenedAfter = ({ hasEffects, hasProof }, attempts) => hasEffects || (attempts > 1 && !hasProof);
+  const mayHaveHappenedAfter = ({ hasProof, code }, attempts) => !hasProof || attempts > 1 || code === outcomeUnknown;
 
   // Returns the reason of a signal with mayHaveHappened. Commands that share a signal share its reason, so it stays true once it is.
   function abortError(reason, mayHaveHappened) {
@@ -738,7 +756,7 @@ globalThis.ClusterActors = (() => {
         this.#remove(entry);
       } catch (error) {
         entry.lastError = error;
-        const failure = failureOf(error, this.#connection);
+        const failure = failureOf(error, this.#connection, entry.login.tag === "");
         if (await isUnserializable(hasFailedAtOnce, error, entry.args)) this.#fail(entry, unserializable(entry.method, entry.attempts > 1, error));
         else this.#endUnlessRepeatable(entry, failure);
         if (!this.#commands.has(entry)) return;

@@ -29,12 +29,10 @@ internal sealed class ArgumentCheck(HubConnection connection)
         }
     }
 
+    private const string ProbeMethod = "ClusterActors.Probe";
+
     // It has no options if the connection has another protocol.
     private volatile Probe? _sent;
-
-    /// <summary>Whether an exception of an invocation comes from its serializer. Transports and parsers have other types.</summary>
-    public static bool IsFromSerializer(Exception failure) => failure is JsonException or NotSupportedException or ArgumentException
-        || failure.GetType().Name.EndsWith("SerializationException", StringComparison.Ordinal);
 
     /// <summary>Returns why the arguments cannot be serialized; <see langword="null"/> if they can, or if only sending can tell.</summary>
     /// <param name="args">The arguments.</param>
@@ -48,6 +46,29 @@ internal sealed class ArgumentCheck(HubConnection connection)
             await ConnectionMonitor.Of(connection).PauseAsync(cancel).ConfigureAwait(false);
         return _sent!.Options is { } options ? TrySerialize(args, options) : null;
     }
+
+    /// <summary>Returns whether an invocation has failed because of its arguments, so that it was not sent.</summary>
+    /// <remarks>
+    /// The type of the exception proves nothing, because a transport passes on whatever the application's token provider or HTTP handler throws.
+    /// That closes the connection, whereas a serializer fails anew and in the same way when it gets the arguments again.
+    /// </remarks>
+    public async Task<bool> HaveCausedAsync(object?[] args, Exception failure)
+    {
+        if (!MayBeFromSerializer(failure))
+            return false;
+        try
+        {
+            await connection.SendCoreAsync(ProbeMethod, args).ConfigureAwait(false);
+            return false;
+        }
+        catch (Exception again)
+        {
+            return again != failure && again.GetType() == failure.GetType() && again.Message == failure.Message;
+        }
+    }
+
+    private static bool MayBeFromSerializer(Exception failure) => failure is JsonException or NotSupportedException or ArgumentException
+        || failure.GetType().Name.EndsWith("SerializationException", StringComparison.Ordinal);
 
     private static Exception? TrySerialize(object?[] args, JsonSerializerOptions options)
     {
@@ -70,11 +91,11 @@ internal sealed class ArgumentCheck(HubConnection connection)
         var probe = new Probe();
         try
         {
-            await connection.SendCoreAsync("ClusterActors.Probe", [probe], cancel).ConfigureAwait(false);
+            await connection.SendCoreAsync(ProbeMethod, [probe], cancel).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
-            if (!IsFromSerializer(failure))
+            if (!MayBeFromSerializer(failure))
                 return false;
         }
 

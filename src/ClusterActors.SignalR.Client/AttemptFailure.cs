@@ -15,12 +15,11 @@ internal abstract partial record AttemptFailure
     /// <summary>The server has refused the attempt, which ends the command.</summary>
     /// <param name="Reason">The text for the user.</param>
     /// <param name="Code">The code, if it has one.</param>
-    /// <param name="HasEffects">Whether the server reports that something may have happened.</param>
-    /// <param name="HasProof">Whether the room proves that no attempt has changed anything.</param>
-    public sealed record Refusal(string Reason, string? Code, bool HasEffects, bool HasProof) : AttemptFailure
+    /// <param name="HasProof">Whether the server states that this attempt has changed nothing.</param>
+    public sealed record Refusal(string Reason, string? Code, bool HasProof) : AttemptFailure
     {
         /// <summary>Decides the outcome of the command. Each attempt before the refused one has ended without an outcome.</summary>
-        public bool MayHaveHappened(int attempts) => HasEffects || (attempts > 1 && !HasProof);
+        public bool MayHaveHappened(int attempts) => !HasProof || attempts > 1 || Code == CommandException.OutcomeUnknown;
     }
 
     private const string NoResult = "The room has given no result. (outcome-unknown)";
@@ -41,18 +40,20 @@ internal abstract partial record AttemptFailure
 
         // A room's refusal has no prefix in version 0.10, but it always has the parentheses.
         var parts = RefusalParts().Match(text).Groups;
-        if (!prefix.Success && !parts["ending"].Success && !NotInvoked().IsMatch(message))
+        var isNotInvoked = NotInvoked().IsMatch(message);
+        if (!prefix.Success && !parts["ending"].Success && !isNotInvoked)
             return new Fault();
         var code = parts["code"].Success ? parts["code"].Value : null;
-        return new Refusal(parts["reason"].Value, code, parts["effects"].Success || code == CommandException.OutcomeUnknown, prefix.Groups["proof"].Success);
+        return new Refusal(parts["reason"].Value, code, HasProof: prefix.Groups["proof"].Success || isNotInvoked);
     }
 
+    // The claim of version 0.11 about all attempts is no proof, because a handler can block on a call.
     [GeneratedRegex(
-        "^An (?:error occurred invoking the command(?<proof>, and no attempt has changed anything)?|unexpected error occurred invoking '[^']*' on the server)"
-        + @"\. HubException: ")]
+        "^An (?:error occurred invoking the command(?:, and no attempt has changed anything)?"
+        + @"|unexpected error occurred invoking '(?:(?<proof>a command that has changed nothing)|[^']*)' on the server)\. HubException: ")]
     private static partial Regex RefusalPrefix();
 
-    [GeneratedRegex(@"^(?<reason>.*?)(?<ending> \((?<code>[A-Za-z0-9._-]{1,64})?(?<effects>; may have happened)?\))?\z", RegexOptions.Singleline)]
+    [GeneratedRegex(@"^(?<reason>.*?)(?<ending> \((?<code>[A-Za-z0-9._-]{1,64})?(?:; may have happened)?\))?\z", RegexOptions.Singleline)]
     private static partial Regex RefusalParts();
 
     // The words of SignalR for an exception that the hub has not meant for its client, for a result that does not fit its type, and for a

@@ -14,6 +14,6 @@ public sealed class CommandException(string message, Exception? innerException =
     public string? Code { get; init; }
 
     /// <summary>Whether the command may have taken effect. It is false only if it is proven that nothing has changed.</summary>
-    /// <remarks>After an attempt without an outcome, only the room can prove it.</remarks>
+    /// <remarks>Only a refusal of the first attempt can prove it, and a hub's own <see cref="HubException"/> never does.</remarks>
     public bool MayHaveHappened { get; init; }
 }

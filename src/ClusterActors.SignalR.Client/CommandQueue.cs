@@ -244,9 +244,9 @@ internal sealed class CommandQueue(ICommandChannel channel, string page, TimePro
 
     private static void EndUnlessRepeatable(Command command, Exception failure)
     {
-        if (ArgumentCheck.IsFromSerializer(failure))
+        if (failure is UnserializableException { InnerException: { } cause })
         {
-            command.FailUnserializable(failure);
+            command.FailUnserializable(cause);
             return;
         }
 

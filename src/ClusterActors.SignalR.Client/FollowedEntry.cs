@@ -1,3 +1,5 @@
+using System.Runtime.Serialization;
+
 namespace ClusterActors.SignalR.Client;
 
 /// <summary>What has happened to an entry of a room's history.</summary>
@@ -24,4 +26,16 @@ public sealed record FollowedEntry<T>(long Number, T Value);
 /// <param name="Number">The entry's position in the history, from 1.</param>
 /// <param name="Kind">What has happened to the entry.</param>
 /// <param name="Value">The entry's value, or the default of its type if it is erased.</param>
-public sealed record FollowedChange<T>(long Number, FollowedChangeKind Kind, T? Value);
+[DataContract]
+public sealed record FollowedChange<T>([property: DataMember] long Number, [property: DataMember] FollowedChangeKind Kind, [property: DataMember] T? Value)
+{
+    /// <summary>Identifies the history, if the server has sent that. It is not part of the equality.</summary>
+    [DataMember(EmitDefaultValue = false)]
+    public string? HistoryId { get; init; }
+
+    /// <inheritdoc/>
+    public bool Equals(FollowedChange<T>? other) => other is not null && (Number, Kind, Value).Equals((other.Number, other.Kind, other.Value));
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Number, Kind, Value);
+}

@@ -5,6 +5,7 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ClusterActors.Rooms.Json;
+using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Client;
 
 namespace ClusterActors.SignalR.Client;
@@ -12,12 +13,15 @@ namespace ClusterActors.SignalR.Client;
 /// <summary>Follows a history. Each stream continues after the last entry that has found room in the backlog.</summary>
 internal sealed partial class HistoryStream<T>(HubConnection connection, string method, object?[] args, LiveOptions options) : LiveStream(connection, options)
 {
-    private sealed record JsonItem(long Number, JsonElement Kind, JsonElement Value);
+    private sealed record JsonItem(long Number, JsonElement Kind, JsonElement Value, string? HistoryId);
 
     // The value is deserialized by the reader, so that the stream is read quickly.
-    private sealed record Change(long Number, FollowedChangeKind Kind, Func<T?> ReadValue);
+    private sealed record Change(long Number, FollowedChangeKind Kind, string? HistoryId, Func<T?> ReadValue);
 
     private sealed record EditNotice(ConcurrentDictionary<long, Change> Edits, long Number);
+
+    private sealed class OtherHistoryException(string method) : HubException(
+        $"{method} gives another history than before, as after a deletion or a change of the login. Follow it again, or set OnTrimmed to continue.");
 
     private static readonly Lazy<bool> NeedsSystemJson = new(() =>
         new ValueWriter(JsonSerializerOptions.Web, ValueReader.ContractsOf(typeof(T)), whole: typeof(T)).NeedsSystemJson(typeof(T)));
@@ -29,6 +33,9 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
     // The last argument of the hub method: the last number seen, 0 for the oldest entry, or the negative count of the newest ones.
     private long _after = options.After == 0 && options.Last is { } last ? -last : options.After;
     private bool _isJson = true;
+
+    // The history that the reader has entries of.
+    private string? _historyId;
 
     protected override bool MayBeSilent => true;
 
@@ -68,7 +75,10 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
 
     protected override bool TryReceive(object? item)
     {
-        switch (Parse(item))
+        var change = Parse(item);
+        if (change?.HistoryId is { } id && id != (_historyId ??= id))
+            throw new OtherHistoryException(method);
+        switch (change)
         {
             case { Kind: FollowedChangeKind.Appended } entry when entry.Number > _after:
                 if (Volatile.Read(ref _waitingEntries) >= MaxBacklog)
@@ -92,8 +102,18 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
 
     protected override Action? Recover(Exception failure)
     {
+        if (failure is OtherHistoryException && Options.OnTrimmed is { } clear)
+        {
+            (_after, _historyId, _edits) = (-Options.Last ?? 0, null, new());
+            return () => clear(1);
+        }
+
         if (!long.TryParse(FirstEntry().Match(failure.Message).Groups[1].ValueSpan, CultureInfo.InvariantCulture, out var first))
             return null;
+
+        // The callback learns that the history has begun again.
+        if (Options.OnTrimmed is not null && first <= _after)
+            _historyId = null;
 
         // A busy history soon trims that entry too, so the server chooses the oldest one. Only version 0.9 refuses that.
         _after = _after == 0 ? first - 1 : 0;
@@ -115,9 +135,9 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
 
     private Change? Parse(object? item) => item switch
     {
-        FollowedChange<T> { Number: > 0 } typed => new(typed.Number, typed.Kind, () => typed.Value),
+        FollowedChange<T> { Number: > 0 } typed => new(typed.Number, typed.Kind, typed.HistoryId, () => typed.Value),
         JsonElement { ValueKind: JsonValueKind.Object } json when json.Deserialize<JsonItem>(JsonSerializerOptions.Web) is { Number: > 0 } parsed =>
-            KindOf(parsed.Kind) is { } kind ? new(parsed.Number, kind, () => ValueOf(parsed)) : null,
+            KindOf(parsed.Kind) is { } kind ? new(parsed.Number, kind, parsed.HistoryId, () => ValueOf(parsed)) : null,
         _ => throw new InvalidDataException($"An item has no number. {method} must return the result of WatchHistoryAsync."),
     };
 

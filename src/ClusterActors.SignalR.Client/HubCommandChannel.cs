@@ -31,5 +31,17 @@ internal sealed class HubCommandChannel(HubConnection connection) : ICommandChan
 
     public Task<Exception?> FindProblemAsync(object?[] args, CancellationToken cancel) => _arguments.FindProblemAsync(args, cancel);
 
-    public Task<object?> InvokeAsync(string method, Type resultType, object?[] args) => connection.InvokeCoreAsync(method, resultType, args);
+    public async Task<object?> InvokeAsync(string method, Type resultType, object?[] args)
+    {
+        try
+        {
+            return await connection.InvokeCoreAsync(method, resultType, args).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            if (await _arguments.HaveCausedAsync(args, failure).ConfigureAwait(false))
+                throw new UnserializableException(failure);
+            throw;
+        }
+    }
 }

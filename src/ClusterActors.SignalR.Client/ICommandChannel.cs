@@ -17,5 +17,9 @@ internal interface ICommandChannel
     Task<Exception?> FindProblemAsync(object?[] args, CancellationToken cancel);
 
     /// <summary>Makes one attempt.</summary>
+    /// <exception cref="UnserializableException">The attempt was not sent because of its arguments.</exception>
     Task<object?> InvokeAsync(string method, Type resultType, object?[] args);
 }
+
+/// <summary>Carries the exception of a serializer that has rejected the arguments of an attempt.</summary>
+internal sealed class UnserializableException(Exception cause) : Exception(cause.Message, cause);

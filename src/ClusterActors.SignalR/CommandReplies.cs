@@ -1,6 +1,4 @@
 using System.Text.RegularExpressions;
-using ClusterActors.Rooms;
-using ClusterActors.Rooms.Calls;
 using Microsoft.AspNetCore.SignalR;
 
 namespace ClusterActors.SignalR;
@@ -8,8 +6,9 @@ namespace ClusterActors.SignalR;
 /// <summary>The errors of commands. Their clients take these texts apart, so the wording is part of the wire format.</summary>
 /// <remarks>
 /// A refusal is a prefix, the reason, and <c>(CODE; may have happened)</c> with either part optional. The application's words are enclosed
-/// on both sides, so they cannot be taken for anything else. A client of version 0.10 takes both prefixes for that of a hub's own exception,
-/// which proves nothing about earlier attempts. The tests of both clients list the texts in command-histories.json.
+/// on both sides, so they cannot be taken for anything else. Only <see cref="PrefixWithProof"/> tells a client that its attempt has changed
+/// nothing. Clients before version 0.12 take that prefix for SignalR's own, and look at the ending instead. The tests of both clients list the
+/// texts in command-histories.json.
 /// </remarks>
 internal static partial class CommandReplies
 {
@@ -17,21 +16,19 @@ internal static partial class CommandReplies
     public const string NoResult = "The room has given no result. (outcome-unknown)";
 
     private const string Prefix = "An error occurred invoking the command. HubException: ";
-    private const string PrefixWithProof = "An error occurred invoking the command, and no attempt has changed anything. HubException: ";
+    private const string PrefixWithProof = "An unexpected error occurred invoking 'a command that has changed nothing' on the server. HubException: ";
     private const string Effects = "; may have happened";
 
-    /// <summary>Returns the error for a refusal that proves nothing about earlier attempts.</summary>
-    public static string Refusal(string reason, string? code, bool mayHaveHappened) => $"{Prefix}{reason} ({code}{(mayHaveHappened ? Effects : "")})";
+    /// <summary>Returns the error for a refusal.</summary>
+    /// <param name="reason">The text for the user.</param>
+    /// <param name="code">The code, if there is one.</param>
+    /// <param name="isProven">Whether it is proven that this attempt has changed no room.</param>
+    public static string Refusal(string reason, string? code, bool isProven) =>
+        isProven ? $"{PrefixWithProof}{reason} ({code})" : $"{Prefix}{reason} ({code}{Effects})";
 
-    /// <summary>Returns the error for a room's refusal that has ended a hub method.</summary>
-    /// <remarks>The room's proof covers the keys of one user. If the key names none, an earlier attempt may have run for another.</remarks>
-    public static string Refusal(RoomException refusal, CommandScope calls, string key) => calls.IsProvenBy(refusal) && CommandUsers.NamesUser(key)
-        ? $"{PrefixWithProof}{refusal.Message} ({refusal.Code})"
-        : Refusal(refusal.Message, refusal.Code, refusal.MayHaveHappened || calls.MayHaveEffects);
-
-    /// <summary>Returns the exception for a hub's own refusal after a call that may have taken effect.</summary>
-    public static HubException AfterEffects(HubException refusal) =>
-        new(EndsWithCode().IsMatch(refusal.Message) ? $"{refusal.Message[..^1]}{Effects})" : $"{refusal.Message} ({Effects})", refusal);
+    /// <summary>Returns the exception for a refusal that proves nothing. Its text can end with a code in parentheses.</summary>
+    public static HubException WithoutProof(string text, Exception cause) =>
+        new(EndsWithCode().IsMatch(text) ? $"{text[..^1]}{Effects})" : $"{text} ({Effects})", cause);
 
     [GeneratedRegex(@" \([A-Za-z0-9._-]{1,64}\)\z")]
     private static partial Regex EndsWithCode();

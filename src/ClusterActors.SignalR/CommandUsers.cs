@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
+using ClusterActors.Rooms;
 
 namespace ClusterActors.SignalR;
 
@@ -17,17 +18,15 @@ internal static partial class CommandUsers
 {
     public const string Method = "ClusterActors.User";
 
-    public static readonly string Changed =
-        CommandReplies.Refusal("The login has changed since the command was given.", "user-changed", mayHaveHappened: false);
-
     /// <summary>Returns the tag of a user. All instances must agree on it, so it must never change.</summary>
     public static string TagOf(string? user) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(user ?? "")), 0, 8);
 
-    public static bool NamesUser(string key) => TaggedKey().IsMatch(key);
-
-    /// <summary>Whether the key of a command names another user.</summary>
-    public static bool IsForeign(string key, string? user) =>
-        NamesUser(key) && !key.AsSpan(0, key.IndexOf(',', StringComparison.Ordinal)).EndsWith(TagOf(user));
+    /// <exception cref="RoomException">The key of a command names another user.</exception>
+    public static void Check(string key, string? user)
+    {
+        if (TaggedKey().IsMatch(key) && !key.AsSpan(0, key.IndexOf(',', StringComparison.Ordinal)).EndsWith(TagOf(user)))
+            throw new RoomException(RoomError.Refused, "The login has changed since the command was given.") { Code = "user-changed" };
+    }
 
     [GeneratedRegex(@"^command\([0-9a-f]{32}-user-[0-9a-f]{16},")]
     private static partial Regex TaggedKey();

@@ -4,7 +4,6 @@ using System.Text.Json.Serialization;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Json;
-using ClusterActors.Rooms.Watching;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 using HttpJsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;
@@ -23,6 +22,7 @@ internal sealed class HistoryJson
         {
             var others = new JsonSerializerOptions(options);
             others.Converters.Remove(this);
+            others.TypeInfoResolver = OwnJsonTypes.Before(options.TypeInfoResolver);
             var converter = IsChangeOfStruct(typeToConvert)
                 ? typeof(StructChangeConverter<>).MakeGenericType(typeToConvert.GenericTypeArguments)
                 : typeof(Converter<>).MakeGenericType(typeToConvert);
@@ -37,18 +37,21 @@ internal sealed class HistoryJson
             entryReader.Read<TEntry>(RawJson.Read(ref reader));
 
         public override void Write(Utf8JsonWriter writer, TEntry value, JsonSerializerOptions options) =>
-            writer.WriteRawValue(SharedEntry.JsonOf(value, this, static (converter, entry) => converter.JsonOf(entry)), skipInputValidation: true);
+            writer.WriteRawValue(JsonOf(value), skipInputValidation: true);
 
         protected virtual byte[] JsonOf(TEntry entry) => JsonAs(entry);
 
         protected byte[] JsonAs<TValue>(TValue value) => entryWriter.Write(value, typeof(TValue));
     }
 
+    private sealed record Erasure(
+        long Number, HistoryChangeKind Kind, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? HistoryId);
+
     // An erased entry has the default value, which cannot be serialized for a struct such as JsonElement or ImmutableArray.
     private sealed class StructChangeConverter<T>(ValueWriter entryWriter, ValueReader entryReader) : Converter<HistoryChange<T>>(entryWriter, entryReader)
     {
         protected override byte[] JsonOf(HistoryChange<T> entry) =>
-            entry.Kind == HistoryChangeKind.Erased ? JsonAs(new { entry.Number, entry.Kind }) : JsonAs(entry);
+            entry.Kind == HistoryChangeKind.Erased ? JsonAs(new Erasure(entry.Number, entry.Kind, entry.HistoryId)) : JsonAs(entry);
     }
 
     private readonly bool _hasRooms;
@@ -65,8 +68,13 @@ internal sealed class HistoryJson
     public static void AddTo(IServiceCollection services)
     {
         services.AddSingleton<HistoryJson>();
-        services.AddOptions<JsonHubProtocolOptions>().PostConfigure<HistoryJson>(
-            (hubs, json) => json.Extend(hubs.PayloadSerializerOptions = new(hubs.PayloadSerializerOptions), IsEntry));
+        services.AddOptions<JsonHubProtocolOptions>().PostConfigure<HistoryJson>((hubs, json) =>
+        {
+            var options = hubs.PayloadSerializerOptions = new(hubs.PayloadSerializerOptions);
+            if (hubs.PayloadSerializerOptions.TypeInfoResolver is { } resolver)
+                options.TypeInfoResolver = OwnJsonTypes.After(resolver);
+            json.Extend(options, IsEntry);
+        });
 
         // A converter hides the members of its type from OpenAPI, so the other entries keep their contract.
         services.AddOptions<HttpJsonOptions>().PostConfigure<HistoryJson>((http, json) => json.Extend(http.SerializerOptions, json.NeedsConverter));

@@ -1,7 +1,9 @@
 using ClusterActors.Actors;
+using ClusterActors.Actors.Applications;
+using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors.Worker;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Delivery;
-using ClusterActors.SignalR.Telemetry;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -50,13 +52,16 @@ public static class HubServices
         services.AddSignalR();
         if (!services.Any(service => service.ServiceType == typeof(HubMap)))
         {
-            InlineStreams.AddTo(services);
-            ConnectFailures.AddTo(services);
-            RoomRefusals.AddTo(services);
-            HubMeasurement.AddTo(services);
+            HubFilters.AddTo(services);
+            HistoryJson.AddTo(services);
+            RoomProtocol.AddTo(services);
+            WebHost.AddTo(services);
             RoomMessages.AddTo(services);
         }
 
+        // The application may have decorated the interface.
+        services.TryAddSingleton(provider =>
+            provider.GetRequiredService<IBusinessHost>() as BusinessHost ?? NodeRegistration.NodeOf(provider).Get<BusinessHost>());
         services.TryAddSingleton(map);
         services.TryAddSingleton<HubSessions>();
         services.TryAddSingleton<WorkerLifetime>();

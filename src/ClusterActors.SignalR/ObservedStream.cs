@@ -42,7 +42,7 @@ internal abstract class ObservedStream
         }
     }
 
-    /// <summary>An observer never blocks, so the stream of a watch stays one. See <see cref="InlineStreams"/>.</summary>
+    /// <summary>An observer never blocks, so the stream of a watch stays one.</summary>
     private sealed class WatchItems<T>(IAsyncEnumerable<T> items, IRoomStream watch) : IAsyncEnumerable<T>, IRoomStream
     {
         public void ResumeInline() => watch.ResumeInline();
@@ -73,8 +73,11 @@ internal abstract class ObservedStream
     {
         if (Is(result, typeof(Task<>)) || Is(result, typeof(ValueTask<>)))
             result = result.GenericTypeArguments[0];
-        var (type, wrapper) = Is(result, typeof(ChannelReader<>))
-            ? (result, nameof(WrapChannel))
+        var reader = result;
+        while (reader is not null && !Is(reader, typeof(ChannelReader<>)))
+            reader = reader.BaseType;
+        var (type, wrapper) = reader is not null
+            ? (reader, nameof(WrapChannel))
             : (result.GetInterfaces().Prepend(result).FirstOrDefault(each => Is(each, typeof(IAsyncEnumerable<>))), nameof(WrapEnumerable));
         return type is null
             ? null

@@ -1,4 +1,5 @@
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Calls;
 
 namespace ClusterActors.SignalR;
 
@@ -30,7 +31,7 @@ internal sealed class RefusableStream(string invocationId, StreamLimit limit) : 
 
     protected override bool OnFailure(Exception failure, bool isCanceled)
     {
-        if (failure is not RoomException { Error: RoomError.Refused } refusal)
+        if (ClientRefusal.Of(failure) is not { } refusal)
             return false;
         Refusal = refusal;
         return true;

@@ -1,39 +1,52 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
+using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Json;
 using ClusterActors.SignalR.Delivery;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
 namespace ClusterActors.SignalR;
 
 /// <summary>The protocol of one connection to an application with rooms.</summary>
 /// <remarks>It writes refusals, the tag of <see cref="CommandUsers"/>, and the values that only System.Text.Json can.</remarks>
-internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Resolver shared) : IHubProtocol
+internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Factory shared) : IHubProtocol
 {
-    /// <summary>Gives each connection a protocol of its own.</summary>
-    public sealed class Resolver(IHubProtocolResolver original, HistoryJson history, IOptions<JsonHubProtocolOptions> hubs, IOptions<RoomOptions> rooms)
-        : IHubProtocolResolver
+    /// <summary>Creates the protocols of connections.</summary>
+    public sealed class Factory(HistoryJson history, HiddenMembers hidden, IOptions<JsonHubProtocolOptions> hubs, IOptions<RoomOptions> rooms)
     {
-        public IReadOnlyList<IHubProtocol> AllProtocols => original.AllProtocols;
-
         public HistoryJson History => history;
 
-        public JsonSerializerOptions Json => hubs.Value.PayloadSerializerOptions;
+        /// <summary>Writes the entries that another protocol cannot.</summary>
+        public JsonSerializerOptions Json => field ??= PublishedJson.Inspected(hubs.Value.PayloadSerializerOptions, hidden.Inspect);
 
         public int MaxStreams => rooms.Value.MaxStreamsPerConnection;
 
+        public RoomProtocol Wrap(IHubProtocol protocol) => new(protocol, this);
+    }
+
+    /// <summary>Gives each connection a protocol of its own.</summary>
+    private sealed class Resolver(IHubProtocolResolver original, Factory factory) : IHubProtocolResolver
+    {
+        public IReadOnlyList<IHubProtocol> AllProtocols => original.AllProtocols;
+
         public IHubProtocol? GetProtocol(string protocolName, IReadOnlyList<string>? supportedProtocols) =>
-            original.GetProtocol(protocolName, supportedProtocols) is { } protocol ? new RoomProtocol(protocol, this) : null;
+            original.GetProtocol(protocolName, supportedProtocols) is { } protocol ? factory.Wrap(protocol) : null;
     }
 
     private static readonly JsonHubProtocol SystemJson = new();
+    private static readonly AsyncLocal<RoomProtocol?> Reader = new();
 
     private StreamLimit? _streams;
     private string? _userStream;
+
+    /// <summary>Whether this protocol has parsed the invocation that the calling code handles, also from inside a protocol of the application.</summary>
+    public static bool IsInUse => Reader.Value is not null;
 
     /// <summary>The connection, once SignalR knows its user.</summary>
     public HubCallerContext? Context { get; set; }
@@ -47,11 +60,25 @@ internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Resolver sha
     // Newtonsoft.Json has the same wire format, but would change names and numbers in a value that is JSON already.
     private bool IsOtherJson => inner is not JsonHubProtocol && inner.Name == SystemJson.Name;
 
+    /// <summary>Wraps the resolver that is registered now, if the application turns out to have rooms. Call it once, after <c>AddSignalR</c>.</summary>
+    public static void AddTo(IServiceCollection services)
+    {
+        var registered = services.Last(service => service.ServiceType == typeof(IHubProtocolResolver) && !service.IsKeyedService);
+        services.AddSingleton<Factory>().AddSingleton(provider =>
+        {
+            var original = (IHubProtocolResolver)(registered.ImplementationInstance ?? registered.ImplementationFactory?.Invoke(provider)
+                ?? ActivatorUtilities.CreateInstance(provider, registered.ImplementationType!));
+            return provider.GetServices<RoomClass>().Any() ? new Resolver(original, provider.GetRequiredService<Factory>()) : original;
+        });
+    }
+
     public bool IsVersionSupported(int version) => inner.IsVersionSupported(version);
 
     public bool TryParseMessage(ref ReadOnlySequence<byte> input, IInvocationBinder binder, [NotNullWhen(true)] out HubMessage? message)
     {
         var isParsed = inner.TryParseMessage(ref input, binder, out message);
+        if (!IsInUse)
+            Reader.Value = this;
         if (message is StreamInvocationMessage { InvocationId: { } id })
             RefusableStream.Current = new RefusableStream(id, _streams ??= new StreamLimit(shared.MaxStreams));
         else if (message is InvocationBindingFailureMessage { Target: CommandUsers.Method } question)

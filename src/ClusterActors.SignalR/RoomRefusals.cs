@@ -1,47 +1,21 @@
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Keys;
-using ClusterActors.SignalR.Connections;
-using Microsoft.AspNetCore.Routing;
+using ClusterActors.Rooms.Watching;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace ClusterActors.SignalR;
 
-/// <summary>Passes a room's refusal that a hub does not catch to the hub's client.</summary>
+/// <summary>Passes a room's refusal that has left a hub and all of the application's filters to the hub's client.</summary>
 /// <remarks>
 /// SignalR logs every exception of a hub as an error, and calls it unexpected in its reply. So this filter returns the refusal as the
 /// method's result, and <see cref="RoomProtocol"/> writes that result as an error. A refused stream ends as if it were complete,
-/// and the protocol adds the error to its completion.
+/// and the protocol adds the error to its completion. On a connection without that protocol, a refusal becomes a <see cref="HubException"/>.
 /// </remarks>
 internal sealed class RoomRefusals : IHubFilter
 {
     private sealed record Refusal(string Text);
-
-    // Marks a connection that a room has refused in OnConnectedAsync. None of the hub's code runs for it any more.
-    private static readonly object RefusedKey = new();
-
-    /// <summary>Sets up refusals for hubs and endpoints. It has no effect on an application without rooms. Call it once, after <c>AddSignalR</c>.</summary>
-    public static void AddTo(IServiceCollection services)
-    {
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, RoomProblems>());
-        HistoryJson.AddTo(services);
-        if (services.Last(service => service.ServiceType == typeof(IHubProtocolResolver)).ImplementationType is not { } original)
-            return;
-        services.AddSingleton(provider =>
-        {
-            var resolver = (IHubProtocolResolver)ActivatorUtilities.CreateInstance(provider, original);
-            return provider.GetServices<RoomClass>().Any() ? ActivatorUtilities.CreateInstance<RoomProtocol.Resolver>(provider, resolver) : resolver;
-        });
-        services.AddOptions<HubOptions>().Configure<IHubProtocolResolver>((options, resolver) =>
-        {
-            if (resolver is RoomProtocol.Resolver)
-                options.AddFilter(new RoomRefusals());
-        });
-    }
 
     /// <summary>Returns the message to write instead of the completion of a refused call or stream; otherwise null.</summary>
     public static CompletionMessage? ErrorFor(HubMessage message) => message switch
@@ -49,48 +23,72 @@ internal sealed class RoomRefusals : IHubFilter
         CompletionMessage { Result: Refusal refusal, InvocationId: { } id } => CompletionMessage.WithError(id, refusal.Text),
         CompletionMessage { HasResult: false, Error: null, InvocationId: { } id }
             when RefusableStream.Current is { Refusal: { } refusal } stream && stream.InvocationId == id =>
-            CompletionMessage.WithError(id, TextOf(refusal)),
+            CompletionMessage.WithError(id, ClientRefusal.TextOf(refusal)),
         _ => null,
     };
 
-    public async ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next)
+    public ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next) =>
+        ObservedStream.WrapperOf(invocationContext.HubMethod) is { } wrap ? StreamAsync(wrap, invocationContext, next)
+        : CommandKeyOf(invocationContext) is { } key ? CommandAsync(key, invocationContext, next)
+        : CallAsync(invocationContext, next);
+
+    private static async ValueTask<object?> CallAsync(HubInvocationContext call, Func<HubInvocationContext, ValueTask<object?>> next)
     {
-        if (invocationContext.Context.Items.ContainsKey(RefusedKey))
-            throw new HubException("The connection was refused.");
-        var wrap = ObservedStream.WrapperOf(invocationContext.HubMethod);
-        var stream = wrap is null ? null : RefusableStream.Current;
-        var key = wrap is null ? CommandKeyOf(invocationContext) : null;
-        if (key is not null && CommandUsers.IsForeign(key, invocationContext.Context.UserIdentifier))
-            return new Refusal(CommandUsers.Changed);
-        var command = key is null ? null : CommandScope.Enter();
+        try
+        {
+            return await next(call).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (ClientRefusal.Of(failure) is { } refusal)
+        {
+            return RoomProtocol.IsInUse ? new Refusal(ClientRefusal.TextOf(refusal)) : throw new HubException(ClientRefusal.TextOf(refusal), failure);
+        }
+    }
+
+    private static async ValueTask<object?> CommandAsync(string key, HubInvocationContext call, Func<HubInvocationContext, ValueTask<object?>> next)
+    {
+        var calls = CommandScope.Enter();
+        try
+        {
+            CommandUsers.Check(key, call.Context.UserIdentifier);
+            return await next(call).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (ClientRefusal.Of(failure) is { } refusal)
+        {
+            return RoomProtocol.IsInUse
+                ? new Refusal(CommandReplies.Refusal(refusal.Message, refusal.Code, calls.ProvesNoEffect(refusal)))
+                : throw CommandReplies.WithoutProof(ClientRefusal.TextOf(refusal), failure);
+        }
+        catch (RoomException failure) when (IsWorthRepeating(failure))
+        {
+            throw new HubException(CommandReplies.NoResult, failure);
+        }
+        catch (HubException refusal)
+        {
+            // Even without a call in this scope, the hub may have handed its call to a queue.
+            throw CommandReplies.WithoutProof(refusal.Message, refusal);
+        }
+    }
+
+    private static async ValueTask<object?> StreamAsync(
+        Func<ObservedStream, object?, object> wrap, HubInvocationContext call, Func<HubInvocationContext, ValueTask<object?>> next)
+    {
+        var stream = RefusableStream.Current;
         object? result = null;
         try
         {
             stream?.Open();
-            result = await next(invocationContext).ConfigureAwait(false);
-            return stream is null || result is null ? result : wrap!(stream, result);
+            result = await next(call).ConfigureAwait(false);
+
+            // Neither the hub nor its filters have wrapped such a result, so it runs no code that could block.
+            (result as IRoomStream)?.ResumeInline();
+            return stream is null || result is null ? result : wrap(stream, result);
         }
-        catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
+        catch (Exception failure) when (ClientRefusal.Of(failure) is { } refusal)
         {
-            if (wrap is null)
-                return new Refusal(command is null ? TextOf(refusal) : CommandReplies.Refusal(refusal, command, key!));
             if (stream is null)
-                throw new HubException(TextOf(refusal));
+                throw new HubException(ClientRefusal.TextOf(refusal), failure);
             stream.Refusal = refusal;
             return wrap(stream, null);
-        }
-        catch (ArgumentException failure) when (wrap is null && KeyText.ProblemOf(failure) is { } problem)
-        {
-            return new Refusal(
-                command is null ? $"{problem} ({KeyText.InvalidCode})" : CommandReplies.Refusal(problem, KeyText.InvalidCode, command.MayHaveEffects));
-        }
-        catch (RoomException failure) when (command is not null && IsWorthRepeating(failure))
-        {
-            throw new HubException(CommandReplies.NoResult, failure);
-        }
-        catch (HubException refusal) when (command is { MayHaveEffects: true })
-        {
-            throw CommandReplies.AfterEffects(refusal);
         }
         finally
         {
@@ -98,28 +96,6 @@ internal sealed class RoomRefusals : IHubFilter
                 stream?.Close();
         }
     }
-
-    public async Task OnConnectedAsync(HubLifetimeContext context, Func<HubLifetimeContext, Task> next)
-    {
-        var features = context.Context.Features;
-        var session = features.Get<IHubSession>() ?? features.Get<HubSession>();
-        (session?.Connection?.Protocol as RoomProtocol)?.Context = context.Context;
-        try
-        {
-            await next(context).ConfigureAwait(false);
-        }
-        catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
-        {
-            if (session is not { Connection: { } connection })
-                throw new HubException(TextOf(refusal));
-            context.Context.Items[RefusedKey] = true;
-            await session.WriteAsync(connection, new CloseMessage(TextOf(refusal), allowReconnect: false), CancellationToken.None).ConfigureAwait(false);
-            connection.Abort();
-        }
-    }
-
-    public Task OnDisconnectedAsync(HubLifetimeContext context, Exception? exception, Func<HubLifetimeContext, Exception?, Task> next) =>
-        context.Context.Items.ContainsKey(RefusedKey) ? Task.CompletedTask : next(context, exception);
 
     // SignalR fills in services and tokens, which can follow the key.
     private static string? CommandKeyOf(HubInvocationContext invocation)
@@ -136,6 +112,4 @@ internal sealed class RoomRefusals : IHubFilter
     private static bool IsWorthRepeating(RoomException failure) =>
         failure is { Error: RoomError.Timeout or RoomError.Overloaded or RoomError.Unavailable }
             or { Error: RoomError.Failed, ExceptionType: "ClusterActors.Rooms.RoomException", MayHaveHappened: true };
-
-    private static string TextOf(RoomException refusal) => refusal.Code is null ? refusal.Message : $"{refusal.Message} ({refusal.Code})";
 }

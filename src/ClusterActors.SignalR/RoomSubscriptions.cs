@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Delivery;
 using Microsoft.AspNetCore.SignalR;
@@ -24,13 +24,12 @@ public static class RoomSubscriptions
         ArgumentNullException.ThrowIfNull(room);
         ArgumentNullException.ThrowIfNull(context);
         if (!RoomMessages.IsRoom(room.Group))
-            throw new ArgumentException(
-                "A hub connection can subscribe only to a room whose type name and id together have at most 120 bytes of UTF-8.", nameof(room));
-        var session = IHubSession.Of(context.Features);
-        if (room is RoomRef { KnowsSubscribers: true } known)
-            return known.SubscribeAsync(session.Client, context.UserIdentifier);
-        var joined = session.Hub.Groups.AddAsync(session.ConnectionId, room.Group);
-        return (room as RoomRef)?.StartAfterAsync(joined) ?? joined;
+        {
+            const string problem = "A hub connection can subscribe only to a room whose type name and id together have at most 120 bytes of UTF-8.";
+            throw new InvalidInput(InvalidInput.Id, problem).For(room.Id, nameof(room));
+        }
+
+        return room.SubscribeAsync(IHubSession.Of(context.Features).Client);
     }
 
     /// <summary>Ends the subscription of the calling connection. It has no effect if there is none.</summary>

@@ -9,7 +9,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ClusterActors.SignalR;
 
 /// <summary>Extension methods that name a user outside a hub exactly as <see cref="HubCallerContext.UserIdentifier"/> does inside one.</summary>
-/// <remarks>They ask the application's <see cref="IUserIdProvider"/>. By default, that reads the claim <see cref="ClaimTypes.NameIdentifier"/>.</remarks>
+/// <remarks>
+/// They ask the application's <see cref="IUserIdProvider"/>. By default, that reads the claim <see cref="ClaimTypes.NameIdentifier"/>.
+/// A user whom it names by the connection id is anonymous here, because there is no hub connection.
+/// </remarks>
 public static class UserIdentifiers
 {
     /// <summary>Shows a user and a request to an <see cref="IUserIdProvider"/>, which takes only a hub's connection.</summary>
@@ -27,7 +30,7 @@ public static class UserIdentifiers
     public static string? GetUserIdentifier(this HttpContext http)
     {
         ArgumentNullException.ThrowIfNull(http);
-        return Ask(http.RequestServices.GetService<IUserIdProvider>() ?? new DefaultUserIdProvider(), new Visit(http.User, http));
+        return Ask(http.RequestServices.GetService<IUserIdProvider>() ?? new DefaultUserIdProvider(), http.User, http);
     }
 
     /// <summary>Returns the name of a user where there is no request, as in a Blazor component; <see langword="null"/> for an anonymous one.</summary>
@@ -37,8 +40,12 @@ public static class UserIdentifiers
     {
         ArgumentNullException.ThrowIfNull(provider);
         ArgumentNullException.ThrowIfNull(user);
-        return Ask(provider, new Visit(user, http: null));
+        return Ask(provider, user, http: null);
     }
+
+    // Each visit has a made-up connection id. A name that depends on it, or on chance, would give each request other keys and rights.
+    private static string? Ask(IUserIdProvider provider, ClaimsPrincipal user, HttpContext? http) =>
+        Ask(provider, new Visit(user, http)) is { } name && name == Ask(provider, new Visit(user, http)) ? name : null;
 
     private static string? Ask(IUserIdProvider provider, Visit visit)
     {

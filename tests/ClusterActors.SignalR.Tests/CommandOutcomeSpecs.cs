@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Http.Json;
+using System.Security.Claims;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using ClusterActors.Rooms;
@@ -8,6 +11,7 @@ using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Client;
 using Microsoft.Extensions.DependencyInjection;
@@ -21,6 +25,8 @@ public sealed class CommandOutcomeSpecs(CommandOutcomeSpecs.Shop shop) : IClassF
     public sealed record Add(int Amount, string Reason = "No.") : IRoomCall<int>;
 
     public sealed record Decline : IRoomCall;
+
+    public sealed class NoException() : HubException("No. (no)");
 
     [Room("purse")]
     public sealed class PurseRoom : Room<int>
@@ -60,6 +66,10 @@ public sealed class CommandOutcomeSpecs(CommandOutcomeSpecs.Shop shop) : IClassF
                         "refuse-without-key" => purse.CallAsync(new Add(-1)),
                         "refuse-after-await" => purse.CallOnceAsync(new Decline(), key),
                         "throw" => throw new HubException("No. (no)"),
+                        "throw-derived" => throw new NoException(),
+                        "refuse-in-hub" => throw new RoomException(RoomError.Refused, "No.") { Code = "no" },
+                        "queue-add" => QueueAsync(() => purse.CallAsync(new Add(1))),
+                        "queue-refuse" => QueueAsync(() => purse.CallOnceAsync(new Add(-1), key)),
                         _ => Task.CompletedTask,
                     });
                 }
@@ -76,6 +86,13 @@ public sealed class CommandOutcomeSpecs(CommandOutcomeSpecs.Shop shop) : IClassF
         public string? Echo(object value, string key) => Context.ConnectionId;
 
         public string? WhoAmI() => Context.UserIdentifier;
+
+        // Like the reader of a channel, this runs outside the flow of the hub method.
+        private static Task QueueAsync(Func<Task> call)
+        {
+            using (ExecutionContext.SuppressFlow())
+                return Task.Run(call);
+        }
     }
 
     public sealed class Shop : IAsyncLifetime, IDisposable
@@ -94,9 +111,18 @@ public sealed class CommandOutcomeSpecs(CommandOutcomeSpecs.Shop shop) : IClassF
             var builder = WebFleet.CreateBuilder($"dataDirectory={_data.Root}");
             builder.Services.AddSingleton(new ConcurrentDictionary<string, int>()).AddSingleton<IUserIdProvider, UserFromHeader>();
             builder.Services.AddRoom<PurseRoom>().AddSignalR().AddMessagePackProtocol().AddClusterActors();
+            builder.Services.Configure<RoomOptions>(rooms => rooms.MaxCallBytes = 20_000);
             App = builder.Build();
             App.MapHub<PurseHub>("/purse");
             App.MapGet("/me", (HttpContext http) => http.GetUserIdentifier());
+            App.MapGet("/charge", async (string steps, IRooms rooms) =>
+            {
+                foreach (var step in steps.Split(','))
+                {
+                    var call = new Add(step == "add" ? 1 : -1, step == "large" ? new string('a', 30_000) : "No.");
+                    await rooms.Get<PurseRoom>("shared").CallOnceAsync(call, step == "no-key" ? "" : $"{Guid.NewGuid()}");
+                }
+            });
             await App.StartAsync().WaitAsync(Eventually.Limit);
         }
 
@@ -109,16 +135,38 @@ public sealed class CommandOutcomeSpecs(CommandOutcomeSpecs.Shop shop) : IClassF
         public void Dispose() => _data.Dispose();
     }
 
+    private sealed class UsersAndGuests : IUserIdProvider
+    {
+        public string GetUserId(HubConnectionContext connection) => connection.User.Identity?.Name ?? $"guest-{connection.ConnectionId}";
+    }
+
+    /// <summary>Fails the poll that brings the result of a command. The exception of a token provider takes the same way.</summary>
+    private sealed class FailingReplies(HttpMessageHandler inner, Func<bool> fails) : DelegatingHandler(inner)
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var response = await base.SendAsync(request, cancellationToken);
+            var isResult = (await response.Content.ReadAsStringAsync(cancellationToken)).Contains("\"result\"", StringComparison.Ordinal);
+            return isResult && fails() ? throw new JsonException("The token's reply is no JSON.") : response;
+        }
+    }
+
     private readonly string _id = Guid.NewGuid().ToString();
     private IDictionary<string, string> _headers = null!;
 
     [Theory]
     [InlineData("refuse-after-await", false)]
     [InlineData("read refuse", false)]
-    [InlineData("read throw", false)]
+    [InlineData("refuse", false)]
+    [InlineData("refuse-in-hub", false)]
+    [InlineData("add refuse-in-hub", true)]
+    [InlineData("throw", true)]
+    [InlineData("throw-derived", true)]
+    [InlineData("queue-add throw", true)]
+    [InlineData("queue-add queue-refuse", true)]
     [InlineData("add-elsewhere refuse", true)]
     [InlineData("add throw", true)]
-    [InlineData("refuse lose", false)]
+    [InlineData("refuse lose", true)]
     [InlineData("read refuse lose", true)]
     [InlineData("refuse-without-key lose", true)]
     [InlineData("refuse-after-await lose", true)]
@@ -156,14 +204,72 @@ public sealed class CommandOutcomeSpecs(CommandOutcomeSpecs.Shop shop) : IClassF
     }
 
     [Fact]
-    public async Task A_command_that_names_no_user_gets_a_refusal_that_proves_nothing_also_to_an_older_client()
+    public async Task A_refusal_has_a_form_that_older_clients_read()
     {
         await using var connection = Create();
         await connection.StartAsync();
 
         var refusal = await Assert.ThrowsAsync<HubException>(() => connection.InvokeAsync("Refuse", _id, "No.", "command(0123456789abcdef,1,1)"));
+        var own = await Assert.ThrowsAsync<HubException>(() => connection.InvokeAsync("Run", _id, "throw", "command(0123456789abcdef,2,2)"));
 
-        Assert.Equal("An error occurred invoking the command. HubException: No. (no)", refusal.Message);
+        Assert.Matches(@"^An unexpected error occurred invoking '[^']*' on the server\. HubException: No\. \(no\)$", refusal.Message);
+        Assert.EndsWith("HubException: No. (no; may have happened)", own.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(257, 1, "invalid-id", "1-256 bytes")]
+    [InlineData(1, 30_000, "too-large", "the limit is 20000")]
+    public async Task Invalid_input_is_refused_with_its_limit_and_has_not_happened(int idLength, int reasonLength, string code, string limit)
+    {
+        await using var connection = Create();
+        await connection.StartAsync();
+
+        var refusal = await Assert.ThrowsAsync<CommandException>(
+            () => connection.CommandAsync("Refuse", [new string('a', idLength), new string('a', reasonLength)]));
+
+        Assert.Equal((code, false), (refusal.Code, refusal.MayHaveHappened));
+        Assert.Contains(limit, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_token_provider_that_throws_like_a_serializer_does_not_end_a_command()
+    {
+        var failures = 0;
+        await using var connection = new HubConnectionBuilder().WithAutomaticReconnect(new RetryForever())
+            .WithUrl($"{shop.App.Urls.Single()}/purse", HttpTransportType.LongPolling, options => options.HttpMessageHandlerFactory = inner =>
+                new FailingReplies(inner, () => Interlocked.Increment(ref failures) == 1))
+            .Build();
+        await connection.StartWithRetryAsync();
+
+        await connection.CommandAsync("Run", [_id, "add"], Eventually.Limit);
+
+        Assert.Equal((2, 1), (failures, await BalanceAsync(user: null)));
+    }
+
+    [Theory]
+    [InlineData("/charge?steps=refuse", 409, "no", false)]
+    [InlineData("/charge?steps=add,refuse", 409, "no", true)]
+    [InlineData("/charge?steps=no-key", 400, "invalid-key", false)]
+    [InlineData("/charge?steps=large", 413, "too-large", false)]
+    public async Task A_problem_response_states_whether_its_request_has_changed_a_room(string path, int status, string code, bool mayHaveHappened)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+
+        using var response = await http.GetAsync(new Uri(shop.App.Urls.Single() + path));
+
+        var problem = await response.Content.ReadFromJsonAsync<JsonElement>();
+        Assert.Equal(
+            (status, code, mayHaveHappened),
+            ((int)response.StatusCode, problem.GetProperty("code").GetString(), problem.GetProperty("mayHaveHappened").GetBoolean()));
+    }
+
+    [Fact]
+    public void A_user_who_is_named_by_the_connection_id_is_anonymous_outside_a_hub()
+    {
+        var provider = new UsersAndGuests();
+
+        Assert.Null(provider.GetUserIdentifier(new ClaimsPrincipal()));
+        Assert.Equal("ann", provider.GetUserIdentifier(new ClaimsPrincipal(new ClaimsIdentity([new Claim(ClaimTypes.Name, "ann")]))));
     }
 
     [Fact]

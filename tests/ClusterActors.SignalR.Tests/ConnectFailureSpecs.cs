@@ -61,14 +61,17 @@ public class ConnectFailureSpecs
     {
         using var failed = await RawHubClient.ConnectAsync(url);
         await failed.SendAsync(new { type = 1, target = "Enter", arguments = Array.Empty<object>() });
-        var closes = (await failed.ReadToEndAsync()).Split('\x1e').Where(message => message.Contains("\"type\":7", StringComparison.Ordinal)).ToList();
+        await Eventually.HoldsAsync(
+            () => setup.Warnings.Any(warning => warning.StartsWith("OnConnectedAsync of GateHub", StringComparison.Ordinal)), "the hub has failed");
+        await host.Services.GetRequiredService<IHubContext<GateHub>>().Clients.All.SendAsync("on", "a secret broadcast");
+        var received = await failed.ReadToEndAsync();
+        var closes = received.Split('\x1e').Where(message => message.Contains("\"type\":7", StringComparison.Ordinal)).ToList();
         await using var banned = await HubClient.ConnectAsync($"{url}?fault=ban", reconnects: true);
 
         Assert.Contains("could not accept the connection", closes[0], StringComparison.Ordinal);
         Assert.All(closes, close => Assert.Contains("\"allowReconnect\":true", close, StringComparison.Ordinal));
-        Assert.DoesNotContain("secret", string.Concat(closes), StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", received, StringComparison.Ordinal);
         Assert.EndsWith("You are banned.", (await banned.Closed)!.Message, StringComparison.Ordinal);
-        Assert.Contains(setup.Warnings, warning => warning.StartsWith("OnConnectedAsync of GateHub has failed", StringComparison.Ordinal));
         await host.StopAsync();
         Assert.Empty(_calls);
     }

@@ -188,6 +188,33 @@ test("A follower begins with the last entries, and after a trim lets the server 
   assert.deepEqual((await server.accept()).args, ["id", 0]);
 });
 
+test("Another history begins anew if the page can clear its list, and is refused otherwise", async context => {
+  const firsts = [];
+  const clearing = await begin(context, follow, { last: 50, onTrimmed: first => firsts.push(first) });
+  const other = await begin(context, follow);
+  for (const { server, stream } of [clearing, other]) {
+    stream.send({ number: 3, value: "ann", historyId: "a" });
+    server.lose();
+    (await server.accept()).send({ Number: 4, Value: "bo", HistoryId: "b" }, { Number: 5, Value: "bo", HistoryId: "b" });
+  }
+
+  const anew = await clearing.server.accept();
+  anew.send({ NUMBER: 1, VALUE: "bo", HISTORYID: "b" });
+  await until(() => other.statuses.at(-1).startsWith("refused: Read gives another history"));
+
+  assert.deepEqual([anew.args, firsts, clearing.values, clearing.errors], [["id", -50], [1], ["3 ann", "1 bo"], []]);
+  assert.deepEqual([(await other.server.accept()).args, other.values], [["id", 3], ["3 ann"]]);
+});
+
+test("A deletion is announced once, also when the new history has another id", async context => {
+  const firsts = [];
+  const { server, stream, values } = await begin(context, follow, { onTrimmed: first => firsts.push(first) });
+  stream.send({ number: 3, value: "old", historyId: "a" });
+  stream.end("The history begins at entry 1. (trimmed)");
+  (await server.accept()).send({ number: 1, value: "new", historyId: "b" });
+  assert.deepEqual([firsts, values], [[1], ["3 old", "1 new"]]);
+});
+
 test("Edits reach their callbacks, and do not move the position", async context => {
   const edits = [];
   const { server, stream, values } = await begin(context, follow, {
@@ -476,7 +503,10 @@ test("A command that cannot be sent is repeated, and does not count as refused",
   const server = createServer(context);
   await startWithRetry(server.connection);
   const { send } = server.transport;
-  const failures = ["WebSocket is not in the OPEN state", new TypeError("Failed to fetch"), new Error("Cannot send until the transport is connected")];
+  const failures = [
+    "WebSocket is not in the OPEN state", new TypeError("Failed to fetch"), new Error("Cannot send until the transport is connected"),
+    new Error("No token. (401)"), Object.assign(new Error("Bad Gateway"), { statusCode: 502 }),
+  ].flatMap(failure => Array(5).fill(failure));
   server.transport.send = text => failures.length > 0 ? Promise.reject(failures.shift()) : send(text);
 
   const result = command(server.connection, "Pay");

@@ -18,7 +18,10 @@ watch(connection, "Watch", [id], view => {
   if (newestDraft) draft.textContent = newestDraft;
 });
 
-follow(connection, "Lines", [id], showLine, { onErased: number => lines.querySelector(`[data-number="${number}"]`)?.remove() });
+follow(connection, "Lines", [id], showLine, {
+  onErased: number => lines.querySelector(`[data-number="${number}"]`)?.remove(),
+  onTrimmed: () => lines.replaceChildren(),
+});
 
 function showLine({ role, text }, number) {
   const line = Object.assign(document.createElement("p"), { className: role, textContent: text });

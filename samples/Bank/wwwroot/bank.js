@@ -70,7 +70,7 @@ if (me) {
   document.querySelector("main").hidden = false;
   $("account").textContent = `Account ${account}`;
   watch(hub, "Watch", [account], showAccount);
-  follow(hub, "Lines", [account], showLine, { last: 20 });
+  follow(hub, "Lines", [account], showLine, { last: 20, onTrimmed: () => $("lines").replaceChildren() });
   watchStatus(hub, (status, error) => {
     const refusal = error?.statusCode === 401 ? "Please sign in again." : error?.message;
     $("status").textContent = { live: `Signed in as ${me}`, reconnecting: "Connecting", refused: refusal }[status];

@@ -5,7 +5,9 @@ const hub = new signalR.HubConnectionBuilder().withUrl("/hubs/shop", withConnect
 
 // The stock and the sales continue after a reconnect. An announcement reaches only the pages that are connected.
 watch(hub, "Stock", ["teapot"], stock => show("stock", stock));
-follow(hub, "Sales", ["teapot"], sale => list("sales", `${sale.customer} bought one, ${sale.left} left`));
+follow(hub, "Sales", ["teapot"], sale => list("sales", `${sale.customer} bought one, ${sale.left} left`), {
+  onTrimmed: () => show("sales", ""),
+});
 hub.on("announcement", (user, text) => list("announcements", `${user}: ${text}`));
 
 watchStatus(hub, (status, error) => {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.Serialization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -94,7 +95,8 @@ public interface IGroups
 /// <summary>A connection in a group.</summary>
 /// <param name="ConnectionId">Its <see cref="IClient.ConnectionId"/>.</param>
 /// <param name="User">Its <see cref="ClientAdmission.User"/>, or <see langword="null"/> for an anonymous client.</param>
-public sealed record GroupMember(string ConnectionId, string? User);
+[DataContract]
+public sealed record GroupMember([property: DataMember] string ConnectionId, [property: DataMember] string? User);
 
 /// <summary>The members of a group, as returned by <see cref="IGroups.WhoIsInAsync"/>.</summary>
 public sealed record GroupMembers

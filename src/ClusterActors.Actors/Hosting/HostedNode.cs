@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Hosting;
+using ClusterActors.Actors.Applications;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Worker;
@@ -109,6 +110,7 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
     public static void Register(IServiceCollection services)
     {
         PackageVersions.Check();
+        WebHost.AddTo(services);
         services.TryAddSingleton(EntryProgram.Current);
         services.TryAddSingleton(provider =>
             HostMode.Of(provider.GetRequiredService<EntryProgram>(), services, hasHandler: provider.GetService<Registration>() is not null));

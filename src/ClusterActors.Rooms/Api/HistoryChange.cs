@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using System.Text.Json.Serialization;
 
 namespace ClusterActors.Rooms;
@@ -20,4 +21,18 @@ public enum HistoryChangeKind
 /// <param name="Number">The entry's position, from 1.</param>
 /// <param name="Kind">What has happened to it.</param>
 /// <param name="Value">Its current value; the default if it is erased.</param>
-public sealed record HistoryChange<T>(long Number, HistoryChangeKind Kind, T? Value);
+[DataContract]
+public sealed record HistoryChange<T>([property: DataMember] long Number, [property: DataMember] HistoryChangeKind Kind, [property: DataMember] T? Value)
+{
+    /// <summary>Identifies the history in a watch; otherwise <see langword="null"/>. Clients compare it, so keep it when you map an entry.</summary>
+    /// <remarks>It is not part of the equality.</remarks>
+    [DataMember(EmitDefaultValue = false)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? HistoryId { get; init; }
+
+    /// <inheritdoc/>
+    public bool Equals(HistoryChange<T>? other) => other is not null && (Number, Kind, Value).Equals((other.Number, other.Kind, other.Value));
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Number, Kind, Value);
+}

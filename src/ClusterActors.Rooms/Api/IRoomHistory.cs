@@ -1,3 +1,6 @@
+using System.Runtime.Serialization;
+using System.Text.Json.Serialization;
+
 namespace ClusterActors.Rooms;
 
 /// <summary>
@@ -41,4 +44,18 @@ public interface IRoomHistory
 /// <summary>An entry of a room's history.</summary>
 /// <param name="Number">Its position, from 1.</param>
 /// <param name="Value">What the room has appended.</param>
-public sealed record HistoryEntry<T>(long Number, T Value);
+[DataContract]
+public sealed record HistoryEntry<T>([property: DataMember] long Number, [property: DataMember] T Value)
+{
+    /// <summary>Identifies the history in a watch; otherwise <see langword="null"/>. Clients compare it, so keep it when you map an entry.</summary>
+    /// <remarks>It is not part of the equality.</remarks>
+    [DataMember(EmitDefaultValue = false)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? HistoryId { get; init; }
+
+    /// <inheritdoc/>
+    public bool Equals(HistoryEntry<T>? other) => other is not null && (Number, Value).Equals((other.Number, other.Value));
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Number, Value);
+}

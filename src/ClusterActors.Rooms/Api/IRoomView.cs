@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -24,6 +25,7 @@ public interface IRoomView<out TView>
 /// which extends a string. A snapshot replaces the path <c>""</c>. An <c>add</c> to an object can name the member that follows in <c>before</c>.
 /// </remarks>
 [EditorBrowsable(Advanced)]
+[DataContract]
 [JsonConverter(typeof(Converter))]
 public sealed class RoomChange
 {
@@ -37,6 +39,7 @@ public sealed class RoomChange
     private RoomChange(byte[] utf8) => _utf8 = utf8;
 
     /// <summary>The operations, as a JSON array.</summary>
+    [DataMember]
     public string Json => field ??= Encoding.UTF8.GetString(_utf8);
 
     /// <summary>Returns <see cref="Json"/>.</summary>

@@ -41,8 +41,11 @@ public sealed class RoomException(RoomError error, string message) : Exception(m
     /// <summary>Whether access rules have denied the caller, with whatever code.</summary>
     internal bool IsDenial { get; init; }
 
-    /// <inheritdoc cref="Requests.RoomReply.ProvesNoEffect"/>
-    internal bool ProvesNoEffect { get; init; }
+    /// <summary>Whether the refusal stands for an argument that was rejected before anything was sent.</summary>
+    internal bool IsInvalidInput { get; init; }
+
+    /// <summary>Identifies the calls that the refused one was counted among; <see langword="null"/> if it is not a room's reply.</summary>
+    internal object? Scope { get; init; }
 
     /// <summary>Whether the room has reported that its calls to other rooms may have taken effect.</summary>
     internal bool HasNestedEffects { get; init; }

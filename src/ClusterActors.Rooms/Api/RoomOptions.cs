@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 
 namespace ClusterActors.Rooms;
 
@@ -65,6 +66,9 @@ public sealed class RoomOptions
 
     /// <summary>The options of the hubs' JSON protocol; <see langword="null"/> without hubs.</summary>
     internal JsonSerializerOptions? HubJson { get; set; }
+
+    /// <summary>Sees the contract of each type that a view or a published value contains.</summary>
+    internal Action<JsonTypeInfo>? InspectPublished { get; set; }
 
     /// <summary>The limit for what starts now. A debugger can attach at any time.</summary>
     internal TimeSpan CurrentCallTimeout => Debugger.IsAttached ? DebuggerCallTimeout : CallTimeout;

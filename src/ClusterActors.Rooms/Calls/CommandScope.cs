@@ -1,12 +1,16 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace ClusterActors.Rooms.Calls;
 
-/// <summary>Counts the calls to rooms that a hub method makes for one attempt of a command, so that its refusal can tell of them. Thread-safe.</summary>
+/// <summary>Counts the calls to rooms of one attempt of a command, or of one HTTP request, so that its refusal can tell of them. Thread-safe.</summary>
 internal sealed class CommandScope
 {
     private static readonly AsyncLocal<CommandScope?> Ambient = new();
 
-    private int _calls;
     private int _mayHaveEffects;
+
+    /// <summary>Stands for the scope of a call that nothing has counted.</summary>
+    public static object None { get; } = new();
 
     /// <summary>The scope that the calling code belongs to.</summary>
     public static CommandScope? Current => Ambient.Value;
@@ -17,13 +21,18 @@ internal sealed class CommandScope
     /// <summary>Begins a scope for the rest of the calling asynchronous method.</summary>
     public static CommandScope Enter() => Ambient.Value = new CommandScope();
 
-    /// <summary>Whether a refusal proves that no attempt of the command has changed anything. A room cannot know that of any other call.</summary>
-    public bool IsProvenBy(RoomException refusal) => refusal.ProvesNoEffect && Volatile.Read(ref _calls) == 1;
+    /// <summary>Whether a refusal proves that this attempt has changed no room.</summary>
+    /// <remarks>One from another scope has come through a queue, whose reader may have made more calls.</remarks>
+    public bool ProvesNoEffect(RoomException refusal) => !refusal.MayHaveHappened && !MayHaveEffects && (refusal.Scope ?? this) == this;
+
+    /// <summary>Whether a refusal proves that no attempt has changed anything, which none does. The hub package of version 0.11 calls this.</summary>
+    [SuppressMessage("Performance", "CA1822", Justification = "It is binary API.")]
+    [SuppressMessage("Style", "IDE0060", Justification = "It is binary API.")]
+    public bool IsProvenBy(RoomException refusal) => false;
 
     /// <summary>Notes a call that begins.</summary>
     public CommandScope NoteCall()
     {
-        Interlocked.Increment(ref _calls);
         Interlocked.Increment(ref _mayHaveEffects);
         return this;
     }

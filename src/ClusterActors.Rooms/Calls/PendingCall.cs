@@ -16,7 +16,7 @@ internal readonly record struct OutgoingCall(RoomKey Room, RequestBody Body, lon
     /// <summary>The calls of the turn that makes this one.</summary>
     public INestedCalls? Outer { get; init; }
 
-    /// <summary>The calls of the hub method that makes this one for a command.</summary>
+    /// <summary>The calls of the command or the HTTP request that makes this one.</summary>
     public CommandScope? Command { get; init; }
 }
 
@@ -248,7 +248,7 @@ internal abstract class PendingCall : IRoomReplyTarget
                 Code = RoomNames.IsName(code) ? code : null,
                 MayHaveHappened = mayHaveHappened || _mayHaveEffects,
                 IsDenial = reply.IsDenial,
-                ProvesNoEffect = reply.ProvesNoEffect && !_mayHaveEffects,
+                Scope = _command ?? CommandScope.None,
             });
             return;
         }

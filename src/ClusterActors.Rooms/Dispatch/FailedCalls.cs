@@ -11,14 +11,16 @@ namespace ClusterActors.Rooms.Dispatch;
 /// <summary>What a room reports and remembers of a call that it has refused, or that has thrown. Called in the room's actor.</summary>
 /// <remarks>
 /// Such a call has saved nothing here, but it may have called other rooms, in this run or in an earlier one. A crash leaves no trace of a run.
-/// So the room can prove that nothing has happened only for a handler that cannot await.
+/// So the room can prove nothing about a call that was sent again. Even a handler that returns no task can have blocked on a call.
 /// </remarks>
 internal static class FailedCalls
 {
     /// <summary>Returns the reply with the effects that this run and the earlier ones may have had, as far as the room knows of them.</summary>
     public static RoomReply Describe(RoomContext context, RoomInstance room, RoomRequest request, RoomReply reply)
     {
-        var hasEarlierEffects = (request.IsResend && CanAwait(room, request)) || StatusOfMark(context, room, request) == KeyStatus.Repeated;
+        // The sender of a one-way call with effects sets it aside for an operator, which is too high a price for a mere doubt.
+        var mayHaveCalled = request.Body is OneWayRequest ? CanAwait(room, request) : request.Body is HandlerRequest;
+        var hasEarlierEffects = (request.IsResend && mayHaveCalled) || StatusOfMark(context, room, request) == KeyStatus.Repeated;
         return hasEarlierEffects ? reply with { MayHaveEffects = true } : request.WithEffects(reply);
     }
 
@@ -36,7 +38,7 @@ internal static class FailedCalls
         if (turn.Refusal is not null && key is { Origin: KeyOrigin.Given, Session: not null })
         {
             room.Keys.Table.Add(UsedKey.Of(key, reply, expires));
-            return (WithProof(room, request, reply), true);
+            return (reply, true);
         }
 
         var hasRound = KeepNextRound(context, room, key, beginsAfresh: !reply.MayHaveEffects && request.Nested is { HaveOnlyRead: true });
@@ -65,10 +67,6 @@ internal static class FailedCalls
         var reply = RoomReply.Of(request, RoomStatus.Failed, "This attempt has failed before. The log of the target's instance has the error.");
         return reply with { MayHaveEffects = CanAwait(room, request) };
     }
-
-    /// <summary>Returns the stored outcome of a key with the proof that nothing has happened, if it is a refusal that allows one.</summary>
-    public static RoomReply WithProof(RoomInstance room, RoomRequest request, RoomReply stored) =>
-        stored is { Status: RoomStatus.Failed, MayHaveEffects: false } && !CanAwait(room, request) ? stored with { ProvesNoEffect = true } : stored;
 
     /// <summary>Stores the round for the next run of a key whose call was refused or has failed. See <see cref="ReadRounds"/>.</summary>
     /// <returns>Whether the record has changed.</returns>

@@ -31,7 +31,7 @@ internal static class KeyAnswers
             status = KeyStatus.Repeated;
         request.OwnRound = ReadRounds.Of(table, key, now);
         if (status == KeyStatus.Repeated)
-            room.Outbox.Hold(new HeldReply(request, FailedCalls.WithProof(room.Instance, request, first!.ReplyTo(request.Id))));
+            room.Outbox.Hold(new HeldReply(request, first!.ReplyTo(request.Id)));
         else if (status == KeyStatus.New || RefusalOf(room, request, key, status) is not { } refusal)
             return false;
         else

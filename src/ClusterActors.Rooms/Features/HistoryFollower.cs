@@ -7,21 +7,28 @@ using ClusterActors.Rooms.Watching;
 namespace ClusterActors.Rooms.Features;
 
 /// <summary>Begins to follow a room's history.</summary>
+/// <remarks>The application's serializers read and write its entries, and may block. So a follower is no <see cref="IRoomStream"/>.</remarks>
 internal static class HistoryFollower
 {
+    /// <summary>Gives each enumeration a follower of its own.</summary>
+    private sealed class Followers<T>(Func<IAsyncEnumerable<T>> follow) : IAsyncEnumerable<T>
+    {
+        public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default) => follow().GetAsyncEnumerator(cancellationToken);
+    }
+
     /// <inheritdoc cref="IRoomRef.WatchHistoryChangesAsync"/>
     public static IAsyncEnumerable<HistoryChange<T>> ChangesAsync<T>(
         RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
-        new RoomStream<HistoryChange<T>>(watcher =>
-            new HistoryFollower<T, HistoryChange<T>>(features, type, room, reader, static (number, kind, value) => new(number, kind, value))
-                .FollowAsync(watcher, after, withEdits: true, cancellation));
+        new Followers<HistoryChange<T>>(() => new HistoryFollower<T, HistoryChange<T>>(
+                features, type, room, reader, static (id, number, kind, value) => new(number, kind, value) { HistoryId = id })
+            .FollowAsync(after, withEdits: true, cancellation));
 
     /// <inheritdoc cref="IRoomRef.WatchHistoryAsync"/>
     public static IAsyncEnumerable<HistoryEntry<T>> EntriesAsync<T>(
         RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
-        new RoomStream<HistoryEntry<T>>(watcher =>
-            new HistoryFollower<T, HistoryEntry<T>>(features, type, room, reader, static (number, _, value) => new(number, value!))
-                .FollowAsync(watcher, after, withEdits: false, cancellation));
+        new Followers<HistoryEntry<T>>(() => new HistoryFollower<T, HistoryEntry<T>>(
+                features, type, room, reader, static (id, number, _, value) => new(number, value!) { HistoryId = id })
+            .FollowAsync(after, withEdits: false, cancellation));
 }
 
 /// <summary>Follows a room's history for one reader. It waits through an outage of any length, and goes past entries that it cannot read.</summary>
@@ -30,19 +37,18 @@ internal static class HistoryFollower
 internal sealed class HistoryFollower<T, TItem> : HistoryReader
     where TItem : class
 {
+    private const int ShortIdLength = 8;
+
     private static readonly TimeSpan AskPause = TimeSpan.FromSeconds(1);
 
     private readonly RoomFeeds _feeds;
     private readonly RoomType _type;
     private readonly CheckedReader? _reader;
-    private readonly Func<long, HistoryChangeKind, T?, TItem> _toItem;
+    private readonly Func<string, long, HistoryChangeKind, T?, TItem> _toItem;
 
-    // The newest head, and whether the reader may get the same objects for its entries as other readers.
-    private TopicVersion? _head;
-    private bool _sharesEntries;
-
-    // The history that is followed; empty until it has an entry.
+    // The history that is followed; empty until it has an entry. Each item carries the first digits.
     private string _id = "";
+    private string _shortId = "";
 
     // The last entry that the reader has; 0 for none. Erased and unreadable entries can lie between it and the last one that was looked at.
     private long _given;
@@ -54,7 +60,8 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
     // The edits up to this revision have been told.
     private long _revision;
 
-    public HistoryFollower(RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, Func<long, HistoryChangeKind, T?, TItem> toItem)
+    public HistoryFollower(
+        RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, Func<string, long, HistoryChangeKind, T?, TItem> toItem)
         : base(features.Context, features.Segments, room, reader)
     {
         _feeds = features.Feeds;
@@ -64,11 +71,11 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
     }
 
     /// <summary>Watches the heads of the history, and gives what is new to the reader.</summary>
-    public IAsyncEnumerable<TItem> FollowAsync(Watcher watcher, long after, bool withEdits, CancellationToken cancellation)
+    public IAsyncEnumerable<TItem> FollowAsync(long after, bool withEdits, CancellationToken cancellation)
     {
-        _sharesEntries = watcher.ResumesInline;
         var right = _reader is not null && _type.MustCheck(_reader.Caller) ? new ReadRight(_reader.Caller.User) : null;
-        return FollowAsync(_feeds.WatchHeadsAsync(Room, right, watcher, CancellationToken.None), right, after, withEdits, cancellation);
+        var heads = _feeds.WatchHeadsAsync(Room, right, new Watcher(resumesInline: false), CancellationToken.None);
+        return FollowAsync(heads, right, after, withEdits, cancellation);
     }
 
     /// <summary>Gives what is new to the reader with each head. The first head decides where a negative position begins.</summary>
@@ -78,7 +85,6 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
         long? generation = null;
         await foreach (var version in heads.WithCancellation(cancellation).ConfigureAwait(false))
         {
-            _head = version;
             await UseAsync(version.History, after, cancellation).ConfigureAwait(false);
             if (version.Generation != (generation ?? version.Generation))
                 await CheckRestoreAsync(cancellation).ConfigureAwait(false);
@@ -161,6 +167,7 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
             _passed = oldest.Number - 1;
         _revision = isReturning ? Log.Edits?.RevisionKnownWith(after) ?? 0 : Log.Revision;
         _id = Log.Id;
+        _shortId = _id[..Math.Min(_id.Length, ShortIdLength)];
     }
 
     /// <summary>Throws if an import has taken back entries or edits that the reader has. An import begins a new generation of the feed.</summary>
@@ -220,18 +227,10 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
     private TItem? ChangeOf(long number, HistoryItem item)
     {
         var isNew = number > _given;
-        var kind = isNew ? HistoryChangeKind.Appended : HistoryChangeKind.Replaced;
-        var sharedBy = _sharesEntries && _head!.History.Holds(number, item) ? _head : null;
-        if (sharedBy?.FindEntry<TItem>(number, kind) is not { } change)
-        {
-            if (!TryRead(number, item, out var value))
-                return isNew ? null : _toItem(number, HistoryChangeKind.Erased, default);
-            change = _toItem(number, kind, value);
-            sharedBy?.ShareEntry(number, kind, change);
-        }
-
+        if (!TryRead(number, item, out var value))
+            return isNew ? null : _toItem(_shortId, number, HistoryChangeKind.Erased, default);
         _given = Math.Max(_given, number);
-        return change;
+        return _toItem(_shortId, number, isNew ? HistoryChangeKind.Appended : HistoryChangeKind.Replaced, value);
     }
 
     private bool TryRead(long number, HistoryItem item, out T? value)

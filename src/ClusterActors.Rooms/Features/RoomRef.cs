@@ -93,7 +93,8 @@ internal sealed class RoomRef : IRoomRef
 
     public Task<bool> ExistsAsync(CancellationToken cancellation = default) => StoreReads.ExistsAsync(Context, Key, cancellation);
 
-    public Task SubscribeAsync(IClient client) => SubscribeAsync(client, client?.Admission.User);
+    public Task SubscribeAsync(IClient client) =>
+        SubscribeAsync(client, client?.State is IUserOfClient hub ? hub.UserIdentifier : client?.Admission.User);
 
     /// <summary>Subscribes a client under the name of a user, unless the reference names one. A hub's user can differ from the admitted one.</summary>
     public Task SubscribeAsync(IClient? client, string? user)

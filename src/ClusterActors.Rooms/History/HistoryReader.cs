@@ -37,9 +37,11 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
             Allowed = await AskAsync(reader, cancellation).ConfigureAwait(false);
         Log = await ReadLogAsync(cancellation).ConfigureAwait(false);
         var page = await ReadPageAsync(before ?? long.MaxValue, limit, cancellation).ConfigureAwait(false);
+
+        // A serializer may not know the hidden class of a collection expression.
         return before > 1 && before <= Log.First
             ? throw Trimmed()
-            : [.. page.Select(each => new HistoryEntry<T>(each.Number, ValueOf<T>(each.Number, each.Item)))];
+            : page.ConvertAll(each => new HistoryEntry<T>(each.Number, ValueOf<T>(each.Number, each.Item)));
     }
 
     protected static RoomException Refusal(string reason) => new(RoomError.Refused, reason) { Code = "trimmed" };

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 
 namespace ClusterActors.Rooms.Json;
 
@@ -14,9 +15,16 @@ internal sealed class PublishedJson
     public PublishedJson(RoomOptions rooms, RoomContracts contracts)
     {
         var chosen = rooms.PublishJson ?? (rooms.HubJson is { } hub && IsDefault(rooms.Json) ? hub : rooms.Json);
-        _writer = new ValueWriter(chosen, contracts, isExact: rooms.PublishJson is not null);
+        var written = rooms.InspectPublished is { } inspect ? Inspected(chosen, inspect) : chosen;
+        _writer = new ValueWriter(written, contracts, isExact: rooms.PublishJson is not null);
         _reader = new ValueReader(chosen, contracts);
     }
+
+    /// <summary>Returns a copy of options that shows each contract to a callback.</summary>
+    public static JsonSerializerOptions Inspected(JsonSerializerOptions options, Action<JsonTypeInfo> inspect) => new(options)
+    {
+        TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, new DefaultJsonTypeInfoResolver()).WithAddedModifier(inspect),
+    };
 
     /// <summary>Writes a message. If it is declared with an abstract class, it is written as its own class, without that name.</summary>
     public byte[] Write(object? value, Type type) => _writer.Write(value, type is { IsAbstract: true, IsInterface: false } ? typeof(object) : type);

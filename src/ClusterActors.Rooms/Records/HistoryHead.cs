@@ -28,8 +28,4 @@ internal sealed record HistoryHead(HistoryLog Log, bool IsPartial)
     public static HistoryHead Read(ReadOnlySpan<byte> json) => json.StartsWith("{\"log\":"u8)
         ? JsonSerializer.Deserialize<HistoryHead>(json, RoomRelations.Format)!
         : new(JsonSerializer.Deserialize<HistoryLog>(json, RoomRelations.Format)!, IsPartial: false);
-
-    /// <summary>Whether an entry was taken from this head, and not from the store or another head.</summary>
-    public bool Holds(long number, HistoryItem item) =>
-        number > Log.Archived && number <= Log.Last && ReferenceEquals(Log.Recent[(int)(number - Log.Archived - 1)], item);
 }

@@ -84,12 +84,6 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
     /// <summary>Whether access rules have denied the caller. Version 0.10 ignores it, and a stored receipt does not have it.</summary>
     public bool IsDenial { get; init; }
 
-    /// <summary>
-    /// Whether no call with the key of this refused command has changed anything in any room, or ever will. Version 0.10 ignores it, and a
-    /// stored receipt does not have it.
-    /// </summary>
-    public bool ProvesNoEffect { get; init; }
-
     /// <summary>Whether a nested call has just run, and was recorded although it has changed nothing. Version 0.10 ignores it.</summary>
     public bool HasOnlyRead { get; init; }
 

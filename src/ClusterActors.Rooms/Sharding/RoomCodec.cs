@@ -110,9 +110,8 @@ internal static class RoomCodec
     private const byte IsResend = 1;
     private const byte WantsReply = 2;
 
-    // The flags of a reply, which follow the byte that tells of its effects.
+    // The flags of a reply, which follow the byte that tells of its effects. Version 0.11 takes the flag 2 for a proof that nothing has happened.
     private const byte IsDenial = 1;
-    private const byte ProvesNoEffect = 2;
     private const byte HasOnlyRead = 4;
 
     // The upper half of the flags has the hops of the trace. Version 0.9 ignores it.
@@ -166,7 +165,7 @@ internal static class RoomCodec
         item.Byte(reply.IsRecorded ? (byte)1 : (byte)0);
         item.Text(reply.Error);
         item.Text(reply.ErrorType);
-        var flags = (byte)((reply.IsDenial ? IsDenial : 0) | (reply.ProvesNoEffect ? ProvesNoEffect : 0) | (reply.HasOnlyRead ? HasOnlyRead : 0));
+        var flags = (byte)((reply.IsDenial ? IsDenial : 0) | (reply.HasOnlyRead ? HasOnlyRead : 0));
         if (reply.MayHaveEffects || flags != 0)
             item.Byte(reply.MayHaveEffects ? (byte)1 : (byte)0);
         if (flags != 0)
@@ -236,7 +235,7 @@ internal static class RoomCodec
             MayHaveEffects = item.Remaining > 0 && item.Byte() == 1,
         };
         if (item.Remaining > 0 && item.Byte() is var flags)
-            reply = reply with { IsDenial = (flags & IsDenial) != 0, ProvesNoEffect = (flags & ProvesNoEffect) != 0, HasOnlyRead = (flags & HasOnlyRead) != 0 };
+            reply = reply with { IsDenial = (flags & IsDenial) != 0, HasOnlyRead = (flags & HasOnlyRead) != 0 };
         return new ShardReply(shard, reply);
     }
 

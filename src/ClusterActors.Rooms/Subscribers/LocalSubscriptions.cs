@@ -7,6 +7,12 @@ using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Subscribers;
 
+/// <summary>The <see cref="IClient.State"/> of a hub's connection, whose user can differ from the one that was admitted.</summary>
+internal interface IUserOfClient
+{
+    string? UserIdentifier { get; }
+}
+
 /// <summary>Subscribes this worker's clients to the rooms that know their subscribers, and tells those rooms who has left. Thread-safe.</summary>
 /// <remarks>The room itself adds the client to its group, in order with its messages. That is why none is missed or repeated.</remarks>
 internal sealed class LocalSubscriptions(RoomContext context)

@@ -49,12 +49,15 @@ internal sealed class ResponseScope(Action abort, CancellationToken stopping) : 
     private readonly Lock _lock = new();
     private bool _isOver;
 
-    /// <summary>The response that the calling code belongs to. A task that a request has started can still see it after its end.</summary>
+    /// <summary>The response that the calling code belongs to, unless it is over or exempt.</summary>
     public static ResponseScope? Current
     {
-        get => Ambient.Value;
+        get => Ambient.Value is { } scope && scope.MayEndWatches() ? scope : null;
         set => Ambient.Value = value;
     }
+
+    /// <summary>Tells whether the stop ends this response in another way. It is asked only while the response lasts.</summary>
+    public Func<bool>? IsExempt { get; init; }
 
     /// <summary>Whether the stop has ended a watch of this response.</summary>
     public bool HasStopped { get; private set; }
@@ -66,6 +69,12 @@ internal sealed class ResponseScope(Action abort, CancellationToken stopping) : 
     {
         lock (_lock)
             _isOver = true;
+    }
+
+    private bool MayEndWatches()
+    {
+        lock (_lock)
+            return !_isOver && IsExempt?.Invoke() != true;
     }
 
     private bool TryStop()

@@ -1,10 +1,9 @@
 namespace ClusterActors.Rooms.Watching;
 
-/// <summary>A watch of a view or a history, before it is read.</summary>
+/// <summary>A watch of a view, before it is read.</summary>
 internal interface IRoomStream
 {
-    /// <summary>Promises that its reader neither blocks a thread nor changes an item.</summary>
-    /// <remarks>It then needs no work item for each change (<see cref="WakeUpPass"/>), and no copy of each entry (<see cref="SharedEntry"/>).</remarks>
+    /// <summary>Promises that its reader does not block. It then needs no work item for each change (<see cref="WakeUpPass"/>).</summary>
     void ResumeInline();
 }
 

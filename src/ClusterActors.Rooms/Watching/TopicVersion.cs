@@ -10,7 +10,6 @@ namespace ClusterActors.Rooms.Watching;
 internal sealed class TopicVersion(long number, TopicValue value)
 {
     private ImmutableDictionary<long, RoomChange> _changes = [];
-    private ImmutableDictionary<(long Number, HistoryChangeKind Kind, Type Type), object> _entries = [];
 
     public long Number => number;
 
@@ -28,18 +27,6 @@ internal sealed class TopicVersion(long number, TopicValue value)
         earlier?.Number ?? 0,
         static (_, values) => RoomChange.Of(JsonDiff.Between(values.Before, values.After)),
         (Before: earlier?.Value.Bytes, After: value.Bytes));
-
-    /// <summary>Returns what <see cref="ShareEntry"/> has stored for an entry of <see cref="History"/>, or <see langword="null"/>.</summary>
-    public TItem? FindEntry<TItem>(long entry, HistoryChangeKind kind)
-        where TItem : class => (TItem?)_entries.GetValueOrDefault((entry, kind, typeof(TItem)));
-
-    /// <summary>Stores what a hub sends for an entry of <see cref="History"/>, so that its other pages need neither read nor serialize it.</summary>
-    public void ShareEntry<TItem>(long entry, HistoryChangeKind kind, TItem item)
-        where TItem : class
-    {
-        SharedEntry.Add(item);
-        ImmutableInterlocked.TryAdd(ref _entries, (entry, kind, typeof(TItem)), item);
-    }
 }
 
 /// <summary>A topic that has watchers on this worker. Its <see cref="RoomFeed"/> changes it, and any thread reads <see cref="Current"/>.</summary>

@@ -3,7 +3,7 @@ using System.Threading.Tasks.Sources;
 namespace ClusterActors.Rooms.Watching;
 
 /// <summary>Lets one reader wait for news of its topics, without an allocation. News that it misses while it is busy ends its next wait. Thread-safe.</summary>
-/// <param name="resumesInline">The value of <see cref="ResumesInline"/>.</param>
+/// <param name="resumesInline">Whether the reader never blocks, so that it may run in a <see cref="WakeUpPass"/>.</param>
 internal sealed class Watcher(bool resumesInline) : IValueTaskSource
 {
     private enum State
@@ -15,9 +15,6 @@ internal sealed class Watcher(bool resumesInline) : IValueTaskSource
 
     private ManualResetValueTaskSourceCore<bool> _wait;
     private State _state;
-
-    /// <summary>Whether the reader neither blocks nor changes its items, so that it may run in a <see cref="WakeUpPass"/> and share them.</summary>
-    public bool ResumesInline => resumesInline;
 
     /// <summary>Completes when there is news since the last wait.</summary>
     public ValueTask WaitAsync()

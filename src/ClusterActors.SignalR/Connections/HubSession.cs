@@ -162,6 +162,12 @@ internal sealed class HubSession : ConnectionContext, IHubSession, IDuplexPipe, 
         Client.Close(reason);
     }
 
+    public void Leave()
+    {
+        if (Interlocked.Exchange(ref _connection, null) is { } connection)
+            Hub.Leave(Client, connection.UserIdentifier);
+    }
+
     /// <summary>Has SignalR close the connection and tell the client to reconnect.</summary>
     public void RequestClose() => _ = _closeRequested.CancelAsync();
 

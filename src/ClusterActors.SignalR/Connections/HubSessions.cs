@@ -1,13 +1,12 @@
 using System.Collections.Concurrent;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Worker;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterActors.SignalR.Connections;
 
 /// <summary>The hub connections of this worker. It drives their heartbeats, and moves them when the worker drains. Thread-safe.</summary>
-internal sealed class HubSessions(IBusinessHost host, HubMap map, ILogger<HubHandler> log) : IDisposable
+internal sealed class HubSessions(BusinessHost host, HubMap map, ILogger<HubHandler> log) : IDisposable
 {
     // Together 1,000 clients per second, which managers and workers accept without delaying other clients.
     private const int MovesPerStep = 100;
@@ -79,7 +78,7 @@ internal sealed class HubSessions(IBusinessHost host, HubMap map, ILogger<HubHan
             foreach (var (_, session) in _sessions)
             {
                 // A paced drain closes the clients at the operator's rate.
-                if (!IsMovingClients || host.Stopping.IsCancellationRequested || host is BusinessHost { Moves.IsPaced: true })
+                if (!IsMovingClients || host.Stopping.IsCancellationRequested || host.Moves is { IsPaced: true })
                     break;
                 if (session.Connection is null || session.IsCloseRequested)
                     continue;

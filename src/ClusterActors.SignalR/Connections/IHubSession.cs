@@ -1,4 +1,5 @@
 using ClusterActors.Actors.Worker;
+using ClusterActors.Rooms.Subscribers;
 using ClusterActors.SignalR.Delivery;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.SignalR;
@@ -7,7 +8,7 @@ using Microsoft.AspNetCore.SignalR.Protocol;
 namespace ClusterActors.SignalR.Connections;
 
 /// <summary>A hub connection that is a client of this worker, on the worker's own transport or on the application's server.</summary>
-internal interface IHubSession
+internal interface IHubSession : IUserOfClient
 {
     string ConnectionId { get; }
 
@@ -20,6 +21,11 @@ internal interface IHubSession
 
     bool IsCloseRequested { get; }
 
+    string? IUserOfClient.UserIdentifier => Connection is { } connection ? connection.UserIdentifier : Client.Admission.User;
+
+    /// <summary>Returns the session behind a hub connection; null if the connection is not a client of a worker.</summary>
+    static IHubSession? Find(IFeatureCollection features) => features.Get<IHubSession>() ?? features.Get<HubSession>();
+
     /// <summary>Returns the session of a client.</summary>
     static IHubSession Of(IClient client) => (IHubSession)client.State!;
 
@@ -30,6 +36,9 @@ internal interface IHubSession
     /// <summary>Sends a message after all that were sent to this connection or its groups before. The task waits for a slow client.</summary>
     Task WriteAsync(HubConnectionContext connection, HubMessage message, CancellationToken cancellation) =>
         connection.WriteAsync(message, cancellation).AsTask();
+
+    /// <summary>Stops the delivery of the fleet's messages and ends the presence, while the connection stays open. You can call it again.</summary>
+    void Leave();
 
     /// <summary>Has SignalR close the connection and tell the client to reconnect.</summary>
     void RequestClose();

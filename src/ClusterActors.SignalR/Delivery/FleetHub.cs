@@ -20,7 +20,7 @@ internal sealed class FleetHub
 {
     private sealed record Address(string Path, HubGroupNames Names, FrozenDictionary<string, HubEncoder> Encoders, HubEncoder BeforeHandshake);
 
-    private readonly IBusinessHost _host;
+    private readonly BusinessHost _host;
     private readonly HubSessions _sessions;
     private readonly WorkerLifetime _lifetime;
     private readonly LargeMessages _large;
@@ -33,7 +33,7 @@ internal sealed class FleetHub
     private FleetHub(string name, Func<string> findPath, IHubProtocol[] protocols, IServiceProvider services)
     {
         Results = services.GetRequiredService<ClientResults>();
-        _host = services.GetRequiredService<IBusinessHost>();
+        _host = services.GetRequiredService<BusinessHost>();
         _sessions = services.GetRequiredService<HubSessions>();
         _lifetime = services.GetRequiredService<WorkerLifetime>();
         _large = services.GetRequiredService<LargeMessages>();
@@ -61,7 +61,7 @@ internal sealed class FleetHub
     public IGroups Groups => _host.Groups;
 
     /// <summary>The groups with the operations that handlers do not have. The worker must have started.</summary>
-    public GroupService GroupService => ((BusinessHost)_host).GroupService!;
+    public GroupService GroupService => _host.GroupService!;
 
     // An application's endpoints are known only when its server starts, and its hosted services can send before that.
     private Address Bound => _address ?? Bind();
@@ -103,6 +103,15 @@ internal sealed class FleetHub
             Groups.Remove(session.Client, Names.OfUser(admitted));
         if (connection.UserIdentifier is { } user)
             await Groups.AddAsync(connection.ConnectionId, Names.OfUser(user)).ConfigureAwait(false);
+    }
+
+    /// <summary>Stops delivering messages to a connection that stays open for now. Its other groups end with it.</summary>
+    public void Leave(IClient client, string? user)
+    {
+        client.Encoder = BeforeHandshake;
+        Groups.Remove(client, Names.All);
+        if (user is not null)
+            Groups.Remove(client, Names.OfUser(user));
     }
 
     /// <summary>Returns a connection of this hub on this worker, or null.</summary>

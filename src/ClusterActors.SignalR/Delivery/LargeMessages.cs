@@ -11,7 +11,7 @@ namespace ClusterActors.SignalR.Delivery;
 /// Carries a message that does not fit into one request between workers. The sender stores it at the other worker in parts, and
 /// then sends its id in its place. The message therefore keeps its position among the others. Thread-safe.
 /// </summary>
-internal sealed class LargeMessages(IBusinessHost host, HubSessions sessions)
+internal sealed class LargeMessages(BusinessHost host, HubSessions sessions)
 {
     private const int MaxStoredMiB = 256;
     private const int MaxPartBytes = 256 * 1024;
@@ -26,7 +26,7 @@ internal sealed class LargeMessages(IBusinessHost host, HubSessions sessions)
     private long _storedBytes;
 
     /// <summary>The size of the largest message that needs no parts.</summary>
-    public int MaxWholeBytes { get; } = (host as BusinessHost)?.MaxPayloadBytes ?? int.MaxValue;
+    public int MaxWholeBytes { get; } = host.MaxPayloadBytes;
 
     /// <summary>Stores a message at another worker.</summary>
     /// <param name="node">The worker.</param>

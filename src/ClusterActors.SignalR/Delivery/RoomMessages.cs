@@ -16,8 +16,9 @@ internal static class RoomMessages
     private const string Prefix = "$rooms/";
 
     /// <summary>Lets rooms publish values with the options of the hubs' JSON protocol.</summary>
-    public static void AddTo(IServiceCollection services) =>
-        services.AddOptions<RoomOptions>().Configure<IOptions<JsonHubProtocolOptions>>((rooms, hubs) => rooms.HubJson = hubs.Value.PayloadSerializerOptions);
+    public static void AddTo(IServiceCollection services) => services.AddSingleton<HiddenMembers>().AddOptions<RoomOptions>()
+        .Configure<IOptions<JsonHubProtocolOptions>, HiddenMembers>((rooms, hubs, hidden) =>
+            (rooms.HubJson, rooms.InspectPublished) = (hubs.Value.PayloadSerializerOptions, hidden.Inspect));
 
     /// <summary>Whether a group holds the subscribers of a room, and its name contains the room's type and id instead of their hash.</summary>
     public static bool IsRoom([NotNullWhen(true)] string? group) =>

@@ -13,7 +13,7 @@ namespace ClusterActors.SignalR.Delivery;
 /// An early send is queued, and does not wait. A hosted service may await it during its own start, and the hubs are mapped after that. A
 /// job maps no hubs, so its send starts the node and waits for it.
 /// </remarks>
-internal sealed class WorkerLifetime(IBusinessHost host, ILogger<HubHandler> log, HostedNode? node = null) : IDisposable
+internal sealed class WorkerLifetime(BusinessHost host, ILogger<HubHandler> log, HostedNode? node = null) : IDisposable
 {
     /// <summary>The number of operations that are queued. Further ones wait for the start.</summary>
     public const int MaxQueued = 1000;
@@ -119,7 +119,7 @@ internal sealed class WorkerLifetime(IBusinessHost host, ILogger<HubHandler> log
 
     private void RequireWorker()
     {
-        if (host is BusinessHost { RunsWorker: false })
+        if (!host.RunsWorker)
             throw new InvalidOperationException("This node has no worker, so it cannot use hubs. Set clustersRole to 1 or 3, or use the push API.");
     }
 }

@@ -1,5 +1,4 @@
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Worker;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Delivery;
 using Microsoft.AspNetCore.SignalR;
@@ -30,7 +29,7 @@ internal sealed class KestrelLifetimeManager<THub> : FleetLifetimeManager<THub>
     public override async Task OnConnectedAsync(HubConnectionContext connection)
     {
         await Fleet.WhenStartedAsync(connection.ConnectionAborted).ConfigureAwait(false);
-        var (host, sessions) = ((BusinessHost)_services.GetRequiredService<IBusinessHost>(), _services.GetRequiredService<HubSessions>());
+        var (host, sessions) = (_services.GetRequiredService<BusinessHost>(), _services.GetRequiredService<HubSessions>());
         var clients = host.Hosted!;
         var session = KestrelSession.Create(Fleet, connection, clients, host.Node);
         if (!clients.TryAdd(session))
@@ -46,7 +45,7 @@ internal sealed class KestrelLifetimeManager<THub> : FleetLifetimeManager<THub>
         connection.ConnectionAborted.Register(() =>
         {
             sessions.Remove(session);
-            clients.Remove(session);
+            session.Leave();
         });
 
         // The push API finds a user's connections in the worker's own group of that user.

@@ -19,15 +19,17 @@ internal sealed class KestrelSession : HostedClient, IHubSession
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     private readonly HubConnectionContext _connection;
+    private readonly HostedClients _clients;
     private readonly int _port;
     private readonly bool _isEncrypted;
+    private int _hasLeft;
 
     private KestrelSession(FleetHub hub, HubConnectionContext connection, HostedClients clients, string id)
         : base(clients, id)
     {
         var http = connection.GetHttpContext();
         (Hub, _connection, _port, _isEncrypted) = (hub, connection, http?.Connection.LocalPort ?? 0, http?.Request.IsHttps == true);
-        (State, Encoder) = (this, hub.EncoderOf(connection.Protocol));
+        (_clients, State, Encoder) = (clients, this, hub.EncoderOf(connection.Protocol));
     }
 
     public FleetHub Hub { get; }
@@ -75,6 +77,12 @@ internal sealed class KestrelSession : HostedClient, IHubSession
         var write = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
         Divert(() => write.SetResult(connection.WriteAsync(serialized, cancellation).AsTask()));
         return write.Task.Unwrap();
+    }
+
+    public void Leave()
+    {
+        if (Interlocked.Exchange(ref _hasLeft, 1) == 0)
+            _clients.Remove(this);
     }
 
     public void RequestClose() => Dismiss(new(Protocol.Frames.CloseCode.GoingAway, "this server is moving its clients"));

@@ -18,7 +18,7 @@ namespace ClusterActors.SignalR.Kestrel;
 /// Wraps the endpoints of hubs, inside all middleware. A negotiate reply gets the connection id of the fleet, which names this
 /// worker. A worker that is full or draining refuses new connections with 503, so that the load balancer tries another one.
 /// </summary>
-internal sealed class NegotiatePolicy(IBusinessHost host, HubSessions sessions, IOptions<KestrelHubOptions> options) : MatcherPolicy, IEndpointSelectorPolicy
+internal sealed class NegotiatePolicy(BusinessHost host, HubSessions sessions, IOptions<KestrelHubOptions> options) : MatcherPolicy, IEndpointSelectorPolicy
 {
     public const string Full = "This server has no room for more connections (worker.maxClientCount).";
 
@@ -67,7 +67,7 @@ internal sealed class NegotiatePolicy(IBusinessHost host, HubSessions sessions, 
     private Task? TryRefuse(HttpContext http)
     {
         var isDraining = sessions.IsMovingClients;
-        if (((BusinessHost)host).Hosted is not { } clients || (!isDraining && !clients.IsFull))
+        if (host.Hosted is not { } clients || (!isDraining && !clients.IsFull))
             return null;
         clients.CountRefusal(isDraining ? ClientCount.RefusedLeaving : ClientCount.RefusedFull);
         http.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;

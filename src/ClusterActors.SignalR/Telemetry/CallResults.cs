@@ -1,6 +1,6 @@
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms;
-using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Calls;
 using Microsoft.AspNetCore.SignalR;
 
 namespace ClusterActors.SignalR.Telemetry;
@@ -12,9 +12,9 @@ internal static class CallResults
     /// <param name="isCanceled">Whether the client has disconnected, or has canceled the stream.</param>
     public static CallResult Of(Exception failure, bool isCanceled) => failure switch
     {
+        _ when ClientRefusal.Of(failure) is not null => CallResult.Refused,
         _ when RoomFailureIn(failure) is { } room => room.Error == RoomError.Refused ? CallResult.Refused : CallResult.Error,
         HubException or UnauthorizedAccessException => CallResult.Refused,
-        ArgumentException invalid when KeyText.ProblemOf(invalid) is not null => CallResult.Refused,
 
         // A method that waits for a result from its client gets an IOException when that client leaves.
         OperationCanceledException or IOException when isCanceled => CallResult.Canceled,

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Reflection;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Telemetry;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.SignalR.Telemetry;
 
 /// <summary>Measures the methods of all hubs, on both transports.</summary>
-/// <remarks>It runs inside the other filters of this package, so it sees a room's exception before they turn it into a reply.</remarks>
+/// <remarks>It is the innermost filter of this package, so it sees a room's exception before the others turn it into a reply.</remarks>
 internal sealed class HubMeasurement : IHubFilter
 {
     /// <summary>What is known of a method of one hub.</summary>
@@ -25,10 +24,8 @@ internal sealed class HubMeasurement : IHubFilter
     private readonly ConcurrentDictionary<(nint Hub, nint Method), Method> _methods = new();
     private readonly ConcurrentDictionary<(Type Hub, MethodInfo Method), bool> _overrides = new();
 
-    public static void AddTo(IServiceCollection services) => services.Configure<HubOptions>(options => options.AddFilter(new HubMeasurement()));
-
     /// <summary>Returns the hub metrics of the node.</summary>
-    public static HubMetrics MetricsOf(IServiceProvider services) => ((BusinessHost)services.GetRequiredService<IBusinessHost>()).Metrics!.Hubs;
+    public static HubMetrics MetricsOf(IServiceProvider services) => services.GetRequiredService<BusinessHost>().Metrics!.Hubs;
 
     public ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next)
     {

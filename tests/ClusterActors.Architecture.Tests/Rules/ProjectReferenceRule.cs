@@ -6,7 +6,7 @@ internal static class ProjectReferenceRule
     private const string WithoutPackages = "ClusterActors.Protocol";
 
     /// <summary>The projects that ship inside the package ClusterActors.Actors.</summary>
-    public static readonly string[] Duties = Names("Abstractions Core Gateway Manager Worker Replication Backup FleetStore Membership Rooms");
+    public static readonly string[] Duties = Names("Abstractions Core Gateway Manager Worker Replication Backup FleetStore Membership Rooms Rooms.Http");
 
     // A project may also use what its references use.
     private static readonly Dictionary<string, string[]> Allowed = new()
@@ -26,6 +26,7 @@ internal static class ProjectReferenceRule
         ["ClusterActors.FleetStore"] = Names("Manager Replication"),
         ["ClusterActors.Membership"] = Names("Manager"),
         ["ClusterActors.Rooms"] = Names("Membership"),
+        ["ClusterActors.Rooms.Http"] = Names("Rooms"),
         ["ClusterActors.Actors"] = [.. Names("Analyzers Protocol Store Transport"), .. Duties],
         ["ClusterActors.Rooms.PostgreSql"] = Names("Actors"),
         ["ClusterActors.PostgreSql"] = Names("Actors Rooms.PostgreSql"),

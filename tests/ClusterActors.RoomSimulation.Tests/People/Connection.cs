@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Reflection;
 using System.Security.Claims;
 using ClusterActors.RoomSimulation.Tests.Application;
@@ -24,6 +25,8 @@ internal sealed class Connection(World world, Instance instance, string user) : 
     }
 
     public const string Method = nameof(PlanHub.Do);
+
+    private static readonly JsonHubProtocol Json = new();
 
     private readonly CancellationTokenSource _closed = new();
 
@@ -69,6 +72,9 @@ internal sealed class Connection(World world, Instance instance, string user) : 
         using var hub = new PlanHub(world, instance) { Context = this };
         try
         {
+            // As on a real connection, the protocol reads first, which tells the filter that it can write a refusal.
+            var nothing = ReadOnlySequence<byte>.Empty;
+            new RoomProtocol(Json, shared: null!).TryParseMessage(ref nothing, binder: null!, out _);
             var invocation = new HubInvocationContext(this, instance.Services, hub, PlanHub.Method, args);
             var result = await new RoomRefusals().InvokeMethodAsync(invocation, async _ => await hub.Do((int)args[0]!, (string)args[1]!));
             var reply = CompletionMessage.WithResult("1", result);

@@ -56,7 +56,8 @@ public class CallerSpecs
 
         var refusal = await Assert.ThrowsAsync<RoomException>(() => club.As(Expired).CallOnceAsync(new Say("hi"), KeySpecs.Command(1, oldest: 1)));
 
-        Assert.Equal(("trial-ended", true, false, false), (refusal.Code, refusal.IsDenial, refusal.MayHaveHappened, refusal.ProvesNoEffect));
+        // The handler returns no task, but an earlier run may have blocked on a call to another room.
+        Assert.Equal(("trial-ended", true, isResend), (refusal.Code, refusal.IsDenial, refusal.MayHaveHappened));
         Assert.False(await club.ExistsAsync());
     }
 
@@ -64,15 +65,15 @@ public class CallerSpecs
     [InlineData(true, true, false)]
     [InlineData(false, true, false)]
     [InlineData(false, false, true)]
-    public void A_reply_keeps_its_effects_its_denial_and_its_proof_between_workers(bool mayHaveEffects, bool isDenial, bool provesNoEffect)
+    public void A_reply_keeps_its_effects_its_denial_and_its_read_flag_between_workers(bool mayHaveEffects, bool isDenial, bool hasOnlyRead)
     {
         var batch = new ArrayBufferWriter<byte>();
-        var sent = new RoomReply(default, RoomStatus.Failed, []) { MayHaveEffects = mayHaveEffects, IsDenial = isDenial, ProvesNoEffect = provesNoEffect };
+        var sent = new RoomReply(default, RoomStatus.Failed, []) { MayHaveEffects = mayHaveEffects, IsDenial = isDenial, HasOnlyRead = hasOnlyRead };
         RoomCodec.Write(batch, shard: 1, sent);
 
         var reply = ((RoomCodec.ShardReply)RoomCodec.Read(batch.WrittenSpan, sender: null).Single()).Reply;
 
-        Assert.Equal((mayHaveEffects, isDenial, provesNoEffect), (reply.MayHaveEffects, reply.IsDenial, reply.ProvesNoEffect));
+        Assert.Equal((mayHaveEffects, isDenial, hasOnlyRead), (reply.MayHaveEffects, reply.IsDenial, reply.HasOnlyRead));
     }
 
     [Fact]

@@ -180,7 +180,8 @@ public class HistorySpecs
         var earlier = await heads.FirstAsync();
         await AppendAsync(rooms, 20);
         var follower = new HistoryFollower<long, HistoryEntry<long>>(
-            rooms.Runtime.Features, rooms.Runtime.Types.Find(RoomHarness.Key.Type)!, RoomHarness.Key, reader: null, (number, _, value) => new(number, value));
+            rooms.Runtime.Features, rooms.Runtime.Types.Find(RoomHarness.Key.Type)!, RoomHarness.Key, reader: null,
+            (_, number, _, value) => new(number, value));
 
         await using var changes = follower.FollowAsync(heads.Prepend(earlier), right: null, after: -2, withEdits: false, default).Read();
 
