@@ -24,10 +24,11 @@ public sealed class TutorialSpecs
         Assert.NotEmpty(ofTemplate);
         Assert.Equal(ofTemplate, Options(file));
 
+        // The projects of the solution precompile only when they are published, so that its restore does not download the compiler.
         static List<string> Options(string path) =>
         [
             .. File.ReadLines(Path.Combine(NodeProcess.Root, path))
-                .Select(line => line.Trim())
+                .Select(line => line.Trim().Replace("'$(_IsPublishing)' == 'true'", "'$(NoBuild)' != 'true'", StringComparison.Ordinal))
                 .Where(line => line.Split(' ')[0] is "<PublishReadyToRun" or "<RuntimeHostConfigurationOption"),
         ];
     }

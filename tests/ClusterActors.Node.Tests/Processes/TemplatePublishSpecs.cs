@@ -1,0 +1,29 @@
+using System.Reflection.PortableExecutable;
+using System.Xml.Linq;
+
+namespace ClusterActors.Node.Tests.Processes;
+
+/// <summary>The project files of the templates work with the separate steps of a Dockerfile or a pipeline.</summary>
+/// <remarks>An empty program stands in for their code and packages, because precompiling those takes a minute.</remarks>
+[Trait("Category", "Slow")]
+public class TemplatePublishSpecs
+{
+    [Theory]
+    [InlineData("web/Shop-1.csproj", "restore", "--no-restore", true)]
+    [InlineData("web/Shop-1.csproj", "build -c Release", "--no-build", false)]
+    [InlineData("handler/Shop-1/Shop-1.csproj", "restore", "--no-restore", true)]
+    public async Task A_template_is_published_after_a_separate_step(string template, string step, string option, bool isPrecompiled)
+    {
+        using var folder = new ScratchFolder();
+        var project = XDocument.Load(Path.Combine(NodeProcess.Root, "templates/content", template));
+        project.Descendants("PackageReference").Remove();
+        project.Save(Path.Combine(folder.Path, "Shop.csproj"));
+        await File.WriteAllTextAsync(Path.Combine(folder.Path, "Program.cs"), "Console.WriteLine();");
+
+        await PackageSpecs.Packages.DotnetAsync(folder.Path, step.Split(' '));
+        await PackageSpecs.Packages.DotnetAsync(folder.Path, "publish", option, "-o", "app");
+
+        using var published = new PEReader(File.OpenRead(Path.Combine(folder.Path, "app/Shop.dll")));
+        Assert.Equal(isPrecompiled, published.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size > 0);
+    }
+}
