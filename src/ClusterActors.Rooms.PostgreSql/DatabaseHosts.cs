@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Transactions;
+using ClusterActors.Core.Telemetry;
 using Npgsql;
 
 namespace ClusterActors.Rooms.PostgreSql;
@@ -60,9 +61,7 @@ internal sealed class DatabaseHosts : IDisposable
         // That source tries its hosts one after another.
         var settings = new NpgsqlConnectionStringBuilder(source.ConnectionString);
         _openLimit = MinOpenLimit + TimeSpan.FromSeconds(settings.Timeout * (settings.Host ?? "").AsSpan().Count(','));
-        var ambient = Activity.Current;
-        _unsampled = new Activity("clusteractors").SetParentId(ActivityTraceId.CreateRandom(), ActivitySpanId.CreateRandom()).Start();
-        Activity.Current = ambient;
+        _unsampled = StartUnsampled();
         _borrowed = source;
         SpareLifetime = SlowAfter;
     }
@@ -142,6 +141,24 @@ internal sealed class DatabaseHosts : IDisposable
     {
         foreach (var source in _borrowed is null ? _sources : [])
             source.Dispose();
+    }
+
+    private static Activity StartUnsampled()
+    {
+        var ambient = Activity.Current;
+        var span = new Activity("clusteractors").SetParentId(ActivityTraceId.CreateRandom(), ActivitySpanId.CreateRandom());
+        try
+        {
+            span.Start();
+        }
+        catch (Exception failure)
+        {
+            // A listener of all sources hears this span too. It has started all the same.
+            ListenerFailures.Report(TelemetrySignal.Traces, failure);
+        }
+
+        Activity.Current = ambient;
+        return span;
     }
 
     private async Task<string> IdentifyAsync(NpgsqlConnection connection, CancellationToken cancellation)

@@ -1,7 +1,6 @@
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms.PostgreSql;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 
 namespace ClusterActors.Rooms;
@@ -51,8 +50,5 @@ public static class PostgreSqlRoomServices
     }
 
     private static PostgreSqlRoomStore Create(IServiceProvider services, DatabaseHosts hosts, int connections, string? schema) =>
-        new(new ConnectionPool(hosts, connections), ownsPool: true, schema, LoggerOf(services));
-
-    private static ILogger LoggerOf(IServiceProvider services) =>
-        services.GetService<ILogger<PostgreSqlRoomStore>>() ?? NullLogger<PostgreSqlRoomStore>.Instance;
+        new(new ConnectionPool(hosts, connections), ownsPool: true, schema, GuardedLogger.Of<PostgreSqlRoomStore>(services));
 }

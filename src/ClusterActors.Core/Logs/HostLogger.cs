@@ -3,6 +3,7 @@ using Akka.Dispatch;
 using Akka.Event;
 using Akka.Hosting.Logging;
 using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
 using Microsoft.Extensions.Logging;
 using AkkaLevel = Akka.Event.LogLevel;
 
@@ -40,14 +41,16 @@ internal sealed class HostLogger : UntypedActor, IRequiresMessageQueue<ILoggerMe
                 Sender.Tell(new LoggerInitialized());
                 break;
             case LogEvent entry when Context.System.Settings.LogFilter.ShouldTryKeepMessage(entry, out _):
-                Log(entry);
+                TryLog(entry);
                 break;
         }
     }
 
-    private ILogger CreateLogger(Type type) => LogCategories.Of(type) is { } category ? _factory.CreateLogger(category) : _factory.CreateLogger(type);
+    private GuardedLogger CreateLogger(Type type) =>
+        new(LogCategories.Of(type) is { } category ? _factory.CreateLogger(category) : _factory.CreateLogger(type));
 
-    private ILogger Named(string category) => _named.TryGetValue(category, out var logger) ? logger : _named[category] = _factory.CreateLogger(category);
+    private ILogger Named(string category) =>
+        _named.TryGetValue(category, out var logger) ? logger : _named[category] = new GuardedLogger(_factory.CreateLogger(category));
 
     /// <summary>A line without a type was released under a category of Akka. It stays there if a filter for that category applies to it.</summary>
     private ILogger LoggerOf(LogEvent entry, Microsoft.Extensions.Logging.LogLevel level)
@@ -57,6 +60,19 @@ internal sealed class HostLogger : UntypedActor, IRequiresMessageQueue<ILoggerMe
         return LogCategories.OfUntyped(entry.LogClass, entry.LogSource) is { } category && released.IsEnabled(level) == Named(Unfiltered).IsEnabled(level)
             ? Named(category)
             : released;
+    }
+
+    // After an exception, Akka would restart this actor and log that, which would throw again for ever.
+    private void TryLog(LogEvent entry)
+    {
+        try
+        {
+            Log(entry);
+        }
+        catch (Exception failure)
+        {
+            ListenerFailures.Report(TelemetrySignal.Logs, failure);
+        }
     }
 
     private void Log(LogEvent entry)

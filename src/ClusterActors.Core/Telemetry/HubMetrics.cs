@@ -15,7 +15,7 @@ internal sealed class HubMetrics
 
     private readonly ConcurrentDictionary<(string Hub, string Method), HubMethodMeter> _methods = new();
     private readonly ConcurrentDictionary<string, CallWindow> _messages = new(StringComparer.Ordinal);
-    private readonly Histogram<double> _duration;
+    private readonly GuardedHistogram _duration;
 
     public HubMetrics(Meter meter)
     {
@@ -26,12 +26,12 @@ internal sealed class HubMetrics
             () => _messages.Select(hub => Measurements.Of(hub.Value.Total(CallResult.Success), HubTag, hub.Key)),
             "{message}",
             "Messages and stream items that hubs have sent. A send to many clients counts once.");
-        _duration = meter.CreateHistogram(
+        _duration = new(meter.CreateHistogram(
             "clusteractors.hub.call.duration",
             "s",
             "Time in a hub method that is no stream.",
             tags: null,
-            new InstrumentAdvice<double> { HistogramBucketBoundaries = Buckets });
+            new InstrumentAdvice<double> { HistogramBucketBoundaries = Buckets }));
     }
 
     public ErrorLog Errors { get; } = new();
@@ -69,7 +69,7 @@ internal sealed class HubMetrics
 }
 
 /// <summary>Measures one method of a hub. Thread-safe.</summary>
-internal sealed class HubMethodMeter(string hub, string name, Histogram<double> durations, ErrorLog errors)
+internal sealed class HubMethodMeter(string hub, string name, GuardedHistogram durations, ErrorLog errors)
 {
     private static readonly CallResult[] Results = Enum.GetValues<CallResult>();
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Akka.Actor;
 using ClusterActors.Core.Hosting;
@@ -18,39 +17,40 @@ internal sealed class NodeMetrics : IDisposable
     private static readonly double[] ShortTimes = [0.00001, 0.0001, 0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10];
     private static readonly double[] LongTimes = [0.1, 1, 10, 60, 300, 1800, 3600, 4 * 3600, 24 * 3600];
 
-    private readonly Counter<long> _repairs;
+    private readonly GuardedCounter _repairs;
 
     private NodeMetrics(string node, ActorSystem system)
     {
         Meter = new Meter(new MeterOptions(MeterName) { Tags = [new("clusteractors.node", node)], Scope = system });
-        ConnectionDuration = Durations("clusteractors.client.connection.duration", "Duration of client connections.", LongTimes);
+        ConnectionDuration = new(Durations("clusteractors.client.connection.duration", "Duration of client connections.", LongTimes));
         HandlerDuration = new HandlerTimer(
             Durations("clusteractors.handler.duration", "Time the handler took for the messages of one read from a client.", ShortTimes));
-        TimeInQueue = Durations("clusteractors.handler.time_in_queue", "Time the messages of one read from a client waited for a worker thread.", ShortTimes);
-        SyncDuration = Durations("clusteractors.data.sync.duration", "Time taken to sync a batch of writes to disk.", ShortTimes);
-        _repairs = Meter.CreateCounter<long>("clusteractors.data.repairs", "{repair}", "Repairs of stored data, by their cause.");
-        Reloads = Meter.CreateCounter<long>(
-            "clusteractors.settings.reloads", "{reload}", "Reloads of the configuration or of changed secret files, by their result.");
-        TokenKeyLoads = Meter.CreateCounter<long>("clusteractors.token_keys.loads", "{load}", "Attempts to load the keys that verify tokens, by their result.");
+        TimeInQueue = new(
+            Durations("clusteractors.handler.time_in_queue", "Time the messages of one read from a client waited for a worker thread.", ShortTimes));
+        SyncDuration = new(Durations("clusteractors.data.sync.duration", "Time taken to sync a batch of writes to disk.", ShortTimes));
+        _repairs = Counter("clusteractors.data.repairs", "{repair}", "Repairs of stored data, by their cause.");
+        Reloads = Counter("clusteractors.settings.reloads", "{reload}", "Reloads of the configuration or of changed secret files, by their result.");
+        TokenKeyLoads = Counter("clusteractors.token_keys.loads", "{load}", "Attempts to load the keys that verify tokens, by their result.");
         Hubs = new HubMetrics(Meter);
+        ListenerFailures.AddTo(Meter);
     }
 
     public Meter Meter { get; }
 
     public HubMetrics Hubs { get; }
 
-    public Histogram<double> ConnectionDuration { get; }
+    public GuardedHistogram ConnectionDuration { get; }
 
     public HandlerTimer HandlerDuration { get; }
 
-    public Histogram<double> TimeInQueue { get; }
+    public GuardedHistogram TimeInQueue { get; }
 
-    public Histogram<double> SyncDuration { get; }
+    public GuardedHistogram SyncDuration { get; }
 
-    public Counter<long> TokenKeyLoads { get; }
+    public GuardedCounter TokenKeyLoads { get; }
 
     /// <summary>Reloads of the configuration or of secret files.</summary>
-    public Counter<long> Reloads { get; }
+    public GuardedCounter Reloads { get; }
 
     public static NodeMetrics Of(ActorSystem system) => NodeParts.GetOrAdd(system, static system => new NodeMetrics(system.Name, system));
 
@@ -62,6 +62,8 @@ internal sealed class NodeMetrics : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => Meter.Dispose();
+
+    private GuardedCounter Counter(string name, string unit, string description) => new(Meter.CreateCounter<long>(name, unit, description));
 
     private Histogram<double> Durations(string name, string description, double[] bounds) =>
         Meter.CreateHistogram(name, "s", description, tags: null, new InstrumentAdvice<double> { HistogramBucketBoundaries = bounds });
@@ -81,18 +83,4 @@ internal enum StoreRepair
 
     /// <summary>The voters had lost a register, or its newest value.</summary>
     Register,
-}
-
-/// <summary>Measures durations while a listener is attached.</summary>
-internal static class Durations
-{
-    /// <summary>Returns the start timestamp for <see cref="End"/>, or 0 if there is no listener.</summary>
-    public static long Begin(this Histogram<double> durations) => durations.Enabled ? Stopwatch.GetTimestamp() : 0;
-
-    /// <summary>Records the time since <paramref name="begun"/>, unless that is 0.</summary>
-    public static void End(this Histogram<double> durations, long begun)
-    {
-        if (begun != 0)
-            durations.Record(Stopwatch.GetElapsedTime(begun).TotalSeconds);
-    }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
@@ -21,7 +20,7 @@ internal sealed class ReloadActor : UntypedActor
     public static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
-    private readonly Counter<long> _reloads = NodeMetrics.Of(Context.System).Reloads;
+    private readonly GuardedCounter _reloads = NodeMetrics.Of(Context.System).Reloads;
     private readonly LiveSettings _live;
     private readonly TimeProvider _time;
     private SecretWatch _watch = SecretWatch.Initial;

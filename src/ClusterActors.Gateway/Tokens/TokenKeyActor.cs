@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
@@ -32,7 +31,7 @@ internal sealed class TokenKeyActor : UntypedActor
     public static readonly TimeSpan RefreshPause = TimeSpan.FromSeconds(5);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
-    private readonly Counter<long> _loads = NodeMetrics.Of(Context.System).TokenKeyLoads;
+    private readonly GuardedCounter _loads = NodeMetrics.Of(Context.System).TokenKeyLoads;
     private readonly TokenKeyStore _store;
     private readonly TimeProvider _time;
     private readonly ITokenKeySource _source;

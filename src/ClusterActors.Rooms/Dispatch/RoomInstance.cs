@@ -350,7 +350,7 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
             if (projected is not null)
                 Projected!.End(projected, isWritten);
             if (batch.Traces is { } calls)
-                RoomTraces.RecordSave(key.Type, calls, _context.Clock.UtcNow - _context.Clock.Since(started), batch.Problem);
+                Monitor.Traces.RecordSave(key.Type, calls, _context.Clock.UtcNow - _context.Clock.Since(started), batch.Problem);
             if (!isWritten)
                 return;
         }

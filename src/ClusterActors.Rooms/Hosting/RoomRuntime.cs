@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms.Alarms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Context;
@@ -123,8 +124,8 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         }
         catch (Exception failure) when (failure is ArgumentException or InvalidOperationException or NotSupportedException)
         {
-            Context.Services.GetService<ILogger<Room>>()
-                ?.LogError("The rooms keep their previous calls and types after this hot reload. {Problem}", failure.Message);
+            GuardedLogger.Of<Room>(Context.Services)
+                .LogError("The rooms keep their previous calls and types after this hot reload. {Problem}", failure.Message);
         }
     }
 

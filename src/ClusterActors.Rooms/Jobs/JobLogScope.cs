@@ -1,5 +1,5 @@
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms.Context;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterActors.Rooms.Jobs;
@@ -12,5 +12,5 @@ internal static class JobLogScope
 
     /// <summary>Marks the rest of the calling asynchronous method.</summary>
     public static IDisposable? Begin(RoomContext context, RoomKey room, string name) =>
-        context.Services.GetService<ILogger<Room>>() is { } logger ? Scope(logger, room.Type, room.Id, name) : null;
+        Scope(GuardedLogger.Of<Room>(context.Services), room.Type, room.Id, name);
 }

@@ -236,7 +236,7 @@ internal sealed class JobRunner
         var context = new RoomJobContext(room, execution.Name, execution.Number);
         using var asServer = JobScope.Enter();
         using var logScope = JobLogScope.Begin(_context, execution.Room, execution.Name);
-        using var activity = RoomTraces.StartJob(execution.Room, execution.Name, execution.Number, job.Trace);
+        using var activity = Monitor.Traces.StartJob(execution.Room, execution.Name, execution.Number, job.Trace);
         try
         {
             var scope = _context.Services.CreateAsyncScope();

@@ -78,7 +78,7 @@ internal sealed class ScheduleGuest(RoomContext context, JobRunner runner, Sched
         using var asServer = JobScope.Enter();
         var key = new RoomKey(ScheduleRoom.TypeName, schedule.Name);
         using var logScope = JobLogScope.Begin(context, key, ScheduleRoom.RunName);
-        using var activity = RoomTraces.StartJob(key, ScheduleRoom.RunName, attempt: null, origin: null);
+        using var activity = context.Monitor!.Traces.StartJob(key, ScheduleRoom.RunName, attempt: null, origin: null);
         try
         {
             cancel.ThrowIfCancellationRequested();

@@ -282,7 +282,7 @@ internal sealed class Projection : IDisposable
     private async Task<string?> TryApplyAsync(Delivery delivery, List<(RoomCopy Copy, object? State)> rooms)
     {
         var origins = delivery.Rooms.SelectMany(room => room.Traces);
-        using var activity = RoomTraces.StartBatch(Class, delivery.Rooms.Count, origins, isRetry: delivery.Lane != Lane.Fresh);
+        using var activity = _context.Monitor!.Traces.StartBatch(Class, delivery.Rooms.Count, origins, isRetry: delivery.Lane != Lane.Fresh);
         try
         {
             var states = rooms.Select(room => (room.Copy.Id, room.Copy.Version, room.State));

@@ -26,12 +26,12 @@ internal sealed class RoomMonitor : IDisposable
 
     // It has a kind for each room, and many of those would push the node's other lines out of the shared throttle.
     private readonly LogThrottle _byRoom;
-    private readonly Counter<long> _failures;
-    private readonly Counter<long> _callErrors;
-    private readonly Counter<long> _appended;
-    private readonly Counter<long> _evictions;
-    private readonly Counter<long> _periodicFailures;
-    private readonly Histogram<double> _duration;
+    private readonly GuardedCounter _failures;
+    private readonly GuardedCounter _callErrors;
+    private readonly GuardedCounter _appended;
+    private readonly GuardedCounter _evictions;
+    private readonly GuardedCounter _periodicFailures;
+    private readonly GuardedHistogram _duration;
 
     public RoomMonitor(RoomClock clock, RoomHosting hosting, Meter meter, ILoggingAdapter log, LogThrottle throttle)
     {
@@ -39,19 +39,24 @@ internal sealed class RoomMonitor : IDisposable
         _log = log;
         _throttle = throttle;
         _byRoom = new LogThrottle(_clock.Provider);
-        _appended = meter.CreateCounter<long>("clusteractors.rooms.history.entries", "{entry}", "Entries that rooms on this worker have appended.");
-        _evictions = meter.CreateCounter<long>("clusteractors.rooms.evictions", "{room}", "Idle rooms that were stopped early because memory was short.");
+        _appended = Counter("clusteractors.rooms.history.entries", "{entry}", "Entries that rooms on this worker have appended.");
+        _evictions = Counter("clusteractors.rooms.evictions", "{room}", "Idle rooms that were stopped early because memory was short.");
         hosting.Changed += LogHosting;
-        _failures = meter.CreateCounter<long>("clusteractors.rooms.failures", "{failure}", "Failures in the rooms on this worker, by what failed.");
-        _callErrors = meter.CreateCounter<long>("clusteractors.rooms.call.errors", "{call}", "Calls from this worker that ended with an exception, by error.");
-        _periodicFailures = meter.CreateCounter<long>("clusteractors.rooms.periodic.failures", "{failure}", "Passes of periodic work that have thrown.");
-        _duration = meter.CreateHistogram(
+        _failures = Counter("clusteractors.rooms.failures", "{failure}", "Failures in the rooms on this worker, by what failed.");
+        _callErrors = Counter("clusteractors.rooms.call.errors", "{call}", "Calls from this worker that ended with an exception, by error.");
+        _periodicFailures = Counter("clusteractors.rooms.periodic.failures", "{failure}", "Passes of periodic work that have thrown.");
+        _duration = new(meter.CreateHistogram(
             "clusteractors.rooms.call.duration",
             "s",
             "Time from the start of a call in its room to its reply, including the save.",
             tags: null,
-            new InstrumentAdvice<double> { HistogramBucketBoundaries = Buckets });
+            new InstrumentAdvice<double> { HistogramBucketBoundaries = Buckets }));
+        Traces = new RoomTraces(meter);
+
+        GuardedCounter Counter(string name, string unit, string description) => new(meter.CreateCounter<long>(name, unit, description));
     }
+
+    public RoomTraces Traces { get; }
 
     /// <summary>The latest failures, for the dashboard.</summary>
     public ErrorLog Errors { get; } = new();

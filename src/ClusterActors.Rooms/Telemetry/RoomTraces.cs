@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Records;
@@ -6,12 +8,42 @@ using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Telemetry;
 
+/// <summary>A span that has started. Disposing of it ends it, and never throws.</summary>
+internal sealed class RoomSpan(Activity activity, RoomTraces traces) : IDisposable
+{
+    public Activity Activity => activity;
+
+    /// <summary>Gives the span the error status.</summary>
+    public void Fail(Exception failure) => activity
+        .SetStatus(ActivityStatusCode.Error, ThrownExceptions.Readable(failure, "The code").Message).SetTag("error.type", failure.GetType().FullName);
+
+    public RoomSpan SetTag(string name, object? value)
+    {
+        activity.SetTag(name, value);
+        return this;
+    }
+
+    public void Dispose()
+    {
+        try
+        {
+            activity.Stop();
+        }
+        catch (Exception failure)
+        {
+            traces.Report(failure);
+        }
+    }
+}
+
 /// <summary>Starts the spans of rooms. Without a listener, it starts none, so that no <see cref="TraceOrigin"/> is stored.</summary>
 /// <remarks>
 /// A span's parent is always the origin that came with its work, and never the ambient activity of the thread that runs it. Stored work can
-/// cause more of itself for ever, so a trace ends after <see cref="TraceOrigin.MaxHops"/>.
+/// cause more of itself for ever, so a trace ends after <see cref="TraceOrigin.MaxHops"/>. The application's samplers and processors run when a
+/// span starts and ends, and their exceptions are only reported.
 /// </remarks>
-internal static class RoomTraces
+/// <param name="meter">The meter of the node that reports them.</param>
+internal sealed class RoomTraces(Meter meter)
 {
     private const string IdTag = "clusteractors.room.id";
     private const string HopsProperty = "clusteractors.hops";
@@ -19,10 +51,12 @@ internal static class RoomTraces
     // The default limit of the OpenTelemetry specification.
     private const int MaxLinks = 128;
 
-    private static readonly ActivitySource Source = new("ClusterActors.Rooms");
+    private static readonly ActivitySource? Source = CreateSource();
 
     /// <summary>The origin for what the calling code starts; <see langword="null"/> if that code is in no trace.</summary>
     public static TraceOrigin? Current => OriginOf(Activity.Current);
+
+    private static bool HasListeners => Source?.HasListeners() == true;
 
     public static TraceOrigin? OriginOf(Activity? span)
     {
@@ -37,9 +71,9 @@ internal static class RoomTraces
         return new TraceOrigin(id);
     }
 
-    public static Activity? StartCall(RoomRequest request)
+    public RoomSpan? StartCall(RoomRequest request)
     {
-        if (!Source.HasListeners())
+        if (!HasListeners)
             return null;
         var name = $"{request.Room.Type} {request.Body.Name}";
         var span = request.Body is OneWayRequest
@@ -48,7 +82,7 @@ internal static class RoomTraces
         return span?.SetTag(IdTag, request.Room.Id);
     }
 
-    public static Activity? StartAlarm(RoomKey room, string name, Alarm alarm) => Source.HasListeners()
+    public RoomSpan? StartAlarm(RoomKey room, string name, Alarm alarm) => HasListeners
         ? StartHop($"{room.Type} alarm", alarm.Trace)?.SetTag(IdTag, room.Id).SetTag("clusteractors.alarm.name", name)
         : null;
 
@@ -56,7 +90,7 @@ internal static class RoomTraces
     /// <param name="name">The job's name.</param>
     /// <param name="attempt">The number of the attempt; <see langword="null"/> for a <see cref="Jobs.ScheduleGuest"/>, which does not know it.</param>
     /// <param name="origin">The turn that has started the job.</param>
-    public static Activity? StartJob(RoomKey room, string name, int? attempt, TraceOrigin? origin) => Source.HasListeners()
+    public RoomSpan? StartJob(RoomKey room, string name, int? attempt, TraceOrigin? origin) => HasListeners
         ? StartHop($"{room.Type} job", origin)?.SetTag(IdTag, room.Id).SetTag("clusteractors.job.name", name).SetTag("clusteractors.job.attempt", attempt)
         : null;
 
@@ -65,9 +99,9 @@ internal static class RoomTraces
     /// <param name="rooms">The number of its rooms.</param>
     /// <param name="changes">The traced turns among their changes.</param>
     /// <param name="isRetry">Whether the rooms have failed before. Retries have no end, so they only link.</param>
-    public static Activity? StartBatch(ProjectionClass projection, int rooms, IEnumerable<TraceOrigin> changes, bool isRetry)
+    public RoomSpan? StartBatch(ProjectionClass projection, int rooms, IEnumerable<TraceOrigin> changes, bool isRetry)
     {
-        if (!Source.HasListeners())
+        if (!HasListeners)
             return null;
         var name = $"{projection.RoomType} projection";
         var origins = changes.Take(MaxLinks).ToList();
@@ -80,41 +114,66 @@ internal static class RoomTraces
     /// <param name="turns">The spans of the turns.</param>
     /// <param name="start">When the write has begun.</param>
     /// <param name="problem">Why the write was not committed; null if it was.</param>
-    public static void RecordSave(string type, List<ActivityContext> turns, DateTimeOffset start, string? problem)
+    public void RecordSave(string type, List<ActivityContext> turns, DateTimeOffset start, string? problem)
     {
         foreach (var turn in turns)
         {
-            using var save = Source.StartActivity($"{type} save", ActivityKind.Internal, turn, startTime: start);
+            using var save = Start($"{type} save", ActivityKind.Internal, turn, hops: 0, start: start);
             if (problem is not null)
-                save?.SetStatus(ActivityStatusCode.Error, problem);
+                save?.Activity.SetStatus(ActivityStatusCode.Error, problem);
         }
     }
 
-    /// <summary>Gives a span the error status.</summary>
-    public static void Fail(this Activity span, Exception failure) =>
-        span.SetStatus(ActivityStatusCode.Error, failure.Message).SetTag("error.type", failure.GetType().FullName);
+    public void Report(Exception failure) => ListenerFailures.Report(TelemetrySignal.Traces, failure, meter);
 
-    private static Activity? StartHop(string name, TraceOrigin? origin) => origin is { Hops: >= 0 and < TraceOrigin.MaxHops }
+    // The constructor asks each listener whether it wants the source.
+    private static ActivitySource? CreateSource()
+    {
+        try
+        {
+            return new ActivitySource("ClusterActors.Rooms");
+        }
+        catch (Exception failure)
+        {
+            ListenerFailures.Report(TelemetrySignal.Traces, failure);
+            return null;
+        }
+    }
+
+    // OpenTelemetry passes the decision not to sample a trace on only if the parent is remote.
+    private static ActivityContext ContextOf(TraceOrigin? origin) =>
+        ActivityContext.TryParse(origin?.Parent, traceState: null, isRemote: true, out var context) ? context : default;
+
+    private RoomSpan? StartHop(string name, TraceOrigin? origin) => origin is { Hops: >= 0 and < TraceOrigin.MaxHops }
         ? Start(name, ActivityKind.Consumer, ContextOf(origin), origin.Hops + 1)
         : StartLinked(name, origin is null ? [] : [origin]);
 
-    private static Activity? StartLinked(string name, List<TraceOrigin> origins) => Start(
+    private RoomSpan? StartLinked(string name, List<TraceOrigin> origins) => Start(
         name,
         ActivityKind.Consumer,
         parent: default,
         hops: 0,
         [.. origins.Select(ContextOf).Where(context => context != default).Select(context => new ActivityLink(context))]);
 
-    private static Activity? Start(string name, ActivityKind kind, ActivityContext parent, int hops, ActivityLink[]? links = null)
+    private RoomSpan? Start(string name, ActivityKind kind, ActivityContext parent, int hops, ActivityLink[]? links = null, DateTimeOffset? start = null)
     {
-        Activity.Current = null;
-        var span = Source.StartActivity(name, kind, parent, links: links);
-        if (hops > 0)
-            span?.SetCustomProperty(HopsProperty, hops);
-        return span;
-    }
+        Activity? span = null;
+        try
+        {
+            // The span has started when a listener throws, so it is still used and ended.
+            Activity.Current = null;
+            span = Source?.CreateActivity(name, kind, parent, links: links);
+            if (hops > 0)
+                span?.SetCustomProperty(HopsProperty, hops);
+            if (start is { } time)
+                span?.SetStartTime(time.UtcDateTime);
+            span?.Start();
+        }
+        catch (Exception failure)
+        {
+            Report(failure);
+        }
 
-    // OpenTelemetry passes the decision not to sample a trace on only if the parent is remote.
-    private static ActivityContext ContextOf(TraceOrigin? origin) =>
-        ActivityContext.TryParse(origin?.Parent, traceState: null, isRemote: true, out var context) ? context : default;
+        return span is null ? null : new RoomSpan(span, this);
+    }
 }

@@ -344,8 +344,9 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     private async Task RunAsync()
     {
         IRoomTurn.Running.Value = this;
-        using (Activity = StartActivity())
+        using (var span = StartSpan())
         {
+            Activity = span?.Activity;
             try
             {
                 if (kind != TurnKind.Start)
@@ -372,7 +373,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
                 // Refusals are frequent, and need no formatted stack trace.
                 Failure = failure as RoomException ?? ThrownExceptions.Readable(failure, "The room");
                 if (Refusal is null)
-                    Activity?.Fail(Failure);
+                    span?.Fail(Failure);
                 Restore();
             }
         }
@@ -439,8 +440,8 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
         return RoomReply.Of(Request!, RoomStatus.Done);
     }
 
-    private Activity? StartActivity() => Request is { } request ? RoomTraces.StartCall(request)
-        : kind == TurnKind.Alarm ? RoomTraces.StartAlarm(key, name, Record.Alarms[name])
+    private RoomSpan? StartSpan() => Request is { } request ? context.Monitor!.Traces.StartCall(request)
+        : kind == TurnKind.Alarm ? context.Monitor!.Traces.StartAlarm(key, name, Record.Alarms[name])
         : null;
 
     private async ValueTask EndScopeAsync(IServiceScope scope)

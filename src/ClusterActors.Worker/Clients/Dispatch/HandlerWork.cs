@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Akka.Event;
 using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
 
 namespace ClusterActors.Worker.Clients.Dispatch;
 
@@ -10,8 +11,8 @@ namespace ClusterActors.Worker.Clients.Dispatch;
 /// </summary>
 internal sealed class HandlerWork(ILoggingAdapter log, LogThrottle throttle, Meter meter)
 {
-    private readonly Counter<long> _skipped = meter.CreateCounter<long>(
-        "clusteractors.handler.skipped_messages", "{message}", "Received messages that were not handled because their connection had ended.");
+    private readonly GuardedCounter _skipped = new(meter.CreateCounter<long>(
+        "clusteractors.handler.skipped_messages", "{message}", "Received messages that were not handled because their connection had ended."));
 
     private int _unfinished;
     private Action? _whenFinished;
