@@ -16,8 +16,8 @@ internal sealed class RoomContracts(IReadOnlyCollection<Assembly> assemblies)
     /// <summary>The instance members that a type itself declares.</summary>
     public const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    /// <summary>Whether a type belongs to .NET.</summary>
-    public static bool IsFramework(Type type) => type.IsArray || $"{type.Namespace}.".StartsWith("System.", StringComparison.Ordinal);
+    /// <summary>Whether a type belongs to .NET, or to the core library of F#.</summary>
+    public static bool IsFramework(Type type) => type.IsArray || IsIn(type, "System.") || IsIn(type, "Microsoft.FSharp.");
 
     /// <summary>Whether the developer has excluded a member from writing, from reading or from both.</summary>
     public static bool IsIgnored(MemberInfo member) => member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition
@@ -80,6 +80,8 @@ internal sealed class RoomContracts(IReadOnlyCollection<Assembly> assemblies)
 
         return derived.Count == 0 ? null : options;
     }
+
+    private static bool IsIn(Type type, string root) => $"{type.Namespace}.".StartsWith(root, StringComparison.Ordinal);
 
     private static Action<object, object?>? SetterOf(MemberInfo member, Type type)
     {

@@ -125,5 +125,9 @@ internal static class UnknownMembers
             ? ContractOf(type, contract)
             : contract;
 
-    private static JsonTypeInfo ContractOf(Type type, JsonTypeInfo sibling) => sibling.Options.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type);
+    // A nullable struct and an option of F# have the JSON of their value.
+    private static JsonTypeInfo ContractOf(Type type, JsonTypeInfo sibling) =>
+        Nullable.GetUnderlyingType(type) is not null || type is { Namespace: "Microsoft.FSharp.Core", Name: "FSharpOption`1" or "FSharpValueOption`1" }
+            ? ContractOf(type.GenericTypeArguments[0], sibling)
+            : sibling.Options.GetTypeInfo(type);
 }

@@ -29,14 +29,18 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
     /// <param name="Comparer">The comparer of a set or a dictionary.</param>
     private sealed record Shape(JsonTypeInfoKind Kind, FieldInfo[] Fields, PropertyInfo? Comparer);
 
-    /// <summary>Ends cycles. Most values are shallow, so it begins to remember objects only at a certain depth.</summary>
+    /// <summary>Ends cycles, and limits the recursion. Most values are shallow, so it begins to remember objects only at a certain depth.</summary>
     private struct CycleGuard
     {
         public int Depth;
         public HashSet<object>? Seen;
+
+        // The rest of each long chain, such as the nodes of a linked collection.
+        public Queue<(object Value, object Copy)>? Postponed;
     }
 
     private const int TrailDepth = 16;
+    private const int MaxDepth = 128;
 
     private static readonly Difference Lost = new(
         "", "would come back with another value. Make it public or add [JsonInclude] to carry it, or add [JsonIgnore] to drop it");
@@ -48,7 +52,14 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
     public Difference? Compare(object? value, object? copy)
     {
         var trail = default(CycleGuard);
-        return Compare(value, copy, ref trail);
+        var difference = Compare(value, copy, ref trail);
+        while (difference is null && trail.Postponed?.TryDequeue(out var next) == true)
+        {
+            trail.Depth = TrailDepth;
+            difference = Compare(next.Value, next.Copy, ref trail)?.Under("..");
+        }
+
+        return difference;
     }
 
     /// <summary>Whether the declaration of a type shows that its values need no comparison, unless they are of a derived type.</summary>
@@ -167,6 +178,12 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
         // A converter may normalize a value. That is its author's decision.
         if (shape.Kind == JsonTypeInfoKind.None)
             return JsonOf(value) is { } json && json == JsonOf(copy) ? null : Lost;
+        if (trail.Depth > MaxDepth)
+        {
+            (trail.Postponed ??= []).Enqueue((value, copy));
+            return null;
+        }
+
         if (trail.Depth > TrailDepth)
             trail.Seen ??= new(ReferenceEqualityComparer.Instance);
         if (trail.Seen?.Add(value) == false)
