@@ -36,6 +36,7 @@ internal sealed class DatabaseHosts : IDisposable
     private readonly NpgsqlDataSource? _borrowed;
     private readonly Activity? _unsampled;
     private readonly TimeSpan _openLimit;
+    private volatile bool _lacksUnicode;
 
     // Guards the fields below. Only the current primary may be read without it.
     private readonly Lock _lock = new();
@@ -68,6 +69,9 @@ internal sealed class DatabaseHosts : IDisposable
 
     /// <summary>The primary that was found last; null before the first.</summary>
     public Primary? Current => _current;
+
+    /// <summary>Whether the database has an encoding such as LATIN1, which rejects most characters. False before the first connection.</summary>
+    public bool LacksUnicode => _lacksUnicode;
 
     /// <summary>How long a connection may be used; null for ever.</summary>
     public TimeSpan? Lifetime { get; }
@@ -165,6 +169,7 @@ internal sealed class DatabaseHosts : IDisposable
     {
         LeaveTraces();
         await connection.OpenAsync(cancellation).ConfigureAwait(false);
+        _lacksUnicode = connection.PostgresParameters.GetValueOrDefault("server_encoding") is not (null or "UTF8");
         await using var command = new NpgsqlCommand(Identify, connection) { CommandTimeout = 5 };
         if (await command.ExecuteScalarAsync(cancellation).ConfigureAwait(false) is string startedAt)
             return startedAt;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using ClusterActors.Core.Hosting;
+using ClusterActors.Rooms.Primitives;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using NpgsqlTypes;
@@ -48,6 +49,8 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
         var tables = await OpenAsync(cancellation).ConfigureAwait(false);
         if (lifetime is not null && IsDue(ref _nextCleanUp, Minute))
             _ = RemoveExpiredAsync(tables);
+        if (pool.Hosts.LacksUnicode)
+            json = JsonText.ToAscii(json);
         var version = Random.Shared.NextInt64();
         long? condition = expected is null ? null : long.Parse(expected, CultureInfo.InvariantCulture);
         var outcome = SaveOutcome.Declined;
@@ -153,14 +156,17 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
         ],
         _ => Changed);
 
-    private static StoredRoom RoomIn(NpgsqlDataReader row) => new(row.GetFieldValue<byte[]>(0), row.GetInt64(1).ToString(CultureInfo.InvariantCulture));
-
     /// <summary>Returns true once in a period.</summary>
     private static bool IsDue(ref long next, long period)
     {
         var (due, now) = (Volatile.Read(ref next), Environment.TickCount64);
         return now >= due && Interlocked.CompareExchange(ref next, now + period, due) == due;
     }
+
+    // A room must read the bytes that it has written, because the sizes of entries decide where the segments of a history end.
+    private StoredRoom RoomIn(NpgsqlDataReader row) => new(
+        pool.Hosts.LacksUnicode ? JsonText.Compact(row.GetFieldValue<byte[]>(0)) : row.GetFieldValue<byte[]>(0),
+        row.GetInt64(1).ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Runs a statement. While it meets a lock, it tries again without holding a connection in between.</summary>
     private async Task<List<object>> RunAsync(StatementQueue queue, Statement statement, RoomKey? room, CancellationToken cancellation)

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms;
 
@@ -36,8 +37,8 @@ public sealed class RoomChange
 
     private RoomChange(byte[] utf8) => _utf8 = utf8;
 
-    /// <summary>The operations, as a JSON array.</summary>
-    public string Json => field ??= Encoding.UTF8.GetString(_utf8);
+    /// <summary>The operations, as a JSON array. Characters such as <c>&lt;</c> are escaped, so a text cannot end a script of a page.</summary>
+    public string Json => field ??= Encoding.UTF8.GetString(JsonText.EscapeMarkup(_utf8).Span);
 
     /// <summary>Returns <see cref="Json"/>.</summary>
     public override string ToString() => Json;
@@ -48,7 +49,11 @@ public sealed class RoomChange
     {
         public override RoomChange Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => new(RawJson.Read(ref reader));
 
-        public override void Write(Utf8JsonWriter writer, RoomChange value, JsonSerializerOptions options) =>
-            writer.WriteRawValue(value._utf8, skipInputValidation: true);
+        public override void Write(Utf8JsonWriter writer, RoomChange value, JsonSerializerOptions options)
+        {
+            // A raw value bypasses the writer's encoder, on which the application may rely to put JSON into a page.
+            var isForPage = writer.Options.Encoder?.WillEncode('<') ?? true;
+            writer.WriteRawValue(isForPage ? JsonText.EscapeMarkup(value._utf8).Span : value._utf8, skipInputValidation: true);
+        }
     }
 }

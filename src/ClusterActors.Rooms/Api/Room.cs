@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Rooms.Api;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms;
 
@@ -224,7 +225,7 @@ public abstract class Room
     private static bool Overrides(Type room, string name) => room.GetMethods(BindingFlags.Instance | BindingFlags.NonPublic).Any(method =>
         method.Name == name && method.DeclaringType != typeof(Room) && method.GetBaseDefinition().DeclaringType == typeof(Room));
 
-    private static byte[] Quote(string text) => JsonSerializer.SerializeToUtf8Bytes(text ?? throw new ArgumentNullException(nameof(text)));
+    private static byte[] Quote(string text) => JsonText.Compact(JsonSerializer.SerializeToUtf8Bytes(text ?? throw new ArgumentNullException(nameof(text))));
 
     private bool IsSubscribed(Subscriber subscriber)
     {

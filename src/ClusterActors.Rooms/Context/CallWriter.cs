@@ -24,16 +24,19 @@ internal readonly struct CallWriter(RoomContext context, RoomType type, string i
     {
         var method = MethodOf(call);
         return method.Call.TryShare(call, context.Options.MaxCallBytes) is { } shared
-            ? new SerializedCall(method.Name, shared)
-            : new SerializedCall(method.Name, Write(method, call));
+            ? new SerializedCall(method.Name, shared) { Carrier = method.Call }
+            : Write(method, call);
     }
 
-    public byte[] Write(RoomMethod method, object call)
+    public SerializedCall Write(RoomMethod method, object call)
     {
         try
         {
-            var json = method.Call.Write(call);
-            return json.Length > context.Options.MaxCallBytes ? throw TooLarge(method, json.Length) : json;
+            var escaped = method.Call.WriteEscaped(call);
+            var json = JsonText.Compact(escaped);
+            return json.Length > context.Options.MaxCallBytes
+                ? throw TooLarge(method, json.Length)
+                : new SerializedCall(method.Name, json) { Carrier = method.Call, Escaped = escaped };
         }
         catch (RefusedException refusal)
         {

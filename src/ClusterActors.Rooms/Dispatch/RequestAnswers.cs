@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.OneWay;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Records;
@@ -33,9 +34,9 @@ internal static class RequestAnswers
     /// <summary>Answers a request if that needs none of the room's code. Only a <see cref="TurnRequest"/> can remain unanswered.</summary>
     public static bool TryAnswer(RoomDispatcher room, RoomRequest request) => request.Body switch
     {
-        CallRequest => KeyAnswers.TryAnswer(room, request),
+        CallRequest => TryAnswerByKey(room, request),
         OneWayRequest call => TryAnswerRepetition(room, request, call.Position),
-        JobCallRequest call => JobAnswers.TryRefuse(room, request, call.Attempt) || KeyAnswers.TryAnswer(room, request),
+        JobCallRequest call => JobAnswers.TryRefuse(room, request, call.Attempt) || TryAnswerByKey(room, request),
         SubscribeRequest subscribe => TryAnswerSubscribed(room, request, subscribe.Subscription),
         UnsubscribeRequest unsubscribe => TryAnswerUnsubscribed(room, request, unsubscribe.Subscription),
         JobGivenUpRequest givenUp => JobAnswers.TryRefuseUnlessGivenUp(room, request, givenUp.Run),
@@ -64,6 +65,13 @@ internal static class RequestAnswers
         FailedCalls.KeepAttempt(room.Instance, request);
         var reply = RoomReply.Of(request, RoomStatus.Failed, UnfinishedTurn.Problem) with { ErrorType = RoomReply.CrashType };
         room.Outbox.Answer(request, reply, changesRecord: true);
+    }
+
+    private static bool TryAnswerByKey(RoomDispatcher room, RoomRequest request)
+    {
+        if (room.Instance.HasKeys)
+            KeyAliases.Resolve(request, room.Instance.Keys.Table, room.Context.Node.Now);
+        return KeyAnswers.TryAnswer(room, request);
     }
 
     private static string KeyOf(OneWayRequest call) => string.Create(CultureInfo.InvariantCulture, $"call:{call.Position.Stream:x}:{call.Position.Sequence}");

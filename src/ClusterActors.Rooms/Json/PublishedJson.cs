@@ -1,5 +1,7 @@
 using System.Reflection;
+using System.Text.Encodings.Web;
 using System.Text.Json;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Json;
 
@@ -8,6 +10,7 @@ internal sealed class PublishedJson
 {
     private readonly ValueWriter _writer;
     private readonly ValueReader _reader;
+    private readonly bool _keepsEscapes;
 
     /// <param name="rooms">The options, whose <see cref="RoomOptions.Json"/> must be read-only.</param>
     /// <param name="contracts">Finds derived types.</param>
@@ -16,12 +19,15 @@ internal sealed class PublishedJson
         var chosen = rooms.PublishJson ?? (rooms.HubJson is { } hub && IsDefault(rooms.Json) ? hub : rooms.Json);
         _writer = new ValueWriter(chosen, contracts, isExact: rooms.PublishJson is not null);
         _reader = new ValueReader(chosen, contracts);
+
+        // Hubs have the relaxed encoder by default. Any other is the application's choice.
+        _keepsEscapes = chosen.Encoder is { } encoder && encoder != JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
     }
 
     /// <summary>Writes a message. If it is declared with an abstract class, it is written as its own class, without that name.</summary>
-    public byte[] Write(object? value, Type type) => _writer.Write(value, type is { IsAbstract: true, IsInterface: false } ? typeof(object) : type);
+    public byte[] Write(object? value, Type type) => WriteAs(value, type is { IsAbstract: true, IsInterface: false } ? typeof(object) : type);
 
-    public byte[] WriteView<TView>(TView view) => _writer.Write(view, typeof(TView));
+    public byte[] WriteView<TView>(TView view) => WriteAs(view, typeof(TView));
 
     public TView ReadView<TView>(byte[] json)
     {
@@ -47,4 +53,6 @@ internal sealed class PublishedJson
         && typeof(JsonSerializerOptions).GetProperties(BindingFlags.Public | BindingFlags.Instance)
             .Where(option => option.Name is not (nameof(options.Converters) or nameof(options.TypeInfoResolverChain)))
             .All(option => HasDefault(options, option));
+
+    private byte[] WriteAs(object? value, Type type) => _keepsEscapes ? _writer.Write(value, type) : JsonText.Compact(_writer.Write(value, type));
 }

@@ -87,6 +87,7 @@ internal sealed class JsonCarrier
     private readonly bool _isPlain;
     private readonly Func<object?, long>? _maxBytes;
     private readonly Lazy<Func<object?, bool>>? _isExact;
+    private bool? _mayVary;
 
     /// <param name="json">The serializer.</param>
     /// <param name="type">The declared type.</param>
@@ -104,11 +105,19 @@ internal sealed class JsonCarrier
 
     public JsonTypeInfo Contract { get; }
 
+    /// <summary>Whether equal values may have different JSON, because the application's code writes some of it.</summary>
+    public bool MayVary => _mayVary ??= ValueHash.IsNeededFor(Contract);
+
     /// <summary>Returns a value that may pass by reference and certainly fits a size limit; otherwise <see langword="null"/>.</summary>
     public SharedValue? TryShare(object? value, int limit) => _maxBytes?.Invoke(value) <= limit ? new SharedValue(value, this) : null;
 
+    /// <summary>Writes a value, with its text as UTF-8.</summary>
     /// <exception cref="RefusedException">The value cannot be written, or would come back different or unreadable.</exception>
-    public byte[] Write(object? value)
+    public byte[] Write(object? value) => JsonText.Compact(WriteEscaped(value));
+
+    /// <summary>Writes a value exactly as the user's options do, and as version 0.11 has sent and stored it.</summary>
+    /// <exception cref="RefusedException">The value cannot be written, or would come back different or unreadable.</exception>
+    public byte[] WriteEscaped(object? value)
     {
         byte[] bytes;
         Difference? difference;
@@ -134,6 +143,20 @@ internal sealed class JsonCarrier
         ? bytes
         : throw new RefusedException(
             RoomStatus.TooLarge, $"The {_role} {value.GetType().Name} has {bytes.Length} bytes; RoomOptions.MaxCallBytes is {maxBytes}.");
+
+    /// <summary>Returns the <see cref="ValueHash"/> of the value that a reader gets; <see langword="null"/> if there is none.</summary>
+    public UInt128? HashOfValue(byte[] bytes)
+    {
+        try
+        {
+            return ValueHash.Of(JsonSerializer.Deserialize(bytes, Contract));
+        }
+        catch (Exception)
+        {
+            // A converter can throw anything, and may lack the key to decrypt here. A room that cannot read the call reports that.
+            return null;
+        }
+    }
 
     /// <summary>Reads a value.</summary>
     /// <param name="bytes">The JSON.</param>

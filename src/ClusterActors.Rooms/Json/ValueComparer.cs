@@ -177,7 +177,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
 
         // A converter may normalize a value. That is its author's decision.
         if (shape.Kind == JsonTypeInfoKind.None)
-            return JsonOf(value) is { } json && json == JsonOf(copy) ? null : Lost;
+            return IsWrittenAlike(value, copy) ? null : Lost;
         if (trail.Depth > MaxDepth)
         {
             (trail.Postponed ??= []).Enqueue((value, copy));
@@ -252,6 +252,10 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
 
         return null;
     }
+
+    // A converter that encrypts writes another text each time, so its JSON proves nothing.
+    private bool IsWrittenAlike(object value, object copy) => JsonOf(value) is { } json
+        && (json == JsonOf(copy) || json != JsonOf(value) || (ValueHash.Of(value) is { } hash && hash == ValueHash.Of(copy)));
 
     private string? JsonOf(object? value)
     {

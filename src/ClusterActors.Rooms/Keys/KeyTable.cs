@@ -135,6 +135,8 @@ internal sealed class KeyTable
     {
         _recent.Keys.Add(used);
         Insert(used, _recent);
+        if (KeyAliases.EntryFor(used) is { } alias)
+            Add(alias);
     }
 
     /// <summary>Lets the key of a nested call expire early, because its outer call will not run again.</summary>

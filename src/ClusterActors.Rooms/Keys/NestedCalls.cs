@@ -47,17 +47,23 @@ internal sealed class NestedCalls : INestedCalls
         if (body is not HandlerRequest { Envelope: { Key: null } envelope } call)
             return send(body);
         var alike = (target, envelope.Caller, Fingerprint: KeyHashes.FingerprintOf(call.Call));
+        var values = KeyHashes.ValuesOf(call.Call);
+        var sameValues = alike with { Fingerprint = values ?? alike.Fingerprint };
         lock (_lock)
         {
-            // The same call after a failure is another try, and gets the same key.
-            var earlier = _last.TryGetValue(alike, out var last) ? last.Earlier + (last.Reply.IsFaulted || last.Reply.IsCanceled ? 0 : 1) : 0;
+            var (earlier, earlierByValue) = (CountEarlier(alike), CountEarlier(sameValues));
             var key = KeyHashes.Nested(_outer, _room, envelope.Caller, alike.Fingerprint, earlier);
+            if (values is not null || KeyHashes.MayVary(_outer))
+                key = key.WithAlias(KeyHashes.NestedAlias(_outer, _room, envelope.Caller, sameValues.Fingerprint, earlierByValue));
             var isRequired = envelope.IsRequired || key.IsRequired;
             var reply = send(body.In(envelope with { Key = key, IsRequired = isRequired, Released = _released.Take(target), Round = _round }));
             _last[alike] = (earlier, reply);
+            _last[sameValues] = (earlierByValue, reply);
             _replies.Add(reply);
             if (key.Origin != KeyOrigin.Attempts)
                 _lasting.Add((target, key.Id));
+            if (key is { Origin: not KeyOrigin.Attempts, Alias: { } alias })
+                _lasting.Add((target, alias.Id));
             if (key.Origin == KeyOrigin.Inherited)
                 _lasting.Add((target, ReadRounds.KeyOfRead(key, _round).Id));
             return reply;
@@ -79,6 +85,10 @@ internal sealed class NestedCalls : INestedCalls
             _lasting.Clear();
         }
     }
+
+    // The same call after a failure is another try, and gets the same key.
+    private int CountEarlier((RoomKey, Caller, ulong) alike) =>
+        _last.TryGetValue(alike, out var last) ? last.Earlier + (last.Reply.IsFaulted || last.Reply.IsCanceled ? 0 : 1) : 0;
 
     private List<Task> Unanswered()
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ClusterActors.Rooms.Json;
@@ -61,6 +62,7 @@ internal sealed record RoomRelations(
 
     public static JsonSerializerOptions Format { get; } = new(JsonSerializerOptions.Web)
     {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
         MaxDepth = RawJson.Deep.MaxDepth,

@@ -63,7 +63,7 @@ internal sealed class StateFormat(RoomClass room, RoomJson json)
             return bytes;
         var next = RoomJson.Parse(bytes);
         UnknownMembers.CarryOver(RoomJson.Parse(previous), next, carrier.Contract);
-        return JsonSerializer.SerializeToUtf8Bytes(next, json.Options);
+        return JsonText.Compact(JsonSerializer.SerializeToUtf8Bytes(next, json.Options));
     }
 
     /// <inheritdoc cref="StateSnapshot.Take"/>

@@ -24,6 +24,11 @@ internal enum KeyOrigin : byte
 /// <param name="Oldest">The client will not repeat a call with a lower number. At most <paramref name="Number"/>.</param>
 internal sealed record KeySession(UInt128 Id, long Number, long Oldest);
 
+/// <summary>A second id of a key, which does not depend on what converters write. See <see cref="Keys.KeyAliases"/>.</summary>
+/// <param name="Id">A hash of the key and of the values of its call.</param>
+/// <param name="Target">The <see cref="CallKey.Id"/> that it stands for.</param>
+internal sealed record KeyAlias(UInt128 Id, UInt128 Target);
+
 /// <summary>Identifies a call that takes effect once in its room.</summary>
 /// <param name="Origin">Where it comes from.</param>
 /// <param name="Id">A hash of the caller and the key.</param>
@@ -35,6 +40,9 @@ internal sealed record CallKey(KeyOrigin Origin, UInt128 Id, ulong Fingerprint, 
 
     /// <summary>Whether the application has asked for it, so that the call must not run without it. The others protect what they can.</summary>
     public bool IsRequired => Origin is KeyOrigin.Given or KeyOrigin.Inherited;
+
+    /// <summary>The alias, if the key may differ when the call is repeated. It travels in the <see cref="Envelope"/>, and is stored on its own.</summary>
+    public KeyAlias? Alias { get; private init; }
 
     /// <exception cref="FormatException">The bytes are malformed.</exception>
     public static CallKey Read(BinaryReader reader)
@@ -50,6 +58,8 @@ internal sealed record CallKey(KeyOrigin Origin, UInt128 Id, ulong Fingerprint, 
             (head & HasSession) == 0 ? null : new KeySession(reader.ReadUInt128(), reader.Read7BitEncodedInt64(), reader.Read7BitEncodedInt64()));
         return key.Session?.Oldest > key.Session?.Number ? throw new FormatException("A key is older than the oldest of its session.") : key;
     }
+
+    public CallKey WithAlias(UInt128 alias) => this with { Alias = new KeyAlias(alias, Id) };
 
     public void Write(BinaryWriter writer)
     {

@@ -46,6 +46,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
         NeedsRules = 8,
         Round = 16,
         Attempt = 32,
+        Alias = 64,
     }
 
     /// <summary>The key of a call that must take effect once.</summary>
@@ -75,7 +76,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
         if (!Enum.IsDefined(kind))
             throw new FormatException($"The kind of caller {kind} is unknown.");
         var caller = new Caller(kind, parts.HasFlag(Parts.User) ? reader.ReadString() : null);
-        return new Envelope(caller, isRequired)
+        var envelope = new Envelope(caller, isRequired)
         {
             NeedsRules = parts.HasFlag(Parts.NeedsRules),
             Key = parts.HasFlag(Parts.Key) ? CallKey.Read(reader) : null,
@@ -83,6 +84,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
             Round = parts.HasFlag(Parts.Round) ? reader.ReadUInt64() : 0,
             Attempt = parts.HasFlag(Parts.Attempt) ? reader.Read7BitEncodedInt() : 0,
         };
+        return parts.HasFlag(Parts.Alias) ? envelope with { Key = envelope.Key?.WithAlias(reader.ReadUInt128()) } : envelope;
     });
 
     /// <summary>Takes the envelope and the request out of one of the kind <see cref="RequestKind.Enveloped"/>.</summary>
@@ -119,7 +121,8 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
         writer.Write((byte)Caller.Kind);
         writer.Write((byte)(
             (Caller.User is null ? Parts.None : Parts.User) | (Key is null ? Parts.None : Parts.Key) | (Released.Length == 0 ? Parts.None : Parts.Released)
-            | (NeedsRules ? Parts.NeedsRules : Parts.None) | (Round == 0 ? Parts.None : Parts.Round) | (Attempt == 0 ? Parts.None : Parts.Attempt)));
+            | (NeedsRules ? Parts.NeedsRules : Parts.None) | (Round == 0 ? Parts.None : Parts.Round) | (Attempt == 0 ? Parts.None : Parts.Attempt)
+            | (Key?.Alias is null ? Parts.None : Parts.Alias)));
         if (Caller.User is { } user)
             writer.Write(user);
         Key?.Write(writer);
@@ -131,5 +134,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
             writer.Write(Round);
         if (Attempt != 0)
             writer.Write7BitEncodedInt(Attempt);
+        if (Key?.Alias is { } alias)
+            writer.WriteUInt128(alias.Id);
     }
 }

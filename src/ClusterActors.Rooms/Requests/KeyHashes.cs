@@ -22,6 +22,8 @@ internal static class KeyHashes
         NestedCall = 5,
         NestedSession = 6,
         Arguments = 7,
+        Values = 8,
+        Alias = 9,
     }
 
     /// <summary>A member of a JSON object or, without a name, an item of an array.</summary>
@@ -35,9 +37,10 @@ internal static class KeyHashes
         Write(scratch.Writer, caller);
         Write(scratch.Writer, isCommand ? command.Page : text);
         var id = End(scratch);
-        return isCommand
+        var key = isCommand
             ? InSession(KeyOrigin.Given, new KeySession(id, command.Number, Math.Min(command.Oldest, command.Number)), FingerprintOf(call))
             : new CallKey(KeyOrigin.Given, id, FingerprintOf(call), Session: null);
+        return ValuesOf(call) is { } values ? key.WithAlias(AliasOf(key.Id, values)) : key;
     }
 
     public static bool IsCommand(string key) => CommandKey.TryParse(key, out _);
@@ -78,6 +81,24 @@ internal static class KeyHashes
         return new CallKey(outer.Origin == KeyOrigin.Given ? KeyOrigin.Inherited : outer.Origin, End(scratch), fingerprint, session);
     }
 
+    /// <summary>Returns the alias of a nested call. The parameters are those of <see cref="Nested"/>, with <see cref="ValuesOf"/> for the JSON.</summary>
+    public static UInt128 NestedAlias(CallKey outer, RoomKey room, Caller caller, ulong values, int earlier) =>
+        AliasOf(Nested(MayVary(outer) ? outer with { Id = outer.Alias!.Id } : outer, room, caller, values, earlier).Id, values);
+
+    /// <summary>Whether the id of a key may differ when its call is repeated. That of a given key does not depend on the arguments.</summary>
+    public static bool MayVary(CallKey key) => key is { Alias: not null, Origin: not KeyOrigin.Given };
+
+    /// <summary>Hashes the name and the values of a call whose JSON may vary; otherwise returns <see langword="null"/>.</summary>
+    public static ulong? ValuesOf(SerializedCall call)
+    {
+        if (call is not { Shared: null, Carrier: { MayVary: true } carrier } || carrier.HashOfValue(call.Json) is not { } hash)
+            return null;
+        using var scratch = Begin(Subject.Values);
+        scratch.Writer.Write(call.Name);
+        scratch.Writer.WriteUInt128(hash);
+        return (ulong)End(scratch);
+    }
+
     /// <summary>Hashes the name and the arguments of a call.</summary>
     /// <remarks>
     /// It ignores the order of members, because that of a dictionary differs between processes. It also ignores members that are null,
@@ -87,8 +108,16 @@ internal static class KeyHashes
     {
         using var scratch = Begin(Subject.Arguments);
         scratch.Writer.Write(call.Name);
-        WriteJson(scratch.Writer, call.Json);
+        WriteJson(scratch.Writer, call.Escaped);
         return (ulong)End(scratch);
+    }
+
+    private static UInt128 AliasOf(UInt128 id, ulong values)
+    {
+        using var scratch = Begin(Subject.Alias);
+        scratch.Writer.WriteUInt128(id);
+        scratch.Writer.Write(values);
+        return End(scratch);
     }
 
     private static CallKey OfSlot(RoomCallId id)

@@ -110,4 +110,14 @@ internal readonly struct SerializedCall
     public SharedValue? Shared => _value as SharedValue;
 
     public byte[] Json => Shared?.Json ?? (byte[])_value;
+
+    /// <summary>What has written the call; <see langword="null"/> if it has arrived from another worker or from the store.</summary>
+    public JsonCarrier? Carrier { get; init; }
+
+    /// <summary>The result of <see cref="JsonCarrier.WriteEscaped"/>, from which keys are derived. Only the sender has it.</summary>
+    public byte[] Escaped
+    {
+        get => field ?? (Shared is { } shared ? Carrier?.WriteEscaped(shared.Value) : null) ?? Json;
+        init;
+    }
 }

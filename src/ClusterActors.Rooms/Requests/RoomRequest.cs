@@ -22,6 +22,9 @@ internal readonly record struct RoomCallId(long Caller, int Slot, long Sequence)
 /// <param name="Deadline">When the caller stops waiting, in Unix milliseconds.</param>
 internal sealed record RoomRequest(RoomKey Room, RequestBody Body, RoomCallId Id, long SentAt, long Deadline)
 {
+    /// <summary>What is asked for. Only <see cref="Keys.KeyAliases"/> replaces it, with the same request under the key of its first run.</summary>
+    public RequestBody Body { get; set; } = Body;
+
     /// <summary>Whether an earlier attempt may have reached the room, or still may.</summary>
     public bool IsResend { get; init; }
 

@@ -51,7 +51,7 @@ internal static class RoomRecordJson
 
     public static void Write(RecordBuffer buffer, RoomRecord record, CallReceipts receipts, bool hasRules)
     {
-        var json = _writer ??= new Utf8JsonWriter(buffer, new JsonWriterOptions { SkipValidation = true });
+        var json = _writer ??= new Utf8JsonWriter(buffer, new JsonWriterOptions { SkipValidation = true, Encoder = RoomRelations.Format.Encoder });
         json.Reset(buffer);
         json.WriteStartObject();
         json.WriteNumber("format"u8, hasRules ? Math.Max(FormatOf(record), EditedFormat) : FormatOf(record));

@@ -285,7 +285,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
         RoomNames.CheckId(id);
         var writer = new CallWriter(context, target, id);
         var method = writer.MethodOf(call);
-        var added = new OneWayCall(target.Name, id, method.Name, writer.Write(method, call)) { Trace = RoomTraces.Current };
+        var added = new OneWayCall(target.Name, id, method.Name, writer.Write(method, call).Json) { Trace = RoomTraces.Current };
         if (Record.Relations.WhyFull(Sent ?? [], added) is { } problem)
             throw new RoomException(RoomError.Overloaded, $"The room {key} {problem}");
         (Sent ??= []).Add(added);

@@ -1,3 +1,4 @@
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using ClusterActors.Rooms.Primitives;
 
@@ -44,7 +45,7 @@ internal readonly record struct PatchOperation(string Name, string Path, JsonSli
     {
         output.Write(prefix);
         output.WriteByte((byte)'"');
-        output.Write(JsonEncodedText.Encode(text).EncodedUtf8Bytes);
+        output.Write(JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping).EncodedUtf8Bytes);
         output.WriteByte((byte)'"');
     }
 }

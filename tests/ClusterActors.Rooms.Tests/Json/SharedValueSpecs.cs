@@ -168,7 +168,7 @@ public class SharedValueSpecs
         Assert.Same(text, await room.CallAsync(new Echo(text)));
         Assert.Equal(text, await room.CallAsync(new Echo(text, Saves: true)));
         Assert.Equal(longest, (await room.CallAsync(new Echo(text, longest))).Value.Length);
-        foreach (var call in new[] { new Echo(text, longest + 1, Saves: true), new Echo(new(new string('<', MaxBytes / 6)), Saves: true) })
+        foreach (var call in new[] { new Echo(text, longest + 1, Saves: true), new Echo(new(new string('\0', MaxBytes / 6)), Saves: true) })
             Assert.Equal(RoomError.TooLarge, (await Assert.ThrowsAsync<RoomException>(() => room.CallAsync(call))).Error);
         Assert.Equal(1, await room.GetStateAsync<int>());
     }

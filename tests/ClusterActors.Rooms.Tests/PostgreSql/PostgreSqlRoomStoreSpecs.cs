@@ -21,6 +21,25 @@ public sealed class PostgreSqlRoomStoreSpecs(PostgreSqlServer server) : RoomStor
         Assert.All(versions, Assert.NotNull);
     }
 
+    [Theory]
+    [InlineData("UTF8")]
+    [InlineData("LATIN1")]
+    [InlineData("SQL_ASCII")]
+    public async Task A_record_with_any_text_comes_back_unchanged_in_a_database_of_any_encoding(string encoding)
+    {
+        var schema = await server.CreateSchemaAsync();
+        await PostgreSqlServer.ExecuteAsync(schema, $"CREATE DATABASE \"{encoding}\" ENCODING '{encoding}' TEMPLATE template0");
+        var database = $"{schema};Database={encoding};Search Path=public";
+        var (store, key) = (Open(database), new RoomKey("test", "a"));
+        var json = """{"state":"ж中😀é<\u0000\ud83d\\u0436"}"""u8.ToArray();
+
+        Assert.NotNull(await store.TryWriteAsync(key, json, await WriteAsync(store, "a", json), null, default));
+
+        Assert.Equal(json, (await store.ReadAsync(key, default))!.Json.ToArray());
+        var exported = await PostgreSqlServer.ExecuteAsync(database, "SELECT convert_to(record::text, 'UTF8') FROM clusteractors_rooms");
+        Assert.Equal(json, Primitives.JsonText.Compact((byte[])exported!));
+    }
+
     [Fact]
     public async Task A_role_that_cannot_create_tables_uses_existing_ones_through_a_registered_data_source()
     {

@@ -1,0 +1,181 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Requests;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.Rooms.Tests;
+
+/// <summary>What a converter writes does not change the identity of a call.</summary>
+public class ConverterKeySpecs
+{
+    /// <summary>It shows nothing to a serializer without a converter, and has no <c>Equals</c>.</summary>
+    private sealed class Card(string number)
+    {
+        public string Reveal() => number;
+    }
+
+    /// <summary>Stands for an encryption. The prefix is its nonce, its time or the id of its key.</summary>
+    private sealed class Cards(Func<string> prefix) : JsonConverter<Card>
+    {
+        public override Card Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => new(reader.GetString()!.Split(':')[1]);
+
+        public override void Write(Utf8JsonWriter writer, Card value, JsonSerializerOptions options) => writer.WriteStringValue($"{prefix()}:{value.Reveal()}");
+    }
+
+    private sealed class Secret : JsonConverter<string>
+    {
+        public override string Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString()!.Split(':')[1];
+
+        public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) => writer.WriteStringValue($"{Guid.NewGuid()}:{value}");
+    }
+
+    private sealed record Charge(Card Card, string Step = "") : IRoomCall<int>;
+
+    private sealed record ChargeAll(Dictionary<string, Card> Cards) : IRoomCall<int>;
+
+    private sealed record WithAttribute([property: JsonConverter(typeof(Secret))] string Number) : IRoomCall<int>;
+
+    private sealed record WithModifier(string Number) : IRoomCall<int>;
+
+    private sealed record Account(int Charges, Card? Last);
+
+    private sealed record Steps(Dictionary<string, Func<Task>> ByName);
+
+    [Room("account")]
+    private sealed class AccountRoom(Steps steps) : Room<Account>
+    {
+        public async Task<int> HandleAsync(Charge call)
+        {
+            await steps.ByName[call.Step]();
+            return Add(call.Card);
+        }
+
+        public int Handle(ChargeAll call) => Add(call.Cards["a"]);
+
+        public int Handle(WithAttribute call) => Add(new Card(call.Number));
+
+        public int Handle(WithModifier call) => Add(new Card(call.Number));
+
+        protected override Account Initial() => new(0, null);
+
+        private int Add(Card card)
+        {
+            Save(new Account(State.Charges + 1, card));
+            return State.Charges;
+        }
+    }
+
+    private readonly Steps _steps = new(new() { [""] = () => Task.CompletedTask });
+    private readonly Script _script = new();
+    private int _keyId;
+
+    [Theory]
+    [InlineData("nonce")]
+    [InlineData("rotation")]
+    public async Task A_repeat_gets_the_first_reply_and_other_values_are_refused(string variation)
+    {
+        await using var rooms = Start(variation);
+        Func<string, IRoomCall<int>>[] calls =
+        [
+            number => new Charge(new Card(number)),
+            number => new ChargeAll(new((_keyId % 2 == 0 ? "ab" : "ba").Select(name => KeyValuePair.Create($"{name}", new Card(number))))),
+            number => new WithAttribute(number),
+            number => new WithModifier(number),
+        ];
+
+        foreach (var (index, call) in calls.Index())
+        {
+            var account = rooms.Runtime.Get<AccountRoom>($"{index}");
+            Assert.Equal(1, await account.CallOnceAsync(call("1"), "k"));
+            await rooms.StopRoomsAsync();
+            _keyId++;
+
+            Assert.Equal(1, await account.CallOnceAsync(call("1"), "k"));
+            Assert.Equal("key-reused", (await Assert.ThrowsAsync<RoomException>(() => account.CallOnceAsync(call("2"), "k"))).Code);
+            Assert.Equal(2, await account.CallOnceAsync(call("1"), "other"));
+        }
+    }
+
+    [Theory]
+    [InlineData("nonce")]
+    [InlineData("rotation")]
+    public async Task Inner_calls_take_effect_once_also_behind_one_that_has_failed(string variation)
+    {
+        await using var rooms = Start(variation);
+        var (ledger, runs) = (rooms.Runtime.Get<AccountRoom>("ledger"), 0);
+        _steps.ByName["book"] = async () =>
+        {
+            await rooms["counter"].CallAsync(new Increment());
+            if (++runs == 1)
+                throw new InvalidOperationException();
+        };
+        var order = rooms.Script.Step(async (_, cancel) => string.Join(
+            ' ',
+            await ledger.CallAsync(new Charge(new Card("1")), cancel),
+            await ledger.CallAsync(new Charge(new Card("1")), cancel),
+            await ledger.CallAsync(new Charge(new Card("2"), "book"), cancel)));
+
+        await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(order, "k"));
+        await rooms.StopRoomsAsync();
+        _keyId++;
+
+        Assert.Equal("1 2 3", await rooms.Room.CallOnceAsync(order, "k"));
+        Assert.Equal(1, await rooms["counter"].CallAsync(new Count()));
+        Assert.Equal("4 5 6", await rooms.Room.CallOnceAsync(order, "other"));
+    }
+
+    [Fact]
+    public async Task The_inner_call_of_a_plain_call_takes_effect_once_after_a_lost_write()
+    {
+        await using var rooms = Start("nonce");
+        List<int> charges = [];
+
+        await rooms.RunAsync(async (room, cancel) =>
+        {
+            charges.Add(await rooms.Runtime.Get<AccountRoom>("a").CallAsync(new Charge(new Card("1")), cancel));
+            if (charges.Count == 1)
+                rooms.Store.OnNextWrite(_ => throw new IOException("The worker has died."));
+            return $"{room.Add()}";
+        });
+
+        Assert.Equal([1, 1], charges);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task With_a_converter_that_always_writes_the_same_a_key_matches_across_a_rollout_and_a_rollback(bool isRollback)
+    {
+        await using var rooms = Start("rotation");
+        var released = new SerializedCall("Charge", """{"card":"0:\u0436","step":""}"""u8.ToArray());
+        var envelope = new Envelope(Caller.None, IsRequired: true) { Key = KeyHashes.Given(Caller.None, "k", released) };
+        Func<Task<int>>[] senders =
+        [
+            () => rooms.Runtime.Caller.AskAsync<int>(new RoomKey("account", "a"), new CallRequest(released).In(envelope), default),
+            () => rooms.Runtime.Get<AccountRoom>("a").CallOnceAsync(new Charge(new Card("ж")), "k"),
+        ];
+
+        Assert.Equal((1, 1), (await senders[isRollback ? 1 : 0](), await senders[isRollback ? 0 : 1]()));
+    }
+
+    private static void Encrypt(JsonTypeInfo contract)
+    {
+        if (contract.Type != typeof(WithModifier))
+            return;
+        contract.Properties[0].Get = call => $"{Guid.NewGuid()}:{((WithModifier)call).Number}";
+        contract.OnDeserialized = call => typeof(WithModifier).GetProperty("Number")!.SetValue(call, ((WithModifier)call).Number.Split(':')[1]);
+    }
+
+    /// <summary>Starts rooms whose first request travels in the wire format.</summary>
+    private RoomHarness Start(string variation) => new(
+        options: options =>
+        {
+            options.Json.Converters.Add(new Cards(() => variation == "nonce" ? $"{Guid.NewGuid()}" : $"{_keyId}"));
+            options.Json.TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { Encrypt } };
+        },
+        route: router => Relay.Changing(router, wire => wire),
+        script: _script,
+        services: services => _script.AddTo(services.AddSingleton(_steps).AddRoom<AccountRoom>()));
+}
