@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Transactions;
+using ClusterActors.Core.Telemetry;
 using Npgsql;
 
 namespace ClusterActors.Rooms.PostgreSql;
@@ -35,6 +36,7 @@ internal sealed class DatabaseHosts : IDisposable
     private readonly NpgsqlDataSource? _borrowed;
     private readonly Activity? _unsampled;
     private readonly TimeSpan _openLimit;
+    private volatile bool _lacksUnicode;
 
     // Guards the fields below. Only the current primary may be read without it.
     private readonly Lock _lock = new();
@@ -60,15 +62,16 @@ internal sealed class DatabaseHosts : IDisposable
         // That source tries its hosts one after another.
         var settings = new NpgsqlConnectionStringBuilder(source.ConnectionString);
         _openLimit = MinOpenLimit + TimeSpan.FromSeconds(settings.Timeout * (settings.Host ?? "").AsSpan().Count(','));
-        var ambient = Activity.Current;
-        _unsampled = new Activity("clusteractors").SetParentId(ActivityTraceId.CreateRandom(), ActivitySpanId.CreateRandom()).Start();
-        Activity.Current = ambient;
+        _unsampled = StartUnsampled();
         _borrowed = source;
         SpareLifetime = SlowAfter;
     }
 
     /// <summary>The primary that was found last; null before the first.</summary>
     public Primary? Current => _current;
+
+    /// <summary>Whether the database has an encoding such as LATIN1, which rejects most characters. False before the first connection.</summary>
+    public bool LacksUnicode => _lacksUnicode;
 
     /// <summary>How long a connection may be used; null for ever.</summary>
     public TimeSpan? Lifetime { get; }
@@ -144,10 +147,29 @@ internal sealed class DatabaseHosts : IDisposable
             source.Dispose();
     }
 
+    private static Activity StartUnsampled()
+    {
+        var ambient = Activity.Current;
+        var span = new Activity("clusteractors").SetParentId(ActivityTraceId.CreateRandom(), ActivitySpanId.CreateRandom());
+        try
+        {
+            span.Start();
+        }
+        catch (Exception failure)
+        {
+            // A listener of all sources hears this span too. It has started all the same.
+            ListenerFailures.Report(TelemetrySignal.Traces, failure);
+        }
+
+        Activity.Current = ambient;
+        return span;
+    }
+
     private async Task<string> IdentifyAsync(NpgsqlConnection connection, CancellationToken cancellation)
     {
         LeaveTraces();
         await connection.OpenAsync(cancellation).ConfigureAwait(false);
+        _lacksUnicode = connection.PostgresParameters.GetValueOrDefault("server_encoding") is not (null or "UTF8");
         await using var command = new NpgsqlCommand(Identify, connection) { CommandTimeout = 5 };
         if (await command.ExecuteScalarAsync(cancellation).ConfigureAwait(false) is string startedAt)
             return startedAt;

@@ -1,6 +1,8 @@
 using System.Reflection;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Json;
 
@@ -9,6 +11,7 @@ internal sealed class PublishedJson
 {
     private readonly ValueWriter _writer;
     private readonly ValueReader _reader;
+    private readonly bool _keepsEscapes;
 
     /// <param name="rooms">The options, whose <see cref="RoomOptions.Json"/> must be read-only.</param>
     /// <param name="contracts">Finds derived types.</param>
@@ -18,6 +21,9 @@ internal sealed class PublishedJson
         var written = rooms.InspectPublished is { } inspect ? Inspected(chosen, inspect) : chosen;
         _writer = new ValueWriter(written, contracts, isExact: rooms.PublishJson is not null);
         _reader = new ValueReader(chosen, contracts);
+
+        // Hubs have the relaxed encoder by default. Any other is the application's choice.
+        _keepsEscapes = chosen.Encoder is { } encoder && encoder != JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
     }
 
     /// <summary>Returns a copy of options that shows each contract to a callback.</summary>
@@ -27,9 +33,9 @@ internal sealed class PublishedJson
     };
 
     /// <summary>Writes a message. If it is declared with an abstract class, it is written as its own class, without that name.</summary>
-    public byte[] Write(object? value, Type type) => _writer.Write(value, type is { IsAbstract: true, IsInterface: false } ? typeof(object) : type);
+    public byte[] Write(object? value, Type type) => WriteAs(value, type is { IsAbstract: true, IsInterface: false } ? typeof(object) : type);
 
-    public byte[] WriteView<TView>(TView view) => _writer.Write(view, typeof(TView));
+    public byte[] WriteView<TView>(TView view) => WriteAs(view, typeof(TView));
 
     public TView ReadView<TView>(byte[] json)
     {
@@ -55,4 +61,6 @@ internal sealed class PublishedJson
         && typeof(JsonSerializerOptions).GetProperties(BindingFlags.Public | BindingFlags.Instance)
             .Where(option => option.Name is not (nameof(options.Converters) or nameof(options.TypeInfoResolverChain)))
             .All(option => HasDefault(options, option));
+
+    private byte[] WriteAs(object? value, Type type) => _keepsEscapes ? _writer.Write(value, type) : JsonText.Compact(_writer.Write(value, type));
 }
