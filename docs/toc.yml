@@ -111,7 +111,7 @@
       href: operate/leadership.md
     - name: Upgrade
       href: operate/upgrade.md
-    - name: Upgrade from 0.8 or older
+    - name: Upgrade from 0.9 or older
       href: operate/upgrade-older.md
     - name: Back up
       href: operate/backup.md

@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Runtime.Serialization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms.Json;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
@@ -38,7 +39,7 @@ internal sealed class HiddenMembers(IServiceProvider services)
                 if (property is { Get: not null, AttributeProvider: MemberInfo member } && hides(member, property)
                     && _warned.TryAdd((written.Type, member.Name), true))
                 {
-                    services.GetRequiredService<ILoggerFactory>().CreateLogger(Category).LogWarning(
+                    new GuardedLogger(services.GetRequiredService<ILoggerFactory>().CreateLogger(Category)).LogWarning(
                         "Clients receive {Type}.{Member} in a view, a published value or a history entry, although {Serializer} hides or converts it in "
                         + "a hub's result. Rooms write these with System.Text.Json. Give clients a type without that member, or hide it in "
                         + "RoomOptions.PublishJson",

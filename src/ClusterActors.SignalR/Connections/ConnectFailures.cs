@@ -2,13 +2,13 @@ using System.Data.Common;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterActors.SignalR.Connections;
@@ -77,7 +77,7 @@ internal sealed class ConnectFailures : IHubFilter
 
     private static async Task CloseLaterAsync(HubLifetimeContext context, HubConnectionContext connection, Exception failure)
     {
-        context.ServiceProvider.GetRequiredService<ILogger<HubHandler>>().LogError(
+        GuardedLogger.Of<HubHandler>(context.ServiceProvider).LogError(
             failure,
             "OnConnectedAsync of {Hub} has failed for the connection {Connection}. The client may reconnect. To refuse a client, throw a HubException",
             context.Hub.GetType().Name,

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.SignalR.Kestrel;
 using Microsoft.AspNetCore.Connections.Abstractions;
 using Microsoft.AspNetCore.SignalR;
@@ -55,6 +56,6 @@ internal sealed class ConnectionCheck(bool hasRooms) : IHubFilter
     }
 
     /// <summary>Returns the logger for the first warning about a hub, and then null.</summary>
-    private ILogger<HubHandler>? LogOf(HubLifetimeContext context) =>
-        _warned.TryAdd(context.Hub.GetType(), true) ? context.ServiceProvider.GetRequiredService<ILogger<HubHandler>>() : null;
+    private ILogger? LogOf(HubLifetimeContext context) =>
+        _warned.TryAdd(context.Hub.GetType(), true) ? GuardedLogger.Of<HubHandler>(context.ServiceProvider) : null;
 }

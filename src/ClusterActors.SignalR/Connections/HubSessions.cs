@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Telemetry;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
@@ -14,12 +15,13 @@ internal sealed class HubSessions(BusinessHost host, HubMap map, ILogger<HubHand
     private static readonly TimeSpan MoveInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
 
+    private readonly GuardedLogger _log = new(log);
     private readonly ConcurrentDictionary<string, IHubSession> _sessions = new(StringComparer.Ordinal);
     private readonly PeriodicTimer _heartbeat = new(HeartbeatInterval);
 
     public string Node => host.Node;
 
-    public ILogger Log => log;
+    public ILogger Log => _log;
 
     /// <summary>Whether the worker is draining and tells its clients to reconnect elsewhere.</summary>
     public bool IsMovingClients => map.MoveClientsOnDrain && host.Draining.IsCancellationRequested;
@@ -40,7 +42,7 @@ internal sealed class HubSessions(BusinessHost host, HubMap map, ILogger<HubHand
 
     /// <summary>Ends a request or a connection, and disposes of what the application has registered with it.</summary>
     public Task CompleteAsync(HttpContext http) => HubRequest.Of(http).CompleteAsync(
-        failure => log.LogError(failure, "A callback of HttpResponse.OnCompleted has failed for a request to {Path}", http.Request.Path));
+        failure => _log.LogError(failure, "A callback of HttpResponse.OnCompleted has failed for a request to {Path}", http.Request.Path));
 
     public void Dispose() => _heartbeat.Dispose();
 
@@ -58,7 +60,7 @@ internal sealed class HubSessions(BusinessHost host, HubMap map, ILogger<HubHand
                 }
                 catch (Exception failure)
                 {
-                    log.LogError(failure, "A heartbeat callback of the connection {Connection} has failed, so the connection is closed", id);
+                    _log.LogError(failure, "A heartbeat callback of the connection {Connection} has failed, so the connection is closed", id);
                     session.Abort();
                 }
             }
@@ -88,7 +90,7 @@ internal sealed class HubSessions(BusinessHost host, HubMap map, ILogger<HubHand
             }
 
             if (moved > 0)
-                log.LogInformation("The worker is draining and has told {Count} hub connections to reconnect", moved);
+                _log.LogInformation("The worker is draining and has told {Count} hub connections to reconnect", moved);
         }
     }
 }

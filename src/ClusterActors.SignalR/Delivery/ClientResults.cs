@@ -4,6 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.SignalR.Connections;
 using Microsoft.AspNetCore.SignalR;
@@ -49,6 +50,7 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(2);
 
     // Results that clients of this worker owe, and results that other workers owe. A client can complete only the former.
+    private readonly GuardedLogger _log = new(log);
     private readonly ConcurrentDictionary<string, Pending> _pendingFromClients = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, Pending> _pendingFromWorkers = new(StringComparer.Ordinal);
 
@@ -235,7 +237,7 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
         var reply = await SendAsync(outcome).ConfigureAwait(false);
         if (reply.IsAnswered)
             return;
-        log.LogWarning("The result of a client could not be forwarded to {Node}: {Reason}", caller, reply.Reason);
+        _log.LogWarning("The result of a client could not be forwarded to {Node}: {Reason}", caller, reply.Reason);
         await SendAsync(new Forwarded(outcome.InvocationId, Error: $"The client's result could not be forwarded: {reply.Reason}")).ConfigureAwait(false);
 
         async Task<ExchangeReply> SendAsync(Forwarded message)

@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Telemetry;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterActors.SignalR.Delivery;
@@ -18,6 +19,7 @@ internal sealed class WorkerLifetime(BusinessHost host, ILogger<HubHandler> log,
     /// <summary>The number of operations that are queued. Further ones wait for the start.</summary>
     public const int MaxQueued = 1000;
 
+    private readonly GuardedLogger _log = new(log);
     private readonly Channel<Func<Task>> _queuedBeforeStart = Channel.CreateBounded<Func<Task>>(MaxQueued);
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isStarting;
@@ -43,7 +45,7 @@ internal sealed class WorkerLifetime(BusinessHost host, ILogger<HubHandler> log,
             }
             catch (Exception failure)
             {
-                log.LogError(failure, "A hub operation from before the start of the node has failed");
+                _log.LogError(failure, "A hub operation from before the start of the node has failed");
             }
         }
 
@@ -75,7 +77,7 @@ internal sealed class WorkerLifetime(BusinessHost host, ILogger<HubHandler> log,
             return node.StartOnUseAsync().WaitAsync(cancellation);
         if (!_isStarting && Interlocked.Exchange(ref _hasLoggedWait, 1) == 0)
         {
-            log.LogWarning(
+            _log.LogWarning(
                 "A call of a hub's context waits for the node to start. If a hosted service awaits it in StartAsync, register that service after "
                 + "AddClusterActorsHubs. With app.MapHub, make the call in StartedAsync or ExecuteAsync");
         }
@@ -93,14 +95,14 @@ internal sealed class WorkerLifetime(BusinessHost host, ILogger<HubHandler> log,
     public void ReportLateSend(string hub)
     {
         if (Interlocked.Exchange(ref _hasLoggedStop, 1) == 0)
-            log.LogWarning("A message for the hub {Hub} was not sent, because the node has stopped. Further ones are not logged", hub);
+            _log.LogWarning("A message for the hub {Hub} was not sent, because the node has stopped. Further ones are not logged", hub);
     }
 
     public void Dispose()
     {
         _queuedBeforeStart.Writer.TryComplete();
         if (_started.TrySetCanceled() && _queuedBeforeStart.Reader.Count is > 0 and var count)
-            log.LogWarning("Dropped {Count} hub operations, because the node has not started", count);
+            _log.LogWarning("Dropped {Count} hub operations, because the node has not started", count);
     }
 
     // The caller may be the code that would start the host next.
