@@ -19,9 +19,7 @@ internal sealed record InvalidInput(string Code, string Problem)
 
     /// <summary>Returns the input that an exception rejects; <see langword="null"/> for any other exception.</summary>
     public static InvalidInput? Of(Exception failure) =>
-        failure is ArgumentException or RoomException && Array.Find(Codes, failure.Data.Contains) is { } code && failure.Data[code] is string problem
-            ? new InvalidInput(code, problem)
-            : null;
+        Array.Find(Codes, failure.Data.Contains) is { } code && failure.Data[code] is string problem ? new InvalidInput(code, problem) : null;
 
     /// <exception cref="ArgumentOutOfRangeException">The value is outside the range, which includes both ends.</exception>
     public static void CheckRange(long value, long min, long max = long.MaxValue, [CallerArgumentExpression(nameof(value))] string name = "")
