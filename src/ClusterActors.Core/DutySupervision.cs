@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ClusterActors.Transport;
 
 namespace ClusterActors.Actors;
 
@@ -11,5 +12,5 @@ public sealed class DutySupervision : SupervisorStrategyConfigurator
 {
     /// <inheritdoc/>
     public override SupervisorStrategy Create() =>
-        new OneForOneStrategy(failure => failure is ActorInitializationException ? Directive.Stop : Directive.Resume);
+        new LoggedStrategy(Decider.From(failure => failure is ActorInitializationException ? Directive.Stop : Directive.Resume));
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Core.Logs;
+using ClusterActors.Transport;
 
 namespace ClusterActors.Core;
 
@@ -11,4 +12,7 @@ internal abstract class PartActor : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     protected ILoggingAdapter Log { get; } = Context.GetPartLogger();
+
+    /// <inheritdoc/>
+    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Akka.Actor.SupervisorStrategy.DefaultDecider);
 }

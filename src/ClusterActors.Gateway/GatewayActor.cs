@@ -6,6 +6,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Core.Logs;
 using ClusterActors.Gateway.Links;
+using ClusterActors.Transport;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 
@@ -80,7 +81,7 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
 
     public static Props Props(GatewayOptions options) => Akka.Actor.Props.Create(() => new GatewayActor(options));
 
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Restart));
+    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Restart);
 
     protected override void OnReceive(object message)
     {
@@ -91,7 +92,8 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
         }
 
         _managers = listen.Managers;
-        _questions = Context.ActorOf(QuestionsActor.Props(_options.Time, QuestionsActor.RequestTimeout).WithDispatcher(Context.Props.Dispatcher), "questions");
+        _questions = Context.StartVital(
+            QuestionsActor.Props(_options.Time, QuestionsActor.RequestTimeout).WithDispatcher(Context.Props.Dispatcher), "questions");
         var links = new RequestContext(_settings, _options.Routes, _options.Links, IsClusterPort: true, _options.Time);
         if (_settings.ClusterEndpoint is { } own)
             Listen(own, links, ClusterPort);
@@ -153,7 +155,9 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
                 _options.Startup.Failed(failed.Reason);
                 break;
             case Terminated ended:
-                _acceptors.Remove(ended.ActorRef);
+                // An open port, or a link that the gateway has not hung up, must not stop.
+                if (_acceptors.Remove(ended.ActorRef) || _dials.ContainsValue(ended.ActorRef))
+                    Context.System.MarkVital(ended.ActorRef);
                 break;
             case GatewayCommands.DialManager dial when _open is not null:
                 Dial(dial);
@@ -262,8 +266,8 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
             return;
         _options.Startup.ClusterPortOpened(port);
         _open = _options with { Settings = _settings with { ClusterEndpoint = new IPEndPoint(_settings.ClusterEndpoint!.Address, port) } };
-        _peers = Context.ActorOf(PeerLinksActor.Props(_open), PeerLinks);
-        _exchanges = Context.ActorOf(PeerLinksActor.Props(_open), ExchangeLinks);
+        _peers = Context.StartVital(PeerLinksActor.Props(_open), PeerLinks);
+        _exchanges = Context.StartVital(PeerLinksActor.Props(_open), ExchangeLinks);
         _names = VoterNames.Of(_settings, Own);
         _managers.Opened(_names, Self);
         if (_settings.IsWorker && _settings.IsManager)

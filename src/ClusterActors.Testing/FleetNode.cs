@@ -86,6 +86,7 @@ internal sealed class FleetNode
     /// <summary>Closes all sockets first, so that no other node hears anything of the shutdown that follows.</summary>
     public async Task KillAsync()
     {
+        await VitalWatchFeature.EndAsync(System).ConfigureAwait(false);
         var membership = AbortMembershipAsync();
 
         // The event loops own all sockets. They are gone already if the node has stopped by itself.

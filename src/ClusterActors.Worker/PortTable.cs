@@ -33,6 +33,9 @@ internal sealed record PortTable
     /// <summary>The acceptor of an open port.</summary>
     public IActorRef? AcceptorOf(int port) => At(PortStage.Open).FirstOrDefault(entry => entry.Number == port)?.Acceptor;
 
+    /// <summary>Whether an actor's port is open, and was not asked to close.</summary>
+    public bool IsOpen(IActorRef acceptor) => At(PortStage.Open).Any(entry => entry.Acceptor.Equals(acceptor));
+
     /// <summary>Adds a port that is being opened.</summary>
     public PortTable Opening(IActorRef acceptor, int port) =>
         this with { Entries = Entries.Add(new ClientPortEntry(acceptor, port, port, PortStage.Opening)) };

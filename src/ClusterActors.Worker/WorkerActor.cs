@@ -11,6 +11,7 @@ using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Transport;
 using ClusterActors.Worker.Commands;
 using ClusterActors.Worker.Threads;
 
@@ -63,7 +64,7 @@ internal sealed class WorkerActor : PartActor
     public static Props Props(WorkerOptions options, WorkerThreads threads, Startup startup) =>
         Akka.Actor.Props.Create(() => new WorkerActor(options, threads, startup));
 
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Stop));
+    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Stop);
 
     protected override void PreStart()
     {
@@ -116,12 +117,17 @@ internal sealed class WorkerActor : PartActor
                 AnswerPortCommand(Sender, order => DonePort(order.Before));
                 break;
             case PortTerminated gone:
+                if (!_leaving && _ports.IsOpen(gone.Acceptor))
+                    Context.System.MarkVital(gone.Acceptor);
                 _ports = _ports.Without(gone.Acceptor);
                 Started(gone.Acceptor);
                 AnswerPortCommand(gone.Acceptor, _ => new CommandOutcome.Refused(FailureCode.Internal, "the port's accept loop has failed"));
                 Answer(_waitForPorts, _ports.IsEmpty, WorkerEvents.PortsClosed.Instance);
                 break;
             case ThreadTerminated gone:
+                // Its clients would wait for their replies forever.
+                if (_threads.IsServing(gone.Thread))
+                    Context.System.MarkVital(gone.Thread);
                 Gone(gone.Thread);
                 Answer(_waitForThreads, _threads.IsEmpty, WorkerEvents.ThreadsEnded.Instance);
                 break;

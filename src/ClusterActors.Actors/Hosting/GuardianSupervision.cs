@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ClusterActors.Transport;
 
 namespace ClusterActors.Actors.Hosting;
 
@@ -8,25 +9,41 @@ namespace ClusterActors.Actors.Hosting;
 /// </summary>
 internal sealed class GuardianSupervision : SupervisorStrategyConfigurator
 {
-    private sealed class Strategy() : OneForOneStrategy(DefaultDecider)
+    private sealed class Strategy() : LoggedStrategy(DefaultDecider)
     {
-        // This assembly references the transport and every duty.
-        private static readonly string?[] NodeAssemblies =
-        [
-            "ClusterActors.Actors",
-            "ClusterActors.Web",
-            .. typeof(Strategy).Assembly.GetReferencedAssemblies()
-                .Select(other => other.Name)
-                .Where(name => name?.StartsWith("ClusterActors.", StringComparison.Ordinal) == true),
-        ];
-
         private readonly IDecider _ofNode = new DutySupervision().Create().Decider;
 
-        protected override Directive Handle(IActorRef child, Exception exception) =>
-            child is ActorRefWithCell actor && NodeAssemblies.Contains(actor.Underlying.Props.Type.Assembly.GetName().Name)
-                ? _ofNode.Decide(exception)
-                : base.Handle(child, exception);
+        protected override Type LogClass => typeof(Strategy);
+
+        protected override bool Describes(IActorRef child) => IsOfNode(child);
+
+        protected override Directive Handle(IActorRef child, Exception exception)
+        {
+            if (!IsOfNode(child))
+                return base.Handle(child, exception);
+
+            // An actor that cannot start may be gone before the node's start has ended.
+            var directive = _ofNode.Decide(exception);
+            if (directive == Directive.Stop)
+                ((ActorRefWithCell)child).Underlying.System.MarkVital(child);
+            return directive;
+        }
     }
+
+    // This assembly references the transport and every duty.
+    private static readonly string?[] NodeAssemblies =
+    [
+        "ClusterActors.Actors",
+        "ClusterActors.PostgreSql",
+        "ClusterActors.Web",
+        .. typeof(Strategy).Assembly.GetReferencedAssemblies()
+            .Select(other => other.Name)
+            .Where(name => name?.StartsWith("ClusterActors.", StringComparison.Ordinal) == true),
+    ];
+
+    /// <summary>Whether a running actor is the node's, and not the application's.</summary>
+    public static bool IsOfNode(IActorRef actor) =>
+        actor is ActorRefWithCell local && NodeAssemblies.Contains(local.Underlying.Props.Type?.Assembly.GetName().Name);
 
     /// <inheritdoc/>
     public override SupervisorStrategy Create() => new Strategy();

@@ -31,6 +31,7 @@ internal static class NodeFeatures
     {
         INodeFeature[] builtIn =
         [
+            new VitalWatchFeature(),
             new RuntimeFeature(),
             new GatewayFeature(),
             new LocalStoreFeature(stores),

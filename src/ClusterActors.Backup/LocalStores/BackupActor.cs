@@ -15,6 +15,7 @@ using ClusterActors.Replication.Primaries;
 using ClusterActors.Replication.Replicas;
 using ClusterActors.Replication.Stores;
 using ClusterActors.Store.Files;
+using ClusterActors.Transport;
 
 namespace ClusterActors.Backup.LocalStores;
 
@@ -76,12 +77,12 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
 
     // A failed primary may have acknowledged writes that it lacks. A replica acknowledges only what is on its disk, and
     // reopens when its primary reconnects.
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(failure =>
+    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Decider.From(failure =>
     {
         if (failure.GetBaseException() is NewerFormatException newer)
             StopNode(newer.Message);
         return Directive.Stop;
-    });
+    }));
 
     protected override void PreStart()
     {
@@ -216,7 +217,7 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
     {
         Become(Running);
         if (DiskWatchdogOptions.Of(_options) is { } watchdog)
-            _watchdog = Context.ActorOf(DiskWatchdogActor.Props(watchdog), "watchdog");
+            _watchdog = Context.StartVital(DiskWatchdogActor.Props(watchdog), "watchdog");
         StartPrimary(_options.Node, "origin", _options.Stores.Own, _options.Startup);
         if (_options.Rules.IsStandalone)
             return;

@@ -22,6 +22,7 @@ using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Hosting;
 using ClusterActors.Replication.Replicas;
 using ClusterActors.Replication.Stores;
+using ClusterActors.Transport;
 
 namespace ClusterActors.FleetStore.Hosting;
 
@@ -138,7 +139,7 @@ internal sealed class FleetStoreFeature : INodeFeature
             return;
         StoreInstruments.RegisterDisk(node.Metrics.Meter, stores.Origins, () => stores.FreeBytes(stores.Directory));
         if (DiskWatchdogOptions.Of(stores) is { } watchdog)
-            node.System.ActorOf(DiskWatchdogActor.Props(watchdog), "disk-watchdog");
+            node.System.StartVital(DiskWatchdogActor.Props(watchdog), "disk-watchdog");
     }
 
     private static void StartPlanning(NodeContext node, IActorRef leadership)

@@ -7,6 +7,7 @@ using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Engine;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Files;
+using ClusterActors.Transport;
 
 namespace ClusterActors.FleetStore.Partitions;
 
@@ -76,7 +77,7 @@ internal sealed class PartitionEngine(PartitionsOptions options, PartitionFiles 
             }
         }
 
-        _actor = context.ActorOf(EngineActor.Props(engine, options.Rules.HeartbeatInterval));
+        _actor = context.StartVital(EngineActor.Props(engine, options.Rules.HeartbeatInterval));
         return engine;
     }
 
@@ -98,7 +99,11 @@ internal sealed class PartitionEngine(PartitionsOptions options, PartitionFiles 
     public void Close()
     {
         if (_actor is not null)
+        {
+            context.System.UnmarkVital(_actor);
             context.Stop(_actor);
+        }
+
         Current?.Close();
         Current = null;
         _actor = null;

@@ -18,6 +18,7 @@ using ClusterActors.Replication.Primaries;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Files;
+using ClusterActors.Transport;
 
 namespace ClusterActors.FleetStore.Partitions;
 
@@ -63,7 +64,7 @@ internal sealed class PartitionsActor : PartActor
     public static Props Props(PartitionsOptions options) => Akka.Actor.Props.Create(() => new PartitionsActor(options)).WithDispatcher(PrimaryActor.Dispatcher);
 
     // The planner replaces a failed primary, and a failed replica reopens when its primary reconnects.
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Stop));
+    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Stop);
 
     protected override void PreStart()
     {
@@ -421,7 +422,7 @@ internal sealed class PartitionsActor : PartActor
             return;
         _isWatchingDisk = true;
         _options.WatchDisk();
-        Context.ActorOf(DiskHealthActor.Props(_options), "disk-health");
+        Context.StartVital(DiskHealthActor.Props(_options), "disk-health");
     }
 
     private void Save(PlacementTable table)

@@ -6,6 +6,7 @@ using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Configuration;
+using ClusterActors.Transport;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
@@ -47,11 +48,15 @@ internal sealed class TokenGate : IClientGate
         var keys = new TokenKeyStore(settings.FileKeys?.Keys ?? (replaced?._settings.Keys == settings.Keys ? replaced._keys.Current.Keys : []));
         var reloads = replaced is null ? 0 : replaced.Reloads + 1;
         var name = reloads == 0 ? "token-keys" : FormattableString.Invariant($"token-keys-{reloads}");
-        return new TokenGate(settings, keys, system.ActorOf(TokenKeyActor.Props(settings, keys, time), name), time) { Reloads = reloads };
+        return new TokenGate(settings, keys, system.StartVital(TokenKeyActor.Props(settings, keys, time), name), time) { Reloads = reloads };
     }
 
     /// <summary>Stops loading keys after a delay.</summary>
-    public void StopAfter(ActorSystem system, TimeSpan delay) => system.Scheduler.ScheduleTellOnce(delay, _loader, PoisonPill.Instance, ActorRefs.NoSender);
+    public void StopAfter(ActorSystem system, TimeSpan delay)
+    {
+        system.UnmarkVital(_loader);
+        system.Scheduler.ScheduleTellOnce(delay, _loader, PoisonPill.Instance, ActorRefs.NoSender);
+    }
 
     /// <inheritdoc/>
     public async ValueTask<ClientAdmission> AdmitAsync(ClientRequest request, CancellationToken cancellation)

@@ -12,6 +12,7 @@ using ClusterActors.Manager.Leadership.Database;
 using ClusterActors.Manager.Leadership.Files;
 using ClusterActors.Manager.Links;
 using ClusterActors.Manager.Registry;
+using ClusterActors.Transport;
 
 namespace ClusterActors.Manager.Hosting;
 
@@ -45,7 +46,7 @@ internal sealed class ManagerFeature : INodeFeature
         var settings = ToManager(node.Settings) with { IsOnDatabase = node.Find<ILeaseDatabase>() is not null };
 
         // A worker also becomes a manager when leadership is handed over to it, which it can be only after the gateway listens.
-        var manager = node.Add(new ManagerOnDemand(() => node.System.ActorOf(
+        var manager = node.Add(new ManagerOnDemand(() => node.System.StartVital(
             ManagerActor.Props(settings, node.Time, Random.Shared, gate, node.GetActor<LeadershipActor>(), gateway).WithDispatcher(SleepingDispatcher.Name),
             "manager")));
         var links = new ManagerLinks(manager, gate, node.Settings.ClustersSwitch ? StartLeadership(node, manager, gate, gateway) : null);

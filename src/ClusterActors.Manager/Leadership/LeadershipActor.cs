@@ -9,6 +9,7 @@ using ClusterActors.Manager.Leadership.Files;
 using ClusterActors.Manager.Leadership.Registers;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Transport;
 
 namespace ClusterActors.Manager.Leadership;
 
@@ -63,15 +64,15 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
     public static Props Props(LeadershipOptions options) => Akka.Actor.Props.Create(() => new LeadershipActor(options));
 
     // A failed child resumes with its state. The message is lost, which the protocol allows, and is sent again.
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Resume));
+    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Resume);
 
     protected override void PreStart()
     {
         if (_options.Database is not null)
             return;
-        _store = Context.ActorOf(LeadershipStoreActor.Props(_options.Ballots, _options.Fences), "store");
-        _registers = Context.ActorOf(RegistersActor.Props(_options).WithDispatcher(Context.Props.Dispatcher), "registers");
-        _voterChanges = Context.ActorOf(VoterChangeActor.Props(_options.Gate), "voters");
+        _store = Context.StartVital(LeadershipStoreActor.Props(_options.Ballots, _options.Fences), "store");
+        _registers = Context.StartVital(RegistersActor.Props(_options).WithDispatcher(Context.Props.Dispatcher), "registers");
+        _voterChanges = Context.StartVital(VoterChangeActor.Props(_options.Gate), "voters");
     }
 
     protected override void OnReceive(object message) => Waiting(message);

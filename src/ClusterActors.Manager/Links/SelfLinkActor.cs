@@ -11,6 +11,7 @@ using ClusterActors.Gateway.Links;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Transport;
 
 namespace ClusterActors.Manager.Links;
 
@@ -59,7 +60,7 @@ internal sealed class SelfLinkActor : PartActor
         Akka.Actor.Props.Create(() => new SelfLinkActor(address, name, options, links));
 
     // A failed request gets no reply, and its caller times out.
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Stop);
 
     protected override void PreStart()
     {

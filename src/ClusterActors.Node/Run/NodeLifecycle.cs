@@ -9,6 +9,7 @@ using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
 using ClusterActors.Node.Operator;
 using ClusterActors.PostgreSql;
@@ -102,6 +103,7 @@ internal static class NodeLifecycle
     {
         StoreBrokenReason broken => new NodeExit.StoreBroken(broken.Why),
         _ when stop.IsCancellationRequested => new NodeExit.Graceful(),
+        ActorLostReason lost => new NodeExit.Ended(lost.Why),
         HandlerStoppedReason => new NodeExit.Ended("a background service of its handler has failed or has stopped the application"),
         var reason => new NodeExit.Ended($"its actor system ended ({reason?.GetType().Name ?? "for no known reason"})"),
     };

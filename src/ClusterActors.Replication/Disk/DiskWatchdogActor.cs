@@ -7,6 +7,7 @@ using ClusterActors.Core.Worker;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Stores;
 using ClusterActors.Store.Files;
+using ClusterActors.Transport;
 
 namespace ClusterActors.Replication.Disk;
 
@@ -36,11 +37,11 @@ internal sealed class DiskWatchdogActor : PartActor
     public static Props Props(DiskWatchdogOptions options) => Akka.Actor.Props.Create(() => new DiskWatchdogActor(options));
 
     // The probe replies with its errors instead of throwing them.
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Restart));
+    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Restart);
 
     protected override void PreStart()
     {
-        _probe = Context.ActorOf(_options.Probe, "probe");
+        _probe = Context.StartVital(_options.Probe, "probe");
         ScheduleCheck();
     }
 

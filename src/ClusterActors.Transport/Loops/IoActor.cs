@@ -117,7 +117,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
         Akka.Actor.Props.Create(() => new IoActor(group, count, newPoller, time, reserves));
 
     /// <inheritdoc/>
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Stop));
+    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Stop);
 
     /// <inheritdoc/>
     protected override void PreStart()
@@ -127,8 +127,8 @@ internal sealed class IoActor : UntypedActor, IWithTimers
         _group.Count = _count;
         if (_reserves)
             Reserve();
-        Context.ActorOf(EvictionActor.Props(_group, isOutput: true), "slow-readers");
-        Context.ActorOf(EvictionActor.Props(_group, isOutput: false), "slow-senders");
+        Context.StartVital(EvictionActor.Props(_group, isOutput: true), "slow-readers");
+        Context.StartVital(EvictionActor.Props(_group, isOutput: false), "slow-senders");
     }
 
     /// <inheritdoc/>
@@ -283,7 +283,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
     {
         _starting.Add(lane);
         lane.Loop.Take(lane, () => { });
-        var supervisor = Context.ActorOf(LaneSupervisor.Props(lane, _group), $"lane-{lane.Number}");
+        var supervisor = Context.StartVital(LaneSupervisor.Props(lane, _group), $"lane-{lane.Number}");
         Context.WatchWith(supervisor, new LaneEnded(lane));
     }
 

@@ -37,13 +37,13 @@ internal sealed class LaneSupervisor : UntypedActor
     public static Props Props(Lane lane, LoopGroup group) =>
         Akka.Actor.Props.Create(() => new LaneSupervisor(lane, group)).WithDispatcher(lane.DispatcherId);
 
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(reason =>
+    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Decider.From(reason =>
     {
         // An actor that failed to start gets no PostStop, so it cannot close its own connection.
         if (reason is ActorInitializationException failure)
             _lane.AbortConnectionOf(failure.Actor);
         return Directive.Stop;
-    });
+    }));
 
     protected override void PreStart() => Context.Parent.Tell(new IoActor.LaneStarted(_lane, Self));
 

@@ -8,6 +8,7 @@ using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Transport;
 
 namespace ClusterActors.Web.Api;
 
@@ -39,7 +40,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
         var (settings, clusterPort, time) = (node.Settings, node.Startup.ClusterPort, node.Time);
         if (!settings.ClustersSwitch)
         {
-            var server = node.System.ActorOf(StandaloneViewActor.Props(settings, MachineSampler.Create(time)));
+            var server = node.System.StartVital(StandaloneViewActor.Props(settings, MachineSampler.Create(time)));
             return new ManagerPool([], new ClientSettings(), time)
             {
                 StandaloneView = cancellation => StandaloneViewActor.ViewAsync(server, cancellation),

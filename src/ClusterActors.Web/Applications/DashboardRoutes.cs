@@ -2,6 +2,7 @@ using System.Diagnostics;
 using ClusterActors.Actors;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Access;
+using ClusterActors.Transport;
 using ClusterActors.Web.Api;
 using ClusterActors.Web.Http;
 using ClusterActors.Web.Page;
@@ -25,7 +26,7 @@ internal static class DashboardRoutes
         var stop = application.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         var (managers, history, access) = (ManagerPool.Of(node), new HistoryRecorder(node.Time), new AccessRules { AnonymousScope = AccessScope.Operator });
         var stream = new FleetStream(managers, access, node.Time);
-        node.System.ActorOf(HistoryActor.Props(history));
+        node.System.StartVital(HistoryActor.Props(history));
         var polling = Task.WhenAll(stream.RunAsync(stop), history.RunAsync(managers, stop));
 
         // With the application's container, these routes would appear among its own endpoints.

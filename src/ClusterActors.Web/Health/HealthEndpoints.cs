@@ -1,5 +1,6 @@
 using ClusterActors.Actors;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
 using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Http;
@@ -15,13 +16,8 @@ internal static class HealthEndpoints
     /// </summary>
     public static void MapHealth(this IEndpointRouteBuilder routes, NodeContext? node)
     {
-        routes.MapRead("/livez", static context => context.Response.WriteAsync("ok\n"));
-        routes.MapRead("/readyz", context =>
-        {
-            string[] reasons = node is null ? [] : [.. WhyNotReady(node.Startup, Readiness.Of(node.System))];
-            context.Response.StatusCode = reasons.Length == 0 ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
-            return context.Response.WriteAsync(reasons.Length == 0 ? "ok\n" : string.Concat(reasons.Select(reason => reason + "\n")));
-        });
+        routes.MapRead("/livez", context => ReplyAsync(context, node is not null && ActorLostReason.Of(node.System) is { } lost ? [lost.Why] : []));
+        routes.MapRead("/readyz", context => ReplyAsync(context, node is null ? [] : [.. WhyNotReady(node.Startup, Readiness.Of(node.System))]));
     }
 
     /// <summary>Returns the reasons why a node should get no new clients and a rollout should wait for it, or none if it is ready.</summary>
@@ -35,5 +31,11 @@ internal static class HealthEndpoints
             yield return problem;
         foreach (var impairment in readiness.Impairments.Values.Where(static impairment => impairment.IsLocal))
             yield return impairment.Reason;
+    }
+
+    private static Task ReplyAsync(HttpContext context, string[] reasons)
+    {
+        context.Response.StatusCode = reasons.Length == 0 ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
+        return context.Response.WriteAsync(reasons.Length == 0 ? "ok\n" : string.Concat(reasons.Select(reason => reason + "\n")));
     }
 }

@@ -8,6 +8,7 @@ using ClusterActors.Actors.Hosting;
 using ClusterActors.Core;
 using ClusterActors.Core.Certificates;
 using ClusterActors.Core.Hosting;
+using ClusterActors.Transport;
 using ClusterActors.Web.Api;
 
 namespace ClusterActors.Web.Http;
@@ -65,9 +66,9 @@ internal sealed class HttpPort
             _address.TrySetResult(Url((IPEndPoint)listener.LocalEndPoint!));
             var tls = settings.Tls is null ? null : new PortTls(settings.Tls);
             if (tls is not null)
-                _node.System.ActorOf(CertificateActor.Props([tls], _node.Time), "http-certificate");
+                _node.System.StartVital(CertificateActor.Props([tls], _node.Time), "http-certificate");
             var history = new HistoryRecorder(_node.Time);
-            _node.System.ActorOf(HistoryActor.Props(history), "http-history");
+            _node.System.StartVital(HistoryActor.Props(history), "http-history");
             var first = await listener.AcceptAsync(end).ConfigureAwait(false);
             await NodeWebServer.RunAsync(_node, new ClaimedListener(listener, first), tls, history, _log, end).ConfigureAwait(false);
         }

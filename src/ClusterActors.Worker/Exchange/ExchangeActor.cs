@@ -7,6 +7,7 @@ using ClusterActors.Core;
 using ClusterActors.Core.Logs;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Transport;
 using ClusterActors.Worker.Threads;
 
 namespace ClusterActors.Worker.Exchange;
@@ -62,7 +63,7 @@ internal sealed class ExchangeActor : PartActor
 
     public static Props Props(ExchangeSettings settings) => Akka.Actor.Props.Create(() => new ExchangeActor(settings));
 
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Stop);
 
     protected override void PreStart() => _ticks = new LinkTicks(Context.System.Scheduler, Self, new Tick());
 
@@ -132,7 +133,7 @@ internal sealed class ExchangeActor : PartActor
     private WorkerThread StartThread(int number)
     {
         var thread = new WorkerThread(number, "exchange");
-        Context.ActorOf(_settings.ThreadProps(thread), $"thread-{number}");
+        Context.StartVital(_settings.ThreadProps(thread), $"thread-{number}");
         return thread;
     }
 

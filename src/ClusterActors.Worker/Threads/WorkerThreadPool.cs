@@ -22,6 +22,9 @@ internal sealed class WorkerThreadPool(WorkerThreads published, Action withdrawn
     /// <summary>Work items that are queued or running.</summary>
     public int Waiting => _serving.Concat(_retiring).Sum(member => member.Thread.Waiting);
 
+    /// <summary>Whether an actor's thread still accepts clients.</summary>
+    public bool IsServing(IActorRef actor) => _serving.Exists(member => member.Actor.Equals(actor));
+
     /// <summary>Makes a started thread available to clients.</summary>
     public void Add(WorkerThread thread, IActorRef actor)
     {

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
 
@@ -142,6 +143,7 @@ public sealed class GroupBackpressureSpecs
         await fleet.One.Door.FlushAsync();
 
         // Stopping only these actors keeps the log of the test running.
+        await VitalWatchFeature.EndAsync(fleet.One.Node.System);
         fleet.One.Node.System.ActorSelection("/user/groups").Tell(PoisonPill.Instance);
         fleet.One.Node.System.ActorSelection("/user/exchange").Tell(PoisonPill.Instance);
 

@@ -36,6 +36,25 @@ public sealed class HealthSpecs
     }
 
     [Fact]
+    public async Task Both_probes_fail_while_a_node_ends_because_it_has_lost_an_actor()
+    {
+        await using var node = await WebNode.StartAsync("clustersSwitch=0");
+        await IsReadyAsync(node);
+        var probed = new TaskCompletionSource();
+        node.System.OnStop(StopStage.HandOver, "wait-for-the-test", () => probed.Task);
+
+        node.System.ActorSelection("/user/exchange").Tell(PoisonPill.Instance);
+        await Eventually.HoldsAsync(() => ActorLostReason.Of(node.System) is not null, "the node is ending");
+
+        using var live = await node.SendAsync("GET", "/livez");
+        using var ready = await node.SendAsync("GET", "/readyz");
+        probed.SetResult();
+        Assert.Equal((HttpStatusCode.ServiceUnavailable, HttpStatusCode.ServiceUnavailable), (live.StatusCode, ready.StatusCode));
+        Assert.StartsWith("the actor /user/exchange has stopped", await live.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        await node.System.WhenTerminated.WaitAsync(Eventually.Limit);
+    }
+
+    [Fact]
     public async Task Readiness_reports_unopened_ports_and_the_reason_for_the_wait()
     {
         await using var node = await WebNode.StartAsync("clustersSwitch=0");

@@ -3,6 +3,7 @@ using Akka.Event;
 using ClusterActors.Core;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Transport;
 
 namespace ClusterActors.Manager.Leadership.Registers;
 
@@ -36,7 +37,7 @@ internal sealed class RegistersActor : PartActor
     public static Props Props(LeadershipOptions options) => Akka.Actor.Props.Create(() => new RegistersActor(options));
 
     // The child keeps what it has read from disk. A failed request is sent again.
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Resume));
+    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Resume);
 
     protected override void OnReceive(object message)
     {
@@ -112,7 +113,7 @@ internal sealed class RegistersActor : PartActor
     {
         // Created on demand, because most nodes do not vote and need no thread for a replica.
         if (_replica.IsNobody())
-            _replica = Context.ActorOf(RegisterReplicaActor.Props(_options.Registers, Gate), "shelf");
+            _replica = Context.StartVital(RegisterReplicaActor.Props(_options.Registers, Gate), "shelf");
         _replica.Tell(request);
     }
 
