@@ -20,17 +20,10 @@ internal sealed class ConsoleLogger : MinimalLogger
         && Environment.GetEnvironmentVariable("TERM") != "dumb";
 
     /// <summary>Writes text on its own lines, between log events.</summary>
-    public static void Write(string text, ConsoleColor? colour = null)
-    {
-        try
-        {
-            StandardOutWriter.WriteLine(text, colour);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            // Drop the line if the disk is full. An exception here would stop logging permanently.
-        }
-    }
+    public static void Write(string text, ConsoleColor? colour = null) => ConsoleQueue.Shared.Write(() => StandardOutWriter.WriteLine(text, colour), Warn);
+
+    /// <summary>Writes text to standard error.</summary>
+    public static void WriteError(string text) => ConsoleQueue.Shared.Write(() => Console.Error.WriteLine(text), Warn);
 
     /// <summary>Info and debug use the terminal's own colour, the only one that is readable everywhere.</summary>
     public static ConsoleColor? ColourOf(LogLevel level) => level switch
@@ -64,6 +57,8 @@ internal sealed class ConsoleLogger : MinimalLogger
         else if (Filter.ShouldTryKeepMessage(entry, out var text))
             Write(Journal.Output(entry.LogLevel(), Lines(text)), IsColoured ? ColourOf(entry.LogLevel()) : null);
     }
+
+    private static void Warn(string text) => StandardOutWriter.WriteLine(Journal.Output(LogLevel.WarningLevel, $"[WARNING] {text}"));
 }
 
 /// <summary>

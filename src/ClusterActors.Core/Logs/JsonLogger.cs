@@ -19,7 +19,7 @@ internal sealed class JsonLogger : MinimalLogger
 
     /// <summary>Writes a line that belongs to no actor system.</summary>
     public static void Write(LogLevel level, string source, string message, DateTimeOffset time) =>
-        ConsoleLogger.Write(Journal.Output(level, Line(time.UtcDateTime, level, source, message, null, null)));
+        WriteLine(Journal.Output(level, Line(time.UtcDateTime, level, source, message, null, null)));
 
     public static string Line(LogEvent entry)
     {
@@ -32,10 +32,16 @@ internal sealed class JsonLogger : MinimalLogger
     protected override void Log(object message)
     {
         if (message is not LogEvent entry)
-            ConsoleLogger.Write(Line(TimeProvider.System.GetUtcNow().UtcDateTime, LogLevel.InfoLevel, "", message.ToString() ?? "", null, null));
+            WriteLine(Line(TimeProvider.System.GetUtcNow().UtcDateTime, LogLevel.InfoLevel, "", message.ToString() ?? "", null, null));
         else if (Filter.ShouldTryKeepMessage(entry, out _))
-            ConsoleLogger.Write(Journal.Output(entry.LogLevel(), Line(entry)));
+            WriteLine(Journal.Output(entry.LogLevel(), Line(entry)));
     }
+
+    private static void WriteLine(string line) => ConsoleQueue.Shared.Write(() => Console.WriteLine(line), Warn);
+
+    private static void Warn(string text) =>
+        Console.WriteLine(Journal.Output(
+            LogLevel.WarningLevel, Line(TimeProvider.System.GetUtcNow().UtcDateTime, LogLevel.WarningLevel, "", text, null, null)));
 
     private static string Line(DateTime time, LogLevel level, string source, string message, LogMessage? template, Exception? cause)
     {

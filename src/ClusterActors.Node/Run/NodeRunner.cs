@@ -80,7 +80,7 @@ internal static class NodeRunner
         return ExitCodes.StoreBroken;
     }
 
-    private static void WriteError(string text) => Console.Error.WriteLine(Journal.Error(text));
+    private static void WriteError(string text) => ConsoleLogger.WriteError(Journal.Error(text));
 
     // No actor system is running, so write the log line directly.
     private static void LogRestart(NodeSettings settings, NodeExit end, TimeSpan pause, TimeProvider time)
@@ -95,7 +95,7 @@ internal static class NodeRunner
         if (settings.Log.IsJson)
             JsonLogger.Write(LogLevel.WarningLevel, "", what, time.GetUtcNow());
         else
-            Console.WriteLine(Journal.Output(LogLevel.WarningLevel, what));
+            ConsoleLogger.Write(Journal.Output(LogLevel.WarningLevel, what));
     }
 }
 

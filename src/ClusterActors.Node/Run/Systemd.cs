@@ -39,7 +39,7 @@ internal static class Systemd
         }
         catch (Exception failure) when (failure is SocketException or ArgumentException)
         {
-            Console.Error.WriteLine($"Cannot notify systemd at NOTIFY_SOCKET: {ConsoleLogger.Lines(failure.Message)}");
+            ConsoleLogger.WriteError($"Cannot notify systemd at NOTIFY_SOCKET: {ConsoleLogger.Lines(failure.Message)}");
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Net.WebSockets;
+using ClusterActors.Node.Tests.Operator;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Processes;
@@ -25,6 +26,23 @@ public static class LifecycleSpecs
             Assert.Equal(WebSocketMessageType.Close, received.MessageType);
             Assert.Equal(WebSocketCloseStatus.EndpointUnavailable, client.CloseStatus);
             await client.CloseAsync(WebSocketCloseStatus.NormalClosure, null, limit.Token);
+            Assert.Equal(0, await node.EndAsync());
+        }
+
+        [Fact]
+        [Trait("Category", "Slow")]
+        public async Task SIGTERM_ends_a_node_whose_console_is_blocked()
+        {
+            // The output is a named pipe that is full, and that no process reads.
+            using var folder = new ScratchFolder();
+            const string Script = """mkfifo "$0" && exec 3<>"$0" && { dd if=/dev/zero of="$0" bs=1 oflag=nonblock 2>&-; exec "$@" >&3 2>&3; }""";
+            var http = FreePort.Next();
+            await using var node = NodeProcess.StartWithin(
+                ["sh", "-c", Script, Path.Combine(folder.Path, "console")], NodeProcess.Call(["clustersSwitch=0", "port=[0]", $"http.port={http}"]));
+            await Fleet.HoldsAsync(async () => await CapturedConsole.WithRealTime().RunAsync("health", "--set", $"http.port={http}") == 0, () => "it is ready");
+
+            node.Send(Signal.Terminate);
+
             Assert.Equal(0, await node.EndAsync());
         }
 
