@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Core;
@@ -181,6 +182,7 @@ internal sealed class ManagerActor : PartActor
             _state = _state with { Settings = _state.Settings with { Run = _gate.Run } };
         if (LeaderChangeRules.Of(_state, reported, _gate) is { } stranded)
             ManagerLog.Write(Log, stranded, _throttle);
+        ReportLog.Received(Log, reported.Report.Node ?? reported.Server.Ip, reported.Report);
         var (next, receipt) = ReportIntake.Take(_state, reported, Now);
         _router.Remember(reported.Server, link);
         Apply(next);
@@ -225,6 +227,8 @@ internal sealed class ManagerActor : PartActor
     private void Answer(ViewFleet request)
     {
         var own = WithOwnProgram(FleetViews.Of(_state, Now, _gate)) with { Events = _state.Events.Newest(request.Events), HasDataView = true };
+        if (Log.IsDebugEnabled)
+            Log.Debug("Sending a view of the fleet: {Count} workers, leader {Leader}", own.Servers.Length, own.Authority ?? "none");
         if (PartialRegistry.NeedsLeader(_gate))
             Context.ActorOf(ViewRelayActor.Props(own, request.Events, _gateway, Sender));
         else

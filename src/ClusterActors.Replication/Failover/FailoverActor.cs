@@ -205,6 +205,8 @@ internal sealed class FailoverActor : PartActor
             case FailoverEffect.BecomePrimary own:
                 var fetched = own.Source == FailoverSource.Fetched ? _incoming : null;
                 _incoming = fetched is null ? _incoming : null;
+                if (fetched is not null)
+                    Log.Info("Received all entries of {Origin} from {Node}", _options.Origin, _from.Node);
                 End(new FailoverEvents.Succeeded(own.Ownership, own.Source, fetched, own.MayLackWrites, FailoverRules.PreferredReplicas(_state))
                 {
                     FollowsLoss = _state is { Succession.IsPlanned: false, Register.Active: { } active }

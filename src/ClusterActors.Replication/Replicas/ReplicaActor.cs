@@ -395,6 +395,8 @@ internal sealed class ReplicaActor : PartActor
         {
             LogDiverged(ReplicaLog.Write(_disk, _state, append.Term.ToLog(), batch));
             _unsyncedBytes += batch.Bytes.Length;
+            if (Log.IsDebugEnabled)
+                Log.Debug("The replica of {Origin} has received the records {First} to {Last}", _options.Origin, batch.First.Sequence, batch.Last.Sequence);
             return batch.Last.Sequence;
         }
         catch (LogNoRoomException full)

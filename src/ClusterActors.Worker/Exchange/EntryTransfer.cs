@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Akka.Actor;
+using Akka.Event;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Worker;
@@ -171,7 +172,7 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
 /// Imports pages of entries from another worker (PROTOCOL.md section 4.11). It waits for the writes and reads the entries
 /// back, so that the reply reflects what is stored. Importing a page is idempotent.
 /// </summary>
-internal sealed class EntryPageImporter(IDataStore store)
+internal sealed class EntryPageImporter(IDataStore store, ILoggingAdapter log)
 {
     private sealed class Writes(int count) : IDataWaiter, IDisposable
     {
@@ -196,13 +197,14 @@ internal sealed class EntryPageImporter(IDataStore store)
 
     /// <summary>Imports a page.</summary>
     /// <returns>The number of stored entries, a space and their <see cref="EntryPage.Checksum"/>; or an error.</returns>
-    public ExchangeReply Adopt(ReadOnlyMemory<byte> page)
+    public ExchangeReply Adopt(string from, ReadOnlyMemory<byte> page)
     {
         var entries = EntryPage.Read(page, out var reason);
         if (reason is not null)
             return ExchangeReply.Failed(FailureCode.BadRequest, $"the page of entries is malformed: {reason}");
         if (entries.IsEmpty)
             return Answer([]);
+        var overwritten = log.IsInfoEnabled ? entries.Count(entry => store.Get(entry.Key.Span).Entry is not null) : 0;
         using var writes = new Writes(entries.Length);
         foreach (var (key, value, seconds) in entries)
         {
@@ -212,6 +214,7 @@ internal sealed class EntryPageImporter(IDataStore store)
 
         if (writes.Wait() is { } refused)
             return ExchangeReply.Refuse($"the entries were not written, {refused.Code}: {refused.Msg}");
+        log.Info("Received entries from {Node}: {New} new, {Overwritten} overwritten", from, entries.Length - overwritten, overwritten);
         var present = new List<PageEntry>(entries.Length);
         foreach (var (key, _, _) in entries)
         {

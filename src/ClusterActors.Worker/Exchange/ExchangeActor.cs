@@ -39,7 +39,7 @@ internal sealed class ExchangeActor : PartActor
     {
         _settings = settings;
         _start = settings.Time.GetTimestamp();
-        var taker = new ExchangeInvoker(settings);
+        var taker = new ExchangeInvoker(settings, Log);
         var self = Self;
         _inbox = new ExchangeInbox(
             settings.MaxThreads, StartThread, (thread, sender, items) => thread.Post(new ExchangeWork(sender, items, taker, thread, self)));
@@ -83,6 +83,8 @@ internal sealed class ExchangeActor : PartActor
                 Receive(received);
                 break;
             case ExchangeCommands.Send send:
+                if (Log.IsDebugEnabled)
+                    Log.Debug("Exchange to {Node}: {Bytes} bytes of {Content}", send.To, send.Message.Payload.Length, Describe(send.Use));
                 _links.Ask(send.To, ToRequest(send.Message, send.Use), send.Timeout, send.Waiter);
                 break;
             case ExchangeCommands.Publish publish:
@@ -130,6 +132,16 @@ internal sealed class ExchangeActor : PartActor
     private static ExchangeRequest ToRequest(ExchangeMessage message, ExchangeUse use) =>
         new(message.Kind == MessageKind.Text, message.Payload) { Use = use };
 
+    private static string Describe(ExchangeUse use) => use switch
+    {
+        ExchangeUse.Handler => "content for the handler",
+        ExchangeUse.Clients => "a message for all clients",
+        ExchangeUse.Entries => "store entries",
+        ExchangeUse.Groups => "group traffic",
+        ExchangeUse.Gap => "a gap notice",
+        _ => "a backend's request",
+    };
+
     private WorkerThread StartThread(int number)
     {
         var thread = new WorkerThread(number, "exchange");
@@ -140,6 +152,8 @@ internal sealed class ExchangeActor : PartActor
     private void Publish(ExchangeCommands.Publish publish)
     {
         var (request, now) = (ToRequest(publish.Message, publish.Use), Now);
+        if (Log.IsDebugEnabled)
+            Log.Debug("Exchange to all workers: {Bytes} bytes of {Content}", request.Content.Length, Describe(request.Use));
         _roster.BeginSend(now)?.Add(new QueuedBroadcast(request, null), now);
         foreach (var link in _roster.Members)
         {
@@ -173,6 +187,8 @@ internal sealed class ExchangeActor : PartActor
     private void Deliver(ExchangeLinkEvents.RequestReceived received)
     {
         var request = received.Request;
+        if (Log.IsDebugEnabled)
+            Log.Debug("Exchange from {Node}: {Bytes} bytes of {Content}", received.From, request.Content.Length, Describe(request.Use));
         switch (request.Use)
         {
             case ExchangeUse.Groups:

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Gateway;
@@ -131,11 +132,11 @@ internal sealed class ExchangeWork(object sender, ImmutableArray<object> items, 
 }
 
 /// <summary>Calls the handler for what comes from other servers. Its tasks never fail.</summary>
-internal sealed class ExchangeInvoker(ExchangeSettings settings)
+internal sealed class ExchangeInvoker(ExchangeSettings settings, ILoggingAdapter log)
 {
     private static readonly ExecutionContext EmptyContext = CaptureEmptyContext();
 
-    private readonly EntryPageImporter? _adoption = settings.Data is { } data ? new EntryPageImporter(data) : null;
+    private readonly EntryPageImporter? _adoption = settings.Data is { } data ? new EntryPageImporter(data, log) : null;
 
     /// <summary>Converts a request to the message that the handler sees.</summary>
     public static ExchangeMessage ToMessage(ExchangeRequest request) =>
@@ -150,7 +151,7 @@ internal sealed class ExchangeInvoker(ExchangeSettings settings)
             if (received.Request.Use != ExchangeUse.Entries)
                 return await AskAsync(received.From, ToMessage(received.Request)).ConfigureAwait(false)
                     ?? throw new InvalidOperationException("OnExchange has returned null.");
-            return _adoption?.Adopt(received.Request.Content)
+            return _adoption?.Adopt(received.From, received.Request.Content)
                 ?? ExchangeReply.Failed(FailureCode.UnknownAction, "this worker has no store; set worker.handler to data or to a handler that uses data");
         }
         catch (Exception failure)

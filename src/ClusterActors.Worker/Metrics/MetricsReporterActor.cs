@@ -7,6 +7,7 @@ using ClusterActors.Core;
 using ClusterActors.Gateway;
 using ClusterActors.Manager;
 using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Worker.Metrics;
 
@@ -102,7 +103,9 @@ internal sealed class MetricsReporterActor : PartActor
                 _worker.Tell(WorkerQueries.Describe.Instance);
                 break;
             case WorkerQueries.Status status:
-                _gateway.Tell(new GatewayCommands.SendReport(Build(status)));
+                var report = Build(status);
+                ReportLog.Sent(Log, report);
+                _gateway.Tell(new GatewayCommands.SendReport(report));
                 break;
             default:
                 Unhandled(message);
