@@ -168,6 +168,9 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
             case GatewayCommands.ReleaseLink released:
                 HangUp(released.Name, released);
                 break;
+            case GatewayCommands.StopReporting former:
+                StopReporting(former);
+                break;
             case PeerLinkCommands.Dial dial when _open is null:
                 Sender.Tell(new PeerLinkEvents.Failed(dial.Address, "this node has no open cluster port yet"));
                 break;
@@ -216,7 +219,7 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
                 _questions.Forward(new QuestionsActor.AskLeader(question, null));
                 break;
             case GatewayCommands.DialManager or GatewayCommands.HangUp or GatewayCommands.ReleaseLink or GatewayCommands.AskCluster
-                or GatewayCommands.RedialManagers or GatewayCommands.FollowLeader or GatewayEvents.ClusterTold:
+                or GatewayCommands.RedialManagers or GatewayCommands.FollowLeader or GatewayCommands.StopReporting or GatewayEvents.ClusterTold:
                 // A node that is shutting down joins nothing.
                 break;
             default:
@@ -320,6 +323,17 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
             return;
         _linked.Remove(address);
         dial.Tell(order);
+    }
+
+    private void StopReporting(GatewayCommands.StopReporting former)
+    {
+        if (!HostAndPort.TryParse(former.Name, out var address) || _settings.Managers.Contains(address) || !_dials.TryGetValue(address, out var dial))
+            return;
+        _log.Info("No longer reporting to {Manager}, which has stopped or is no longer a manager", address);
+        if (former.IsVoter)
+            dial.Tell(former);
+        else
+            HangUp(former.Name, new GatewayCommands.ReleaseLink(former.Name));
     }
 
     private void Leave()

@@ -25,6 +25,9 @@ public static class GatewayCommands
     /// <summary>Ends a link that is no longer needed, although both servers stay in the fleet.</summary>
     internal sealed record ReleaseLink(string Name) : INoSerializationVerificationNeeded;
 
+    /// <summary>Ends the reports to a server that is no longer a manager, and also the link unless it votes. A configured manager keeps both.</summary>
+    internal sealed record StopReporting(string Name, bool IsVoter) : INoSerializationVerificationNeeded;
+
     /// <summary>Sends a report to every linked manager.</summary>
     /// <param name="Report">The report.</param>
     public sealed record SendReport(ServerReport Report) : INoSerializationVerificationNeeded;

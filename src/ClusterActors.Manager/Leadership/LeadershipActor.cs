@@ -153,6 +153,7 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
             case StatusDue:
                 ScheduleStatus();
                 _announcements.SendStatus();
+                _announcements.DropFormerManagers();
                 if (ChangeOfLease.Plan(Snapshot, Now) is not null)
                     _voterChanges.Tell(new VoterChangeActor.LeaseDue());
                 break;
@@ -358,9 +359,17 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
         if (_state.Leader is { IsIndirect: false } known && moved.Epoch < known.Epoch)
             return;
         if (moved.Leader == _state.Self.Node)
+        {
+            // It may become the only manager that votes, and must then start elections like a configured one.
+            if (_state.Database is null)
+                _state = _state with { Rank = _state.Rank ?? _state.Voters.Voters.Length };
             _announcements.BecomeManager();
+        }
         else
+        {
             _announcements.DialAnnounced(moved.Leader);
+        }
+
         Submit(new LeadershipInput.LeaderReported(moved.Leader, moved.Epoch));
     }
 

@@ -12,7 +12,7 @@ namespace ClusterActors.Manager.Leadership;
 /// </summary>
 internal sealed class LeadershipAnnouncements(LeadershipOptions options, LeadershipRoutes routes, ILoggingAdapter log)
 {
-    // The managers that were dialed in a fleet without voters, where any of them may go for good.
+    // The managers that were dialed after the start. Any of them may go for good, or return without that role.
     private readonly HashSet<string> _dialed = [];
     private readonly Dictionary<string, TimeSpan> _announcedUntil = [];
 
@@ -43,15 +43,15 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
     /// <summary>Connects and reports to a manager that was not known before.</summary>
     public void Dial(string manager)
     {
-        if (State.Database is not null && manager != State.Self.Node)
+        if (manager != State.Self.Node)
             _dialed.Add(manager);
         Gateway.Tell(new GatewayCommands.DialManager(manager, Reports: true));
     }
 
-    /// <summary>Connects and reports to the current or next leader. The link stays until the database can show that leader (D11).</summary>
+    /// <summary>Connects and reports to the current or next leader. The link stays until its status or the database (D11) can show that leader.</summary>
     public void DialAnnounced(string leader)
     {
-        if (State.Database?.Links.Managers.Contains(leader) == true)
+        if (State.Database?.Links.Managers.Contains(leader) != false)
             _announcedUntil[leader] = options.Gate.Now + Handover.PreparationTimeout + State.Settings.Lease;
         Dial(leader);
     }
@@ -80,6 +80,23 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
             Dial(manager);
     }
 
+    /// <summary>In a fleet with voters, stops reporting to servers that a handover made managers, and that have stopped or restarted since.</summary>
+    public void DropFormerManagers()
+    {
+        if (State.Database is not null || _dialed.Count == 0)
+            return;
+        foreach (var name in _dialed.Where(IsFormerManager).ToList())
+        {
+            _dialed.Remove(name);
+            _announcedUntil.Remove(name);
+            Gateway.Tell(new GatewayCommands.StopReporting(name, State.Voters.Voters.Contains(name)));
+        }
+
+        // A voter that is away stays linked, and its next status decides.
+        bool IsFormerManager(string name) => name != State.Leader?.Node && _announcedUntil.GetValueOrDefault(name) < options.Gate.Now
+            && (Newest.Servers.GetValueOrDefault(name) is { IsLinked: true } server ? !server.IsManager : !State.Voters.Voters.Contains(name));
+    }
+
     /// <summary>
     /// Announces a handover target that was not a manager, so that all servers connect to it before it takes over.
     /// </summary>
@@ -99,6 +116,10 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
         log.Info("{Node} is now a manager, because leadership is being handed over to it. After a restart it returns to its configured role", options.Node);
         Dial(State.Self.Node);
         SendStatus();
+
+        // Workers that connected earlier would take this node for one that is no longer a manager.
+        foreach (var link in routes.Accepted)
+            Introduce(link);
     }
 
     /// <summary>

@@ -155,6 +155,9 @@ internal sealed class ManagerDialActor : PartActor
             case LinkEvents.Reports:
                 _reports = true;
                 break;
+            case GatewayCommands.StopReporting:
+                _reports = false;
+                break;
             case LinkEvents.Ask ask:
                 ask.ReplyTo.Tell(new LinkEvents.Answered(ask.Request.Seq!, null));
                 break;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using ClusterActors.Client;
+using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator;
@@ -22,6 +23,29 @@ internal static class AuthorityLines
     {
         var details = Details("promised epoch", outcome with { Address = null });
         return $"{node} is readmitted{(details.Length == 0 ? "" : $": {details}")}";
+    }
+
+    /// <summary>Returns a warning if the new leader loses its majority when another voter stops, with the steps that prevent it.</summary>
+    public static IEnumerable<string> NeededVoters(string leader, IReadOnlyList<VoterView> voters)
+    {
+        static string NameOf(VoterView voter) => voter.Node ?? voter.Address;
+        var voting = voters.Where(voter => voter is { Linked: true, Admitted: not false }).ToList();
+        var others = voting.Select(NameOf).Where(name => name != leader).ToList();
+        if (others.Count == 0 || voting.Count - 1 > voters.Count / 2)
+            yield break;
+        yield return $"Warning: {leader} needs the vote of {string.Join(" and ", others)}. If you stop {(others.Count == 1 ? "it" : "one of them")}, "
+            + "the fleet has no leader.";
+        if (voting.Count < voters.Count)
+        {
+            yield return $"Before maintenance, start or readmit {string.Join(" and ", voters.Except(voting).Select(NameOf))}.";
+            yield break;
+        }
+
+        yield return others.Count == 1 ? "Before maintenance, move the vote:" : "Before maintenance, add a third voter:";
+        if (voters.All(voter => voter.Node != leader))
+            yield return $"  clusteractors voters add {leader}";
+        if (others is [var only])
+            yield return $"  clusteractors voters remove {only}";
     }
 
     private static string Details(string epochOf, AuthorityOutcome outcome)
@@ -51,8 +75,29 @@ internal static class HandoverCommand
         new Command("takeover", "Make the server given by --manager the leader. If there is no leader, it starts an election.")
             .Runs(console, async call => await HandOverAsync(call, await NameAsync(call)), oneManager: true);
 
-    private static Task<int> HandOverAsync(OperatorCall call, string node) =>
-        call.PrintAsync(node, call.Client.HandOverAsync(node, call.Console.By, call.Cancellation), ReplyJson.Of, AuthorityLines.Moved);
+    private static async Task<int> HandOverAsync(OperatorCall call, string node)
+    {
+        var exitCode = await call.PrintAsync(node, call.Client.HandOverAsync(node, call.Console.By, call.Cancellation), ReplyJson.Of, AuthorityLines.Moved);
+        if (exitCode == ExitCodes.Success)
+        {
+            foreach (var line in await WarningAsync(call, node))
+                call.Console.WriteError(line);
+        }
+
+        return exitCode;
+    }
+
+    private static async Task<IEnumerable<string>> WarningAsync(OperatorCall call, string leader)
+    {
+        try
+        {
+            return AuthorityLines.NeededVoters(leader, (await call.Client.ViewAsync(call.Cancellation)).Voters);
+        }
+        catch (FleetException failure)
+        {
+            return [$"The voters could not be checked. Run 'clusteractors status' before you stop one. {failure.Message}"];
+        }
+    }
 
     // Do not follow redirects: the view would carry the name of another server.
     private static async Task<string> NameAsync(OperatorCall call)

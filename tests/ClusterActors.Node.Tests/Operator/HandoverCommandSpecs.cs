@@ -9,6 +9,8 @@ public class HandoverCommandSpecs
     private const string Moved = "action=1000&node=worker-2&ip=127.0.0.1&port=9294&epoch=8&took=43";
     private const string Line = "worker-2 is now the leader: epoch 8, 127.0.0.1:9294, after 43 ms\n";
 
+    private static readonly string WithoutVoters = Views.Wire(new ViewReply(0, null, 7, "worker-2", []));
+
     private static string SendOn(ScriptedServer to) => $"action=2000&code=not-authority&msg=ask&ip={to.Address.Host}&port={to.Address.Port}&epoch=7";
 
     private static async Task AnswerAsync(ScriptedConnection connection, string pattern, string reply)
@@ -16,6 +18,14 @@ public class HandoverCommandSpecs
         await connection.AcceptAsync();
         Assert.Matches(pattern, await connection.ReadTextAsync());
         await connection.SendTextAsync(reply);
+
+        // The command then checks the voters.
+        if (reply == Moved)
+        {
+            await connection.ReadTextAsync();
+            await connection.SendTextAsync(WithoutVoters);
+        }
+
         await connection.FinishAsync();
     }
 
@@ -36,12 +46,36 @@ public class HandoverCommandSpecs
         [Fact]
         public async Task The_JSON_output_is_one_object()
         {
-            await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Moved + ".256"));
+            await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Moved + ".256", WithoutVoters));
             var console = new CapturedConsole();
 
             Assert.Equal(0, await console.RunAsync("handover", "worker-2", "--json", "--manager", manager.Address.ToString()));
 
             Assert.Equal("""{"node":"worker-2","ip":"127.0.0.1","port":9294,"epoch":8,"took":43.26}""", console.Lines[0]);
+        }
+
+        [Theory]
+        [InlineData("m", "needs the vote of m. If you stop it, the fleet has no leader.", "voters add worker-2\n  clusteractors voters remove m\n")]
+        [InlineData("m worker-2", "needs the vote of m.", "move the vote:\n  clusteractors voters remove m\n")]
+        [InlineData("m n", "needs the vote of m and n. If you stop one of them", "add a third voter:\n  clusteractors voters add worker-2\n")]
+        [InlineData("m worker-2 down", "needs the vote of m.", "start or readmit down.\n")]
+        [InlineData("m n worker-2", "", "")]
+        [InlineData("worker-2", "", "")]
+        public async Task It_warns_if_the_new_leader_needs_the_vote_of_another_server_and_names_the_steps(string voters, string warning, string steps)
+        {
+            var view = new ViewReply(0, "worker-2", 8, "m", [])
+            {
+                Voters = [.. voters.Split(' ').Select(node => new VoterView($"{node}:9292") { Node = node, Linked = node != "down", Admitted = true })],
+            };
+            await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Moved, Views.Wire(view)));
+            var console = new CapturedConsole();
+
+            Assert.Equal(0, await console.RunAsync("handover", "worker-2", "--manager", manager.Address.ToString()));
+
+            Assert.Equal(Line, console.Output);
+            Assert.Equal(warning.Length == 0, console.Errors.Length == 0);
+            Assert.Contains(warning, console.Errors, StringComparison.Ordinal);
+            Assert.EndsWith(steps, console.Errors, StringComparison.Ordinal);
         }
 
         [Theory]
@@ -98,7 +132,7 @@ public class HandoverCommandSpecs
         [Fact]
         public async Task Without_a_leader_the_manager_replies_to_a_takeover_once_it_is_elected()
         {
-            await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, View), connection => Managers.Reply(connection, Moved));
+            await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, View), connection => Managers.Reply(connection, Moved, WithoutVoters));
             var console = new CapturedConsole();
 
             Assert.Equal(0, await console.RunAsync("takeover", "--json", "--manager", manager.Address.ToString()));

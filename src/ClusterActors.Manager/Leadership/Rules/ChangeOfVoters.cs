@@ -80,9 +80,10 @@ internal static class ChangeOfVoters
                 Voter = voter with { ConfirmedBy = [], Readmission = null, NeedsReadmission = voter.NeedsReadmission && !voters.IsFromChange },
             };
 
-        // As after a restart, only the incarnations in the ballot are known.
+        // As after a restart, only the incarnations in the ballot are known. A leader without a ballot keeps those of the voters that
+        // stay, or their acknowledgements would stop counting.
         if (voters.IsFromChange)
-            state = state with { Known = state.Voter?.Ballot.Table ?? IncarnationTable.Empty };
+            state = state with { Known = state.Voter?.Ballot.Table ?? before.Known.Where(voter => leader is not null && voters.Voters.Contains(voter)) };
         if (voters.IsFromChange || voters.Lease != before.Voters.Lease)
             state = state.DrawDelay();
         step = step.With(state).Log(new LeadershipNotice.VotersChanged(voters));

@@ -57,7 +57,7 @@ const actions = [
   },
   {
     name: "handover", title: "Make leader", isFor: server => server.role !== 1,
-    explain: "Makes this server the leader of the fleet. Clients are not affected.",
+    explain: "Makes this server the leader of the fleet. Clients are not affected. With fewer than three voters, it still needs the vote of the old leader.",
     line: node => `handover ${node}`, send: node => post("authority", { node }),
   },
 ];
