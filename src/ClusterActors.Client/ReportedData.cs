@@ -19,6 +19,7 @@ internal static class ReportedData
             {
                 Address = server.ClustersPort > 0 ? new ServerAddress(server.Ip, server.ClustersPort).ToString() : null,
                 IsLive = server.State is not (ServerState.Unreachable or ServerState.Gone),
+                FreeBytes = server.Report.FreeBytes,
             }),
         ],
     };

@@ -69,11 +69,26 @@ internal sealed class LocalStoreFeature(OriginStores stores) : INodeFeature
             : NodeStages.StepAsync(done => departure.Tell(new DepartureCommands.HandOver(limit, done), ActorRefs.NoSender), limit + TimeSpan.FromSeconds(1)));
     }
 
+    /// <summary>Stands in for the watchdog's figure, before its first probe and if it is off.</summary>
+    private static long? MeasureFreeBytes(StoreOptions options)
+    {
+        try
+        {
+            return options.FreeBytes(options.Directory);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // The store reports a failing disk itself.
+            return null;
+        }
+    }
+
     private void StartStores(NodeContext node)
     {
         var options = StoreWiring.OptionsOf(node) with { Loop = new StoreLoop(node.GetActor<IoActor>()) };
         StoreInstruments.RegisterData(node.Metrics.Meter, options.Origins);
         StoreInstruments.RegisterDisk(node.Metrics.Meter, options.Origins, () => options.FreeBytes(options.Directory));
+        node.Get<WorkerAdditions>().Reports.Add(report => report with { FreeBytes = options.Origins.Disk.FreeBytes ?? MeasureFreeBytes(options) });
         var backup = node.StartActor<WorkerContracts.ILocalStores>(BackupActor.Props(options), "backup");
         node.System.EventStream.Subscribe(backup, typeof(PeerLinkEvents.ServeAlone));
         node.Get<RequestRoutes>()

@@ -47,7 +47,7 @@ internal static class DataViews
         Address = worker.Address ?? holder?.Address,
         IsLive = worker.IsLive,
         IsLeaving = worker.IsLeaving || (hasPartitions && holder is { IsLeaving: true }),
-        FreeBytes = holder?.FreeBytes,
+        FreeBytes = holder?.FreeBytes ?? worker.FreeBytes,
     };
 
     private static DateTimeOffset? LastBackup(FleetFacts fleet) =>

@@ -105,6 +105,9 @@ internal sealed record WorkerFacts(string Node)
     /// <summary>For how long it has been about to stop; null unless it has announced that.</summary>
     public TimeSpan? StoppingFor { get; init; }
 
+    /// <summary>Free bytes on the disk of its local stores; null if that is unknown.</summary>
+    public long? FreeBytes { get; init; }
+
     /// <summary>The stores in its last report.</summary>
     public IReadOnlyList<OriginView> Origins { get; init; } = [];
 

@@ -191,6 +191,7 @@ internal sealed class InventoryActor : PartActor
             Run = server.Report.Run,
             CanKeep = server.Report.Decommissioned is not null,
             IsDecommissioned = server.Report.Decommissioned == true,
+            FreeBytes = server.Report.FreeBytes,
             Origins = server.Report.Origins,
         });
         foreach (var (node, notice) in _stopping.ToList())

@@ -60,7 +60,11 @@ internal sealed class ManagerFeature : INodeFeature
     {
         var readiness = Readiness.Of(node.System);
         readiness.FleetProblem = FleetContact.NotJoined;
-        var options = ToLeadership(node.Settings, manager, node.FindActor<WorkerContracts.ICommands>(), gate) with { Database = node.Find<ILeaseDatabase>() };
+        var options = ToLeadership(node.Settings, manager, node.FindActor<WorkerContracts.ICommands>(), gate) with
+        {
+            Database = node.Find<ILeaseDatabase>(),
+            Dashboard = DashboardAddress.Of(node.System),
+        };
         var leadership = node.StartActor<LeadershipActor>(LeadershipActor.Props(options).WithDispatcher(SleepingDispatcher.Name), "authority");
         ManagerInstruments.RegisterManager(node.Metrics.Meter, ManagerStatistics.Of(node.System));
         ManagerInstruments.RegisterLeadership(node.Metrics.Meter, gate, readiness);

@@ -427,6 +427,9 @@ internal sealed record LeadershipOptions
     /// <summary>Holds the lease in a fleet without voters. The files are then not used.</summary>
     public ILeaseDatabase? Database { get; init; }
 
+    /// <summary>The address of this node's dashboard, for its status.</summary>
+    public DashboardAddress? Dashboard { get; init; }
+
     public required BallotFile Ballots { get; init; }
 
     public required FenceFile Fences { get; init; }

@@ -227,6 +227,7 @@ internal static class OwnStatus
         {
             Release = RunningProgram.Release,
             Uptime = RunningProgram.UptimeMs,
+            Dashboard = options.Dashboard?.Url,
             Database = state.Database?.Standing.InUse(state.Settings.Lease, now),
             NextDatabase = state.Database?.Standing.Candidate,
         };

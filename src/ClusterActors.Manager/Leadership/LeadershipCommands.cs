@@ -188,6 +188,9 @@ internal sealed record PeerStatus(string Address, string Run, VoterSetId Set, st
     /// <summary>Milliseconds since its process started; null before version 0.7.</summary>
     public long? Uptime { get; init; }
 
+    /// <summary>The URL of its dashboard; null if it offers none, and before version 0.12.</summary>
+    public string? Dashboard { get; init; }
+
     /// <summary>The identity of the database that it uses; null while that does not work, and before version 0.9.</summary>
     public string? Database { get; init; }
 

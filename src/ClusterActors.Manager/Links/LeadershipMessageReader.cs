@@ -55,6 +55,7 @@ internal static class LeadershipMessageReader
         {
             Release = fields.NameOrNull("release"),
             Uptime = fields.NumberOrNull("uptime"),
+            Dashboard = fields.NameOrNull("dashboard"),
             Database = fields.NameOrNull("database"),
             NextDatabase = fields.NameOrNull("nextDatabase"),
             Lease = fields.Has("configuredLease") ? fields.Time("configuredLease", LeadershipLimits.MinLease, LeadershipLimits.MaxLease) : null,

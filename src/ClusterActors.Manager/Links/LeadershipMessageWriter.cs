@@ -68,6 +68,7 @@ internal static class LeadershipMessageWriter
             Number("workers", status.Workers),
             .. status.Voter is { } voter ? Values(voter) : [],
             .. status is { Release: { } release, Uptime: { } uptime } ? [Text("release", release), Number("uptime", uptime)] : Array.Empty<Parameter>(),
+            .. status.Dashboard is { } dashboard ? [Text("dashboard", dashboard)] : Array.Empty<Parameter>(),
             .. status.Database is { } database ? [Text("database", database)] : Array.Empty<Parameter>(),
             .. status.NextDatabase is { } next ? [Text("nextDatabase", next)] : Array.Empty<Parameter>(),
             status.Lease is { } lease ? Time("configuredLease", lease) : null,

@@ -40,6 +40,7 @@ internal static class LeaderViews
             Role = server.Status.Role,
             Release = server.Status.Release,
             Uptime = server.IsLinked ? server.Status.Uptime + Milliseconds(now - server.At) : null,
+            Dashboard = server.Status.Dashboard,
             Linked = server.IsLinked,
             Seen = Milliseconds(now - server.At),
         };

@@ -4,6 +4,7 @@ using Akka.Event;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Core;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
 using ClusterActors.Manager.Commands;
 using ClusterActors.Manager.Leadership;
@@ -146,8 +147,9 @@ internal sealed class ManagerActor : PartActor
         {
             Voters =
             [
-                .. view.Holder.Voters.Select(voter =>
-                    voter.Node == view.Manager ? voter with { Release = RunningProgram.Release, Uptime = RunningProgram.UptimeMs } : voter),
+                .. view.Holder.Voters.Select(voter => voter.Node == view.Manager
+                    ? voter with { Release = RunningProgram.Release, Uptime = RunningProgram.UptimeMs, Dashboard = DashboardAddress.Of(Context.System).Url }
+                    : voter),
             ],
         },
     };

@@ -14,8 +14,9 @@ internal ref struct ReportReader
     private int _coreCount, _readerWriterCount, _workerCount, _clientCount, _clustersCount, _localCount, _port;
     private int? _role, _maxClientCount, _acceptorCount, _queueLength, _movable, _moving;
     private long? _clientTotal, _messageTotal, _epoch, _memoryTotal, _memoryUsed, _processMemory, _uptime, _failureTotal, _handlerSamples, _handlerTime;
+    private long? _freeBytes;
     private double? _cpuUsage, _processCpuUsage;
-    private string? _node, _run, _version, _release, _handlerVersion;
+    private string? _node, _run, _version, _release, _handlerVersion, _dashboard;
     private int[]? _ports;
     private string[]? _leases, _urls;
     private IReadOnlyList<OriginView>? _origins;
@@ -48,7 +49,9 @@ internal ref struct ReportReader
                 : name.SequenceEqual("notReady"u8) ? Flag(value, ref _notReady)
                 : name.SequenceEqual("starting"u8) ? Flag(value, ref _starting)
                 : !name.SequenceEqual("draining"u8) || Flag(value, ref _draining),
-            9 => !name.SequenceEqual("coreCount"u8) || Whole(value, int.MaxValue, ref _coreCount),
+            9 => name.SequenceEqual("freeBytes"u8) ? Whole(value, ref _freeBytes)
+                : name.SequenceEqual("dashboard"u8) ? Text(value, ref _dashboard)
+                : !name.SequenceEqual("coreCount"u8) || Whole(value, int.MaxValue, ref _coreCount),
             10 => name.SequenceEqual("localCount"u8) ? Whole(value, int.MaxValue, ref _localCount)
                 : name.SequenceEqual("lastResort"u8) ? Flag(value, ref _lastResort)
                 : !name.SequenceEqual("memoryUsed"u8) || Whole(value, ref _memoryUsed),
@@ -115,6 +118,8 @@ internal ref struct ReportReader
         FailureTotal = _failureTotal,
         HandlerSamples = _handlerSamples,
         HandlerTime = _handlerTime,
+        FreeBytes = _freeBytes,
+        Dashboard = _dashboard,
         Leases = _leases ?? [],
         Origins = _origins ?? [],
         Events = _events ?? [],

@@ -143,6 +143,12 @@ public sealed record ServerReport
     /// <summary>Total microseconds of those calls. Parameter <c>handlerTime</c> (extension).</summary>
     public long? HandlerTime { get; init; }
 
+    /// <summary>Free bytes on the disk of the worker's local stores. Parameter <c>freeBytes</c> (extension).</summary>
+    public long? FreeBytes { get; init; }
+
+    /// <summary>The URL of the server's dashboard, if other machines of the fleet can reach it. Parameter <c>dashboard</c> (extension).</summary>
+    public string? Dashboard { get; init; }
+
     /// <summary>Lease tokens that clients presented since the last report. Parameter <c>leases</c>, comma-separated.</summary>
     public IReadOnlyList<string> Leases { get; init; } = [];
 
@@ -231,6 +237,9 @@ internal static class ReportFields
         Number(ref sink, "failureTotal"u8, report.FailureTotal);
         Number(ref sink, "handlerSamples"u8, report.HandlerSamples);
         Number(ref sink, "handlerTime"u8, report.HandlerTime);
+        Number(ref sink, "freeBytes"u8, report.FreeBytes);
+        if (report.Dashboard is { } dashboard)
+            sink.Text("dashboard"u8, dashboard);
         if (report.Leases.Count > 0)
             sink.Texts("leases"u8, report.Leases);
         if (report.Origins.Count > 0)

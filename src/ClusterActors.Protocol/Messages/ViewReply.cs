@@ -144,6 +144,9 @@ public sealed record VoterView(string Address)
     /// <summary>Milliseconds since its process started.</summary>
     public long? Uptime { get; init; }
 
+    /// <summary>The URL of its dashboard, if other machines of the fleet can reach it.</summary>
+    public string? Dashboard { get; init; }
+
     /// <summary>Whether the manager currently has a link to the voter.</summary>
     public bool Linked { get; init; }
 
@@ -188,6 +191,7 @@ internal static class VoterViewJson
         json.WriteIfAny("epoch"u8, voter.Epoch);
         json.WriteIfAny("release"u8, voter.Release);
         json.WriteIfAny("uptime"u8, voter.Uptime);
+        json.WriteIfAny("dashboard"u8, voter.Dashboard);
     }
 
     public static VoterView Read(JsonObjectReader members) => new(members.Address("address"))
@@ -196,6 +200,7 @@ internal static class VoterViewJson
         Role = (int?)members.OptionalInteger("role", 3),
         Release = members.TextIfAny("release"),
         Uptime = members.OptionalInteger("uptime", long.MaxValue),
+        Dashboard = members.TextIfAny("dashboard"),
         Linked = members.FlagIfAny("linked") ?? false,
         Seen = members.OptionalInteger("seen", long.MaxValue),
         Promised = members.OptionalInteger("promised", long.MaxValue),

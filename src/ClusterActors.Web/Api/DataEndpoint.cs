@@ -58,7 +58,7 @@ internal sealed record DataJson(
     WireArray Partitions,
     WireArray LocalStores,
     WireArray Workers,
-    [Description("True from a standalone server or a manager of version 0.6 or older, which know neither lost stores, nor free disk, nor the last backup.")]
+    [Description("True from a standalone server or a manager of version 0.6 or older, which know neither lost stores nor the last backup.")]
     bool? Partial = null,
     [Description("The schema in PostgreSQL that has the fleet store and the rooms. Such a fleet has no partitions.")] string? Schema = null,
     [Description("Why the server that replied cannot use that database.")] string? DatabaseProblem = null)

@@ -1,8 +1,10 @@
 using Akka.Actor;
+using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Metrics;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Worker.Metrics;
 
@@ -52,6 +54,7 @@ internal sealed class StandaloneViewActor(NodeSettings settings, IMachineSampler
     private ViewReply Build(WorkerQueries.Status worker)
     {
         var report = ProgramStatistics.Of(Context.System).AddTo(ReportStatistics.Of(worker, _links, sampler.Sample()));
+        report = report with { FreeBytes = NodeParts.Find<OriginStatusTable>(Context.System)?.Disk.FreeBytes };
         var state = worker.Draining ? ServerState.Draining : ServerState.Up;
         return new ViewReply(
             1,

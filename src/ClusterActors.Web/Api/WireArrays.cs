@@ -18,7 +18,7 @@ internal sealed record ServerJson(
     long? MemoryTotal, long? MemoryUsed, long? ProcessMemory, int? MaxClientCount, long? ClientTotal, long? MessageTotal,
     int? AcceptorCount, int[]? Ports, string[]? Urls, int? QueueLength, int Draining, int? Decommissioned, string[]? Leases, OriginJson[]? Origins,
     ReportedEventJson[]? Events, int? Movable, int? Moving, int? NotReady, int? LastResort, int? Starting, int? Hosted, string? Release,
-    string? HandlerVersion, long? Uptime, long? FailureTotal, long? HandlerSamples, long? HandlerTime);
+    string? HandlerVersion, long? Uptime, long? FailureTotal, long? HandlerSamples, long? HandlerTime, long? FreeBytes, string? Dashboard);
 
 [Description("The result of a command, as its worker reported it. See PROTOCOL.md section 4.1.")]
 internal sealed record ReportedEventJson(string Kind, string Text, string? By);
@@ -26,7 +26,7 @@ internal sealed record ReportedEventJson(string Kind, string Text, string? By);
 [Description("A voter in leader elections. See PROTOCOL.md section 4.3.")]
 internal sealed record VoterJson(
     string Address, string? Node, int? Role, bool Linked, long? Seen, long? Promised, bool? Admitted, long? Silent, long? Lease,
-    string? Holder, long? Epoch, string? Release, long? Uptime);
+    string? Holder, long? Epoch, string? Release, long? Uptime, string? Dashboard);
 
 [Description("An event of the fleet. The time is Unix time in milliseconds. See PROTOCOL.md section 4.3.")]
 internal sealed record EventJson(long Time, string Kind, string Node, string Text, string? By);

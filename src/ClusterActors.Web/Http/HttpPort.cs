@@ -63,7 +63,9 @@ internal sealed class HttpPort
             end.ThrowIfCancellationRequested();
             var settings = _node.Settings.Http;
             using var listener = Listen(settings);
-            _address.TrySetResult(Url((IPEndPoint)listener.LocalEndPoint!));
+            var url = Url((IPEndPoint)listener.LocalEndPoint!);
+            DashboardAddress.Of(_node.System).Opened(url, _node.Settings.Host);
+            _address.TrySetResult(url);
             var tls = settings.Tls is null ? null : new PortTls(settings.Tls);
             if (tls is not null)
                 _node.System.StartVital(CertificateActor.Props([tls], _node.Time), "http-certificate");

@@ -4,6 +4,7 @@ using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Core;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
 using ClusterActors.Manager;
 using ClusterActors.Manager.Leadership;
@@ -23,6 +24,7 @@ internal sealed class MetricsReporterActor : PartActor
 
     private const string ProtocolVersion = "1";
 
+    private readonly DashboardAddress _dashboard = DashboardAddress.Of(Context.System);
     private readonly MoveProgress _moves = MoveProgress.Of(Context.System);
     private readonly ProgramStatistics _program = ProgramStatistics.Of(Context.System);
     private readonly Readiness _readiness = Readiness.Of(Context.System);
@@ -127,6 +129,7 @@ internal sealed class MetricsReporterActor : PartActor
             Epoch = _gate.FenceEpoch,
             Role = _settings.Role | (_manager.Current is null ? 0 : ServerRole.Manager),
             Urls = _settings.UrlsOf(worker.Ports),
+            Dashboard = _dashboard.Url,
             Leases = worker.Leases,
             Movable = _moves.Movable,
             Moving = _moves.Moving is > 0 and var moving ? moving : null,

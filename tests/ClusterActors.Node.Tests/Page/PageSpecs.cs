@@ -58,6 +58,7 @@ public class PageSpecs
 
         manager.Send(Signal.Kill);
         await ShowsAsync(page, "The data shown is stale");
+        await page.HoldsAsync("/^Try first at http:..127.0.0.1:\\d+.$/.test(document.querySelector('.elsewhere')?.textContent)");
     }
 
     [SkippableFact]

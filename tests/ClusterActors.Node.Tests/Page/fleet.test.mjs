@@ -1,7 +1,7 @@
 // What the page makes of a view, run by PageSpecs with the module of the page beside this file.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytes, duration, Level, rates, sentence, servers, spareVoters, totals, troubles, versions } from "./fleet.js";
+import { bytes, duration, Level, otherDashboards, rates, sentence, servers, spareVoters, totals, troubles, versions } from "./fleet.js";
 
 const worker = (node, more = {}) => ({ node, state: "up", role: 1, lastReport: 300, clientCount: 10, maxClientCount: 100, cpuUsage: 20, ...more });
 const fleet = (nodes, more = {}) => ({ manager: "m", authority: "m", epoch: 1, nodes, voters: [{ address: "127.0.0.1:1", node: "m", role: 2, linked: true }], ...more });
@@ -112,4 +112,15 @@ test("versions are counted while a rollout runs", () => {
   const rows = servers(fleet([worker("a", { release: "0.7.0", handlerVersion: "2.0" }), worker("b", { release: "0.7.0", handlerVersion: "1.0" })]));
   assert.deepEqual(versions(rows, "release"), [["0.7.0", 2], ["unknown", 1]]);
   assert.deepEqual(versions(rows, "handlerVersion"), [["1.0", 1], ["2.0", 1]]);
+});
+
+test("the dashboards of the other running nodes are offered, each once", () => {
+  const at = node => `http://${node}:9280/`;
+  const voters = [{ node: "m", linked: true, dashboard: at("m") }, { node: "a", linked: true, dashboard: at("a") }, { node: "lost", dashboard: at("lost") }];
+  const nodes = [
+    worker("a", { dashboard: at("a") }), worker("own", { dashboard: at("own") }), worker("old"), worker("odd", { dashboard: "javascript:x" }),
+    worker("gone", { state: "gone", dashboard: at("gone") }),
+  ];
+
+  assert.deepEqual(otherDashboards(fleet(nodes, { voters }), "own"), [{ node: "m", url: at("m") }, { node: "a", url: at("a") }]);
 });

@@ -7,7 +7,7 @@ import { Data, useData } from "./data.js";
 import { Errors } from "./errors.js";
 import { Events } from "./events.js";
 import { Guarded } from "./guarded.js";
-import { count, isStandalone, Level, rates, servers, totals, troubles } from "./fleet.js";
+import { count, isStandalone, Level, otherDashboards, rates, servers, totals, troubles } from "./fleet.js";
 import { History, ranges } from "./history.js";
 import { Hubs } from "./hubs.js";
 import { jobTroubles } from "./jobfigures.js";
@@ -90,7 +90,7 @@ function Page({ onFailure }) {
   ]);
   return html`
     <${Top} session=${session} fleet=${fleet} sections=${sections.filter(Boolean)} onSession=${loadSession}/>
-    <${Summary} found=${found} isChecked=${stored.data && (activity || why) && (rooms.view || rooms.why)} scope=${count(totals(rows).servers, isApplication ? "instance" : "server")}/>
+    <${Summary} found=${found} elsewhere=${link.state === "lost" ? otherDashboards(fleet, session.node) : []} isChecked=${stored.data && (activity || why) && (rooms.view || rooms.why)} scope=${count(totals(rows).servers, isApplication ? "instance" : "server")}/>
     ${showsApplication && html`
       ${activity && html`<${Overview} ...${panel} rows=${rows} rooms=${rooms}/><${Errors} ...${panel}/>`}
       ${hasHubs && html`<${Hubs} ...${panel}/>`}

@@ -220,3 +220,10 @@ function perSecond(last, server, seconds) {
   const between = seconds + (last.lastReport - server.lastReport) / 1000;
   return between < 0.3 ? null : (server.messageTotal - last.messageTotal) / between;
 }
+
+/** Returns the dashboards of the nodes that were running in a view, except that of the node `own`, as `{ node, url }`. */
+export function otherDashboards(view, own) {
+  const running = [...(view.voters ?? []).filter(voter => voter.linked), ...view.nodes.filter(server => !["unreachable", "gone"].includes(server.state))];
+  const urls = new Map(running.filter(server => server.node !== own && /^https?:\/\//.test(server.dashboard)).map(server => [server.node, server.dashboard]));
+  return [...urls].map(([node, url]) => ({ node, url }));
+}

@@ -4,13 +4,15 @@ import { Level, number, sentence, signs } from "./fleet.js";
 
 const headings = ["All is well", "Warning", "Error"];
 const maxNotices = 4;
+const maxDashboards = 8;
 
 /**
  * @param found The problems and facts, the most severe first.
+ * @param elsewhere The dashboards of other nodes, to offer while this one does not respond.
  * @param isChecked Whether all sources have replied. Until then, the lack of problems means nothing.
  * @param scope What the status covers.
  */
-export function Summary({ found, isChecked, scope }) {
+export function Summary({ found, elsewhere, isChecked, scope }) {
   const [showsAll, setShowsAll] = useState(false);
   const level = found[0]?.level ?? Level.fact;
   const isWell = level === Level.fact;
@@ -26,6 +28,9 @@ export function Summary({ found, isChecked, scope }) {
     <div class="words">
       <p role="status">${isWell ? html`<strong>${isChecked ? headings[level] : "Checking …"}</strong>` : headings[level]}</p>
       ${!isWell && html`<strong><${Line} trouble=${found[0]}/></strong>`}
+      ${elsewhere.length > 0 && html`<ul class="elsewhere">
+        ${elsewhere.slice(0, maxDashboards).map(({ node, url }) => html`<li>Try ${node} at <a href=${url}>${url}</a></li>`)}
+      </ul>`}
       ${others.length > 0 && html`<ul>
         ${(showsAll ? others : others.slice(0, maxNotices)).map(other => html`<li><${Line} trouble=${other}/></li>`)}
         ${others.length > maxNotices && html`<li>
