@@ -18,16 +18,16 @@ public sealed class RunningUnitSpecs
         await using var machine = new SystemdMachine();
         await machine.InstallAsync();
         await machine.BootAsync();
-        await machine.RunAsync($$"""
+
+        // The manual's addresses become those of this machine.
+        var commands = CommandsOfManual()
+            .Replace("192.168.1.21", "127.0.0.1", StringComparison.Ordinal)
+            .Replace("192.168.1.10:9292", "127.0.0.1:9300", StringComparison.Ordinal)
+            .Replace("clustersRole = 1", "clustersRole = 1, node = worker-1, worker.handler = data, store.reserve = 1MiB", StringComparison.Ordinal);
+        await machine.RunAsync($"""
             test ! -e /bin/kill
             (umask 077; head -c 32 /dev/urandom | base64 >fleet.secret)
-            cat >worker.hocon <<END
-            clusterActors {
-              node = worker-1, clustersRole = 1, clustersServer = ["127.0.0.1:9300"], worker.handler = data, store.reserve = 1MiB
-              security.secretFile = /etc/clusteractors/fleet.secret
-            }
-            END
-            {{CommandsOfManual()}}
+            {commands}
             """);
 
         // The worker's store waits for a manager, and the boot must not.
@@ -66,7 +66,7 @@ public sealed class RunningUnitSpecs
     }
 
     /// <summary>The commands that the manual gives for systemd, without the one that follows the log.</summary>
-    private static string CommandsOfManual() => string.Join('\n', Regex
+    internal static string CommandsOfManual() => string.Join('\n', Regex
         .Match(File.ReadAllText(Path.Combine(NodeProcess.Root, "docs", "operate", "service.md")), "## systemd\n.*?```sh\n(.*?)```", RegexOptions.Singleline)
         .Groups[1].Value.Split('\n').Where(line => !line.StartsWith("journalctl", StringComparison.Ordinal)));
 }

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Node.Tests.Operator;
 using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Protocol.Messages;
@@ -34,6 +35,23 @@ public sealed class ServiceSpecs : IDisposable
         var rated = await Tools.RunAsync("systemd-analyze", _files.Root, "security", "--offline=true", "--threshold=20", unit);
         Skip.If(rated.Output.Contains("unrecognized option", StringComparison.Ordinal), "needs systemd 250 or newer");
         Assert.True(rated.ExitCode == 0, rated.Output);
+    }
+
+    [SkippableFact]
+    public async Task The_manual_installs_shipped_files_that_give_the_unit_valid_settings()
+    {
+        Requires.Linux("a shell");
+        var unit = await File.ReadAllTextAsync(Path.Combine(NodeProcess.Root, "deploy", "systemd", "clusteractors.service"));
+        var (etc, secret) = (Path.Combine(_files.Root, "etc"), _files.Write("fleet.secret", Guid.NewGuid().ToString()));
+
+        // Only the commands that write the settings, into a folder of the test.
+        var commands = Regex.Replace(RunningUnitSpecs.CommandsOfManual(), "(?m)^(useradd|systemctl|install .*/etc/systemd).*$| -g clusteractors", "")
+            .Replace(" fleet.secret ", $" {secret} ", StringComparison.Ordinal).Replace("/etc/clusteractors", etc, StringComparison.Ordinal);
+        Assert.Equal((0, ""), await Tools.RunAsync("sh", NodeProcess.Root, "-ec", commands));
+
+        var settings = ConfigurationLoader.Load(Path.Combine(etc, Regex.Match(unit, @"--config /etc/clusteractors/(\S+)").Groups[1].Value), []).Settings;
+        Assert.Equal((NodeRole.Worker, "192.168.1.10:9292"), (settings.ClustersRole, settings.ClustersServer.Single().ToString()));
+        Assert.NotNull(settings.Security.Secret);
     }
 
     [SkippableFact]

@@ -33,11 +33,11 @@ internal sealed class SystemdMachine : IAsyncDisposable
           mv "$1.part" "$1"
         fi
         cp -a "$1" "$2"
-        cp -r "$3" "$2/root/"
+        cp -r "$3/deploy" "$3/hocon" "$2/root/"
         """,
         Template,
         Root,
-        Path.Combine(NodeProcess.Root, "deploy"));
+        NodeProcess.Root);
 
     /// <summary>Starts the machine, and waits until it has finished booting.</summary>
     public async Task BootAsync()
