@@ -47,9 +47,13 @@ internal static class DevCommand
             HelpName = "N",
             CustomParser = result => DashboardCommand.ParsePort(result),
         };
-        var command = new Command("dev", "Run a fleet on this machine with temporary data, until Ctrl-C.")
+        var tour = new Command("tour", "Show and check every duty on such a fleet, with its log lines. Then stop the fleet, and exit with 1 if a step failed.")
         {
-            workers, handler, project, noBuild, port, set, randomPorts, verbose, CreateChild(console),
+            set, randomPorts, verbose,
+        };
+        var command = new Command("dev", "Run a fleet on this machine with temporary data, until Ctrl-C. Its terminal accepts the other commands, and 'tour'.")
+        {
+            workers, handler, project, noBuild, port, set, randomPorts, verbose, tour, CreateChild(console),
         };
         command.Validators.Add(result =>
         {
@@ -59,7 +63,11 @@ internal static class DevCommand
             if (!Has(project) && (Has(noBuild) || Has(port)))
                 result.AddError("--no-build and --port need --project.");
         });
-        command.SetAction((parsed, cancellation) =>
+        command.SetAction(Run);
+        tour.SetAction(Run);
+        return command;
+
+        Task<int> Run(ParseResult parsed, CancellationToken cancellation)
         {
             var (path, sets) = (parsed.GetValue(project), parsed.GetValue(set) ?? []);
             if (path is null)
@@ -69,10 +77,10 @@ internal static class DevCommand
                 Project = path,
                 Builds = !parsed.GetValue(noBuild),
                 Port = parsed.GetValue(port),
+                Tours = parsed.CommandResult.Command == tour,
             };
             return RunAsync(options, console, cancellation);
-        });
-        return command;
+        }
     }
 
     private static async Task<int> RunAsync(DevOptions options, OperatorConsole console, CancellationToken cancellation)
@@ -90,11 +98,11 @@ internal static class DevCommand
         {
             data = Directory.CreateTempSubdirectory("clusteractors-dev-").FullName;
             if (options.Project is null)
-                return await new DevFleet(DevLayout.Create(options, data), console, options.Verbose).RunAsync(stop.Token);
+                return await new DevFleet(DevLayout.Create(options, data), console, options).RunAsync(stop.Token);
             var layout = DevLayout.Create(options, data, await DevProject.BuildAsync(options.Project, options.Builds, data, console, stop.Token));
             await using var front = new DevFront(layout, options, console);
             await front.StartAsync(stop.Token);
-            return await new DevFleet(layout, console, options.Verbose, front).RunAsync(stop.Token);
+            return await new DevFleet(layout, console, options, front).RunAsync(stop.Token);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -142,7 +150,7 @@ internal static class DevCommand
             var orphaned = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
             new Thread(() => orphaned.SetResult(Console.OpenStandardInput().ReadByte() < 0)) { IsBackground = true }.Start();
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            var run = NodeRunner.RunAsync(new RunOptions(null, parsed.GetValue(set) ?? []), stop.Token);
+            var run = NodeRunner.RunAsync(new RunOptions(null, parsed.GetValue(set) ?? []) { Handler = DevChatHandler.For }, stop.Token);
             await Task.WhenAny(run, orphaned.Task);
             await stop.CancelAsync();
             var exitCode = await run;
@@ -167,16 +175,19 @@ internal static class DevCommand
         }
     }
 
-    private static void Delete(string directory, OperatorConsole console)
+    /// <summary>Deletes a directory if it exists. Returns false after it has printed an error.</summary>
+    public static bool Delete(string directory, OperatorConsole console)
     {
         try
         {
             if (Directory.Exists(directory))
                 Directory.Delete(directory, recursive: true);
+            return true;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             console.WriteError($"Cannot delete {directory}: {failure.Message}");
+            return false;
         }
     }
 }
@@ -191,6 +202,9 @@ internal sealed record DevOptions(int Workers, IReadOnlyList<string> Sets, bool 
 
     /// <summary>The port of the balancer, if the user chose one.</summary>
     public int? Port { get; init; }
+
+    /// <summary>Whether to run the tour once the fleet is ready, and then exit.</summary>
+    public bool Tours { get; init; }
 }
 
 /// <summary><c>dev</c> cannot start. The message is for the user.</summary>

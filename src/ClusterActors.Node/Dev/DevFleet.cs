@@ -1,6 +1,8 @@
+using System.Threading.Channels;
 using ClusterActors.Client;
 using ClusterActors.Core;
 using ClusterActors.Manager.Leadership.Database;
+using ClusterActors.Node.Dev.Touring;
 using ClusterActors.Node.Operator;
 using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Access;
@@ -9,9 +11,10 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Node.Dev;
 
 /// <summary>Starts the nodes, executes typed commands and reports what changes. One loop owns all state.</summary>
-internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool verbose, DevFront? front = null)
+internal sealed class DevFleet(DevLayout layout, OperatorConsole console, DevOptions options, DevFront? front = null) : ITourNodes
 {
     private const string Commands = "Commands: kill NODE, stop NODE, start NODE, restart NODE, quit (or Ctrl-C).";
+    private const string MoreCommands = "Also: wipe NODE, which deletes its disk, and the operator's commands, such as status. Type help to list them.";
 
     // A node limits its own shutdown to 20 s. When the data is deleted anyway, a slow one is not worth the wait.
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(25);
@@ -21,13 +24,16 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
 
     private readonly List<DevNode> _running = [];
     private readonly HashSet<DevNode> _starting = [];
+    private readonly DevOperator _operator = new(layout);
+    private readonly DevLog _log = new();
     private long _lastNotice = console.Time.GetTimestamp();
     private bool _isReady;
+    private int _exitCode = ExitCodes.Success;
     private string? _leader;
     private string? _databaseProblem;
 
-    /// <summary>Runs until it is cancelled, <c>quit</c> is typed, or a node exits before the fleet is ready.</summary>
-    /// <returns>One of <see cref="ExitCodes"/>.</returns>
+    /// <summary>Runs until it is cancelled, <c>quit</c> is typed, a node exits before the fleet is ready, or <c>dev tour</c> has ended.</summary>
+    /// <returns>One of <see cref="ExitCodes"/>. It is a failure if the last tour has not passed.</returns>
     public async Task<int> RunAsync(CancellationToken stop)
     {
         var security = layout.Nodes[0].Settings.Security;
@@ -35,18 +41,19 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
         await using var managers = new ManagerClient(layout.Managers, new ClientSettings { Key = key, AuthorityWait = TimeSpan.Zero }, console.Time);
         using var polling = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var view = PollAsync(managers, polling.Token);
+        _exitCode = options.Tours ? ExitCodes.Failed : ExitCodes.Success;
         try
         {
             console.WriteLine($"Starting {layout.Nodes.Count} nodes with temporary data in {layout.DataDirectory}");
-            foreach (var options in layout.Nodes)
-                Start(options);
-            var input = DevInput.Open();
+            foreach (var node in layout.Nodes)
+                Start(node);
+            var input = options.Tours ? Channel.CreateBounded<string>(1) : DevInput.Open();
             var typed = input.ReadAsync(stop).AsTask();
             while (true)
             {
                 await Task.WhenAny([view, _isReady ? typed : view, .. _running.Select(node => node.Exited), .. _starting.Select(node => node.Ready)]);
                 if (stop.IsCancellationRequested)
-                    return ExitCodes.Success;
+                    return _exitCode;
                 if (await ReportNodesAsync() is { } exitCode)
                     return exitCode;
                 if (view.IsCompleted)
@@ -57,17 +64,19 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
                     view = PollAsync(managers, polling.Token);
                 }
 
+                if (_isReady && options.Tours)
+                    return await TourAsync(stop);
                 if (_isReady && typed.IsCompletedSuccessfully)
                 {
-                    if (!await ExecuteAsync((await typed).Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries), stop))
-                        return ExitCodes.Success;
+                    if (!await ExecuteAsync(DevOperator.Split(await typed), stop))
+                        return _exitCode;
                     typed = input.ReadAsync(stop).AsTask();
                 }
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            return ExitCodes.Success;
+            return _exitCode;
         }
         finally
         {
@@ -79,9 +88,39 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
         }
     }
 
-    private void Start(DevNodeOptions options)
+    /// <inheritdoc/>
+    public async Task ControlAsync(string verb, string name, CancellationToken stop)
     {
-        var node = new DevNode(options, layout.DataDirectory, console, verbose);
+        var node = _running.Find(node => node.Name == name);
+        if (layout.Nodes.FirstOrDefault(known => known.Settings.Node == name) is not { } settings)
+            console.WriteLine($"Unknown node '{name}'. The nodes are {string.Join(", ", layout.Nodes.Select(known => known.Settings.Node))}.");
+        else if (node is null ? verb is "kill" or "stop" : verb == "start")
+            console.WriteLine($"{name} is {(node is null ? "not" : "already")} running.");
+        else
+        {
+            if (node is not null)
+            {
+                await (verb is "kill" or "wipe" ? node.KillAsync() : node.StopAsync(StopTimeout)).WaitAsync(stop);
+                Remove(node, verb is "kill" or "wipe" ? "was killed." : "has stopped.");
+            }
+
+            if (verb == "wipe" && DevCommand.Delete(NodeFolder.PathOf(layout.DataDirectory, name, ""), console))
+                Announce($"{name} has lost its disk.");
+            if (verb is "start" or "restart")
+                Start(settings);
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<bool> AreRunningAsync()
+    {
+        await ReportNodesAsync();
+        return _running.Count == layout.Nodes.Count && _starting.Count == 0;
+    }
+
+    private void Start(DevNodeOptions settings)
+    {
+        var node = new DevNode(settings, layout.DataDirectory, console, _log, options.Verbose);
         _running.Add(node);
         _starting.Add(node);
     }
@@ -91,8 +130,10 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
         _running.Remove(node);
         _starting.Remove(node);
         node.Dispose();
-        console.WriteLine($"{node.Name} {what}");
+        Announce($"{node.Name} {what}");
     }
+
+    private void Announce(string line) => console.WriteLine(_log.IsRecording ? TourSession.Indent + line : line);
 
     /// <returns>The exit code of <c>dev</c> if the fleet cannot start.</returns>
     private async Task<int?> ReportNodesAsync()
@@ -108,7 +149,7 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
                 return ExitCodes.Configuration;
             }
 
-            console.WriteLine($"{node.Name} is running (process {node.ProcessId}).");
+            Announce($"{node.Name} is running (process {node.ProcessId}).");
         }
 
         foreach (var node in _running.Where(node => node.Exited.IsCompleted).ToList())
@@ -170,6 +211,8 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
         if (_isReady || _starting.Count > 0 || view.Nodes.Count(node => node.State == ServerState.Up) < layout.Nodes.Count(node => node.Settings.RunsWorker))
             return;
         _isReady = true;
+        if (options.Tours)
+            return;
         foreach (var line in front?.Describe(console.Program) ?? layout.Describe(console.Program))
             console.WriteLine(line);
         if (view.Voters.Count == 0)
@@ -177,6 +220,9 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
         if (view.Voters.Count != 1 && layout.Managers.Count > 1)
             console.WriteLine($"To watch a failover, type \"kill {layout.Nodes[1].Settings.Node}\" here.");
         console.WriteLine(Commands);
+        console.WriteLine(MoreCommands);
+        if (Tour.WhyNot(layout) is null)
+            console.WriteLine("To see every duty of the fleet with its log lines, type \"tour\" here.");
         console.WriteLine("");
         var serves = front is null ? $"handler {layout.Nodes[1].Settings.Worker.Handler}" : $"application {front.Address}";
         console.WriteLine($"ready: {layout.Nodes.Count} nodes, {serves}, manager {layout.Managers[0]}");
@@ -185,33 +231,43 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
     /// <returns>Whether to keep running.</returns>
     private async Task<bool> ExecuteAsync(string[] words, CancellationToken stop)
     {
-        if (words is not ["kill" or "stop" or "start" or "restart", var name])
+        switch (words)
         {
-            if (words is ["quit" or "exit"])
+            case []:
+                break;
+            case ["quit" or "exit"]:
                 return false;
-            if (words.Length > 0)
+            case ["kill" or "stop" or "start" or "restart" or "wipe", var name]:
+                await ControlAsync(words[0], name, stop);
+                break;
+            case ["tour"]:
+                await TourAsync(stop);
+                break;
+            case [var first, ..] when first == "help" || DevOperator.IsCommand(first, console):
+                if (await _operator.RunAsync(words, console, stop) is not ExitCodes.Success and var code)
+                    console.WriteError($"{first} failed with exit code {code}.");
+                else if (words is ["help"])
+                    console.WriteLine(Commands);
+                break;
+            default:
                 console.WriteLine(Commands);
-            return true;
-        }
-
-        var (verb, node) = (words[0], _running.Find(node => node.Name == name));
-        if (layout.Nodes.FirstOrDefault(options => options.Settings.Node == name) is not { } options)
-            console.WriteLine($"Unknown node '{name}'. The nodes are {string.Join(", ", layout.Nodes.Select(known => known.Settings.Node))}.");
-        else if (node is null ? verb is "kill" or "stop" : verb == "start")
-            console.WriteLine($"{name} is {(node is null ? "not" : "already")} running.");
-        else
-        {
-            if (node is not null)
-            {
-                await (verb == "kill" ? node.KillAsync() : node.StopAsync(StopTimeout)).WaitAsync(stop);
-                Remove(node, verb == "kill" ? "was killed." : "has stopped.");
-            }
-
-            if (verb is "start" or "restart")
-                Start(options);
+                console.WriteLine(MoreCommands);
+                break;
         }
 
         return true;
+    }
+
+    private async Task<int> TourAsync(CancellationToken stop)
+    {
+        _exitCode = ExitCodes.Failed;
+        if (Tour.WhyNot(layout) is { } reason)
+            return console.Fail(reason);
+        await ReportNodesAsync();
+        foreach (var stopped in layout.Nodes.Where(node => !_running.Exists(running => running.Name == node.Settings.Node)))
+            Start(stopped);
+        await using var session = new TourSession(layout, console, _operator, _log, stop);
+        return _exitCode = await new Tour(layout, session, this).RunAsync() ? ExitCodes.Success : ExitCodes.Failed;
     }
 
     /// <returns>The view, or <see langword="null"/> while no manager is running.</returns>

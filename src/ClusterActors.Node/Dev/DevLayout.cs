@@ -145,7 +145,7 @@ internal sealed record DevLayout(IReadOnlyList<DevNodeOptions> Nodes, string Dat
     }
 
     /// <summary>Returns a source of distinct free ports.</summary>
-    private static Func<int> SparePorts()
+    public static Func<int> SparePorts()
     {
         // Below the range that the system uses for outgoing connections, which could take the port of a stopped node.
         var last = Random.Shared.Next(20_000, 30_000);

@@ -12,15 +12,17 @@ internal sealed class DevNode : IDisposable
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Process _process;
     private readonly OperatorConsole _console;
+    private readonly DevLog _log;
     private readonly bool _verbose;
     private readonly DevInstance? _instance;
     private bool _showsEntry;
 
-    public DevNode(DevNodeOptions options, string dataDirectory, OperatorConsole console, bool verbose)
+    public DevNode(DevNodeOptions options, string dataDirectory, OperatorConsole console, DevLog log, bool verbose)
     {
         Name = options.Settings.Node;
         ClusterPort = options.Settings.ClustersPort;
         _console = console;
+        _log = log;
         _verbose = verbose;
         _instance = options.Instance;
         var start = _instance?.StartInfo(options.Sets) ?? StartInfo(options.Sets, dataDirectory);
@@ -113,13 +115,15 @@ internal sealed class DevNode : IDisposable
     /// <summary>Shows errors and the handler's console output. Hides the banner and the routine log.</summary>
     private void OnLog(string line)
     {
+        _log.Add(Name, line, isStarting: !Ready.IsCompleted);
+
         // An indented line continues the entry before it.
         if (line is not ([] or [' ', ..]))
         {
             var isRoutine = line.StartsWith("[INFO]", StringComparison.Ordinal) || line.StartsWith("[WARNING]", StringComparison.Ordinal);
             _showsEntry = _instance is not null
                 ? !DevInstance.RoutineEntry().IsMatch(line)
-                : line.StartsWith("[ERROR]", StringComparison.Ordinal) || (Ready.IsCompleted && !isRoutine);
+                : !_log.IsRecording && (line.StartsWith("[ERROR]", StringComparison.Ordinal) || (Ready.IsCompleted && !isRoutine));
         }
 
         if (_verbose || _showsEntry)

@@ -29,13 +29,14 @@ internal static class NodeLifecycle
 
     /// <summary>Starts a node, logs when it is ready, and returns when it has stopped.</summary>
     /// <param name="configuration">The node's configuration.</param>
+    /// <param name="handler">The handler; null for the one that the configuration names.</param>
     /// <param name="isFirst">Whether to print the banner. A restarted node only logs that it is ready.</param>
     /// <param name="stop">Requests a graceful shutdown.</param>
-    public static async Task<NodeExit> RunAsync(LoadedConfiguration configuration, bool isFirst, CancellationToken stop)
+    public static async Task<NodeExit> RunAsync(LoadedConfiguration configuration, IBusinessHandler? handler, bool isFirst, CancellationToken stop)
     {
         var settings = configuration.Settings;
         var startup = new Startup(settings.ClustersSwitch, settings.Ports.Count);
-        using var host = Build(configuration, startup);
+        using var host = Build(configuration, handler, startup);
         try
         {
             var system = host.Services.GetRequiredService<ActorSystem>();
@@ -86,13 +87,13 @@ internal static class NodeLifecycle
             system.Log.Warning("The settings were not reloaded, because the node is still starting. Reload them again when it is ready");
     }
 
-    private static IHost Build(LoadedConfiguration configuration, Startup startup)
+    private static IHost Build(LoadedConfiguration configuration, IBusinessHandler? handler, Startup startup)
     {
         // No defaults: appsettings files and environment variables of other programs must not change a node.
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.Services.AddAkka(NodeRegistration.SystemName, akka => akka
-            .AddClusterActors(configuration.Settings, startup, akka: configuration.Akka)
+            .AddClusterActors(configuration.Settings, startup, handler, akka: configuration.Akka)
             .AddPostgreSqlFeatures()
             .AddClusterActorsHttp()
             .AddOtlpExport());

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Logs;
 using ClusterActors.Node.Operator;
@@ -27,7 +28,7 @@ internal static class NodeRunner
         try
         {
             var configuration = ConfigurationSource.Open(options.Load);
-            var run = RunAsync(configuration, TimeProvider.System, cancellation);
+            var run = RunAsync(configuration, options, TimeProvider.System, cancellation);
             var limit = ShutdownTimeout + (configuration.Settings.RunsWorker ? configuration.Settings.FleetStore.HandOverTimeout : default);
             if (await Task.WhenAny(run, WaitForStopTimeoutAsync(limit, cancellation)).ConfigureAwait(false) == run)
                 return await run.ConfigureAwait(false);
@@ -48,10 +49,10 @@ internal static class NodeRunner
         await Task.Delay(limit, CancellationToken.None).ConfigureAwait(false);
     }
 
-    private static async Task<int> RunAsync(LoadedConfiguration configuration, TimeProvider time, CancellationToken stop)
+    private static async Task<int> RunAsync(LoadedConfiguration configuration, RunOptions options, TimeProvider time, CancellationToken stop)
     {
         var startedAt = time.GetTimestamp();
-        var end = await NodeLifecycle.RunAsync(configuration, isFirst: true, stop).ConfigureAwait(false);
+        var end = await NodeLifecycle.RunAsync(configuration, options.Handler?.Invoke(configuration.Settings), isFirst: true, stop).ConfigureAwait(false);
         if (end is NodeExit.NotStarted { Reason: var reason })
         {
             WriteError($"The node cannot start: {reason}");
@@ -71,7 +72,7 @@ internal static class NodeRunner
 
             // The node must keep what was reloaded, and must not return to withdrawn secrets.
             configuration = configuration.Settings.Source?.InUse ?? configuration;
-            end = await NodeLifecycle.RunAsync(configuration, isFirst: false, stop).ConfigureAwait(false);
+            end = await NodeLifecycle.RunAsync(configuration, options.Handler?.Invoke(configuration.Settings), isFirst: false, stop).ConfigureAwait(false);
         }
 
         if (end is not NodeExit.StoreBroken broken)
@@ -104,6 +105,9 @@ internal sealed record RunOptions(string? ConfigFile, IReadOnlyList<string> Sets
 {
     /// <summary>Whether <c>--env</c> was given.</summary>
     public bool ReadsEnvironment { get; init; }
+
+    /// <summary>Creates a handler for each run of the node. Without one, the node uses the one that <c>worker.handler</c> names.</summary>
+    public Func<NodeSettings, IBusinessHandler?>? Handler { get; init; }
 
     /// <exception cref="ConfigurationException">The configuration is invalid.</exception>
     public LoadedConfiguration Load() => ConfigurationLoader.Load(
