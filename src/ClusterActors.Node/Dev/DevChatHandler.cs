@@ -6,6 +6,7 @@ using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Worker;
+using ClusterActors.Worker.Hosting;
 
 namespace ClusterActors.Node.Dev;
 
@@ -13,7 +14,7 @@ namespace ClusterActors.Node.Dev;
 /// The chat of <c>dev</c>. It also has a local store, so that one fleet can show every duty. It accepts the plain forms of
 /// <c>op=put</c>, <c>op=get</c> and <c>op=list</c> that the handler <c>data</c> has.
 /// </summary>
-internal sealed class DevChatHandler : IAsyncBusinessHandler
+internal sealed class DevChatHandler : IAsyncBusinessHandler, IServesWithoutStore
 {
     private const int MaxListed = 100;
 

@@ -9,12 +9,16 @@ internal sealed class DevNode : IDisposable
     /// <summary>Names the directory that a child deletes if its parent is killed.</summary>
     public const string DataVariable = "CLUSTERACTORS_DEV_DATA";
 
+    // A node can be ready before it has reached its managers.
+    private const int LinesOfStart = 200;
+
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Process _process;
     private readonly OperatorConsole _console;
     private readonly DevLog _log;
     private readonly bool _verbose;
     private readonly DevInstance? _instance;
+    private long _lines;
     private bool _showsEntry;
 
     public DevNode(DevNodeOptions options, string dataDirectory, OperatorConsole console, DevLog log, bool verbose)
@@ -115,7 +119,7 @@ internal sealed class DevNode : IDisposable
     /// <summary>Shows errors and the handler's console output. Hides the banner and the routine log.</summary>
     private void OnLog(string line)
     {
-        _log.Add(Name, line, isStarting: !Ready.IsCompleted);
+        _log.Add(Name, line, isStarting: ++_lines <= LinesOfStart);
 
         // An indented line continues the entry before it.
         if (line is not ([] or [' ', ..]))

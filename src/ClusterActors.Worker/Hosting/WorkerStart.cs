@@ -78,7 +78,7 @@ internal sealed class WorkerStart
             System.ActorOf(ProcessorActor.Props(() => _node.Loops.Rounds, new ProcessorLatency()), "processors");
         var search = System.ActorOf(ClientSearchActor.Props(_node.Loops, _clients.Broadcaster, hosted, _gateway.MaxMessageBytes / 2), "clients");
         var calls = new HandlerWork(_log, LogThrottle.Of(System), _node.Metrics.Meter);
-        var worker = StartWorkerActor(PortFactory(groups, calls), backup);
+        var worker = StartWorkerActor(PortFactory(groups, calls), _handler is IServesWithoutStore ? null : backup);
 
         _node.Add<ISubscriberGroups>(groups);
         _node.Add<IStoreNotices>(groups);
@@ -207,3 +207,6 @@ internal sealed class WorkerStart
 /// <param name="Calls">The handler's unfinished calls.</param>
 /// <param name="RefreshWorkers">Updates the list of workers.</param>
 internal sealed record StartedWorker(IActorRef Actor, IActorRef Exchange, IActorRef ClientSearch, HandlerWork Calls, Func<Task> RefreshWorkers);
+
+/// <summary>A handler whose local store is a side feature. Its worker opens its ports and stays ready while that store does not serve.</summary>
+internal interface IServesWithoutStore;

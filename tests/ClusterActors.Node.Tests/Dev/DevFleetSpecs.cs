@@ -58,6 +58,11 @@ public sealed class DevFleetSpecs : IDisposable
             worker.Kill();
         await SeesAsync(dev, "worker-1 was killed by signal 9.");
 
+        // The store of worker-2 now waits for its replica on worker-1, and the chat must not.
+        await TypeAsync("kill worker-2", "worker-2 was killed.");
+        await TypeAsync("start worker-2", "worker-2 is running");
+        Assert.Contains("node=worker-2", await TryAsync(), StringComparison.Ordinal);
+
         await TypeAsync("quit", "Stopping the nodes");
         Assert.Equal(0, await dev.EndAsync());
         await NothingIsLeftAsync(dev);

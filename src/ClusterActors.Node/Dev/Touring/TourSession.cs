@@ -85,10 +85,10 @@ internal sealed class TourSession(DevLayout layout, OperatorConsole console, Dev
     /// <param name="ofStart">Whether the node logged it while it started, instead of during this step.</param>
     public async Task ShowLogAsync(string? node, string source, string pattern, bool ofStart = false)
     {
-        DevLogLine? found = null;
+        IReadOnlyList<DevLogLine> found = [];
         await UntilAsync(
-            () => Task.FromResult((found = log.Find(Matches, ofStart).FirstOrDefault()) is not null), $"{node ?? "a node"} logs '{pattern}' at {source}");
-        ShowOutput(found!.ToString());
+            () => Task.FromResult((found = log.Find(Matches, ofStart)).Count > 0), $"{node ?? "a node"} logs '{pattern}' at {source}");
+        ShowOutput(found[0].ToString());
 
         bool Matches(DevLogLine line) =>
             (node ?? line.Node) == line.Node && line.Source.StartsWith(source, StringComparison.Ordinal) && Regex.IsMatch(line.Text, pattern);
