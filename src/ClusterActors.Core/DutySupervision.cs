@@ -1,5 +1,5 @@
 using Akka.Actor;
-using ClusterActors.Transport;
+using ClusterActors.Core;
 
 namespace ClusterActors.Actors;
 
@@ -12,5 +12,5 @@ public sealed class DutySupervision : SupervisorStrategyConfigurator
 {
     /// <inheritdoc/>
     public override SupervisorStrategy Create() =>
-        new LoggedStrategy(Decider.From(failure => failure is ActorInitializationException ? Directive.Stop : Directive.Resume));
+        new DutyStrategy(Decider.From(failure => failure is ActorInitializationException ? Directive.Stop : Directive.Resume));
 }

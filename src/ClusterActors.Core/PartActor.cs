@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Core.Logs;
-using ClusterActors.Transport;
 
 namespace ClusterActors.Core;
 
@@ -14,5 +13,5 @@ internal abstract class PartActor : UntypedActor, IWithTimers
     protected ILoggingAdapter Log { get; } = Context.GetPartLogger();
 
     /// <inheritdoc/>
-    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Akka.Actor.SupervisorStrategy.DefaultDecider);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Akka.Actor.SupervisorStrategy.DefaultDecider);
 }

@@ -4,9 +4,9 @@ using Akka.Event;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Core;
 using ClusterActors.Core.Logs;
 using ClusterActors.Gateway.Links;
-using ClusterActors.Transport;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 
@@ -81,7 +81,7 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
 
     public static Props Props(GatewayOptions options) => Akka.Actor.Props.Create(() => new GatewayActor(options));
 
-    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Restart);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Restart);
 
     protected override void OnReceive(object message)
     {

@@ -11,7 +11,6 @@ using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Transport;
 using ClusterActors.Worker.Commands;
 using ClusterActors.Worker.Threads;
 
@@ -64,7 +63,7 @@ internal sealed class WorkerActor : PartActor
     public static Props Props(WorkerOptions options, WorkerThreads threads, Startup startup) =>
         Akka.Actor.Props.Create(() => new WorkerActor(options, threads, startup));
 
-    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Stop);
 
     protected override void PreStart()
     {

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ClusterActors.Core;
 using ClusterActors.Transport;
 
 namespace ClusterActors.Actors.Hosting;

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Transport;
 
@@ -22,10 +23,10 @@ internal sealed class VitalWatchActor : UntypedActor
     {
         switch (message)
         {
-            case VitalActors.Marked { IsVital: true } marked:
+            case VitalMark { IsVital: true } marked:
                 Context.Watch(marked.Actor);
                 break;
-            case VitalActors.Marked marked:
+            case VitalMark marked:
                 Context.Unwatch(marked.Actor);
                 break;
             case ActorSystem membership:
@@ -82,7 +83,7 @@ internal sealed class VitalWatchFeature : INodeFeature
         if (stage == StartStage.Create)
         {
             _watch = system.SystemActorOf(VitalWatchActor.Props(node.Startup), "vital-actors");
-            system.EventStream.Subscribe(_watch, typeof(VitalActors.Marked));
+            system.EventStream.Subscribe(_watch, typeof(VitalMark));
 
             // The membership publishes each actor system that it creates.
             system.EventStream.Subscribe(_watch, typeof(ActorSystem));

@@ -15,7 +15,6 @@ using ClusterActors.Replication.Primaries;
 using ClusterActors.Replication.Replicas;
 using ClusterActors.Replication.Stores;
 using ClusterActors.Store.Files;
-using ClusterActors.Transport;
 
 namespace ClusterActors.Backup.LocalStores;
 
@@ -77,7 +76,7 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
 
     // A failed primary may have acknowledged writes that it lacks. A replica acknowledges only what is on its disk, and
     // reopens when its primary reconnects.
-    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Decider.From(failure =>
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Decider.From(failure =>
     {
         if (failure.GetBaseException() is NewerFormatException newer)
             StopNode(newer.Message);

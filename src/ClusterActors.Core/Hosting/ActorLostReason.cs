@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace ClusterActors.Core.Hosting;
 
-/// <summary>A node ends because one of its <see cref="Transport.VitalActors"/> has stopped.</summary>
+/// <summary>A node ends because one of its <see cref="VitalActors"/> has stopped.</summary>
 /// <param name="path">The path of that actor.</param>
 internal sealed class ActorLostReason(string path) : CoordinatedShutdown.Reason
 {

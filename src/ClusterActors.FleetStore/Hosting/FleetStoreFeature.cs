@@ -22,7 +22,6 @@ using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Hosting;
 using ClusterActors.Replication.Replicas;
 using ClusterActors.Replication.Stores;
-using ClusterActors.Transport;
 
 namespace ClusterActors.FleetStore.Hosting;
 

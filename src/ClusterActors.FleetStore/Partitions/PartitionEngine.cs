@@ -1,13 +1,13 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors;
+using ClusterActors.Core;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.FleetStore.Placement;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Engine;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Files;
-using ClusterActors.Transport;
 
 namespace ClusterActors.FleetStore.Partitions;
 

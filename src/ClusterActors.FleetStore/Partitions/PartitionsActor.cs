@@ -18,7 +18,6 @@ using ClusterActors.Replication.Primaries;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Files;
-using ClusterActors.Transport;
 
 namespace ClusterActors.FleetStore.Partitions;
 
@@ -64,7 +63,7 @@ internal sealed class PartitionsActor : PartActor
     public static Props Props(PartitionsOptions options) => Akka.Actor.Props.Create(() => new PartitionsActor(options)).WithDispatcher(PrimaryActor.Dispatcher);
 
     // The planner replaces a failed primary, and a failed replica reopens when its primary reconnects.
-    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Stop);
 
     protected override void PreStart()
     {

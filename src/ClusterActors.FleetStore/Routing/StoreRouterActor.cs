@@ -12,7 +12,6 @@ using ClusterActors.FleetStore.Placement;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Replication.Hosting;
-using ClusterActors.Transport;
 
 namespace ClusterActors.FleetStore.Routing;
 
@@ -77,7 +76,7 @@ internal sealed class StoreRouterActor : PartActor
     public static Props Props(StoreRouter router) => Akka.Actor.Props.Create(() => new StoreRouterActor(router)).WithDispatcher(StoreLoopDispatcher.Name);
 
     // The sender of a failed link learns that its calls are lost when the link closes.
-    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Stop);
 
     protected override void PostStop()
     {

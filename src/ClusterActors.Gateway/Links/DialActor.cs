@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Akka.Actor;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Transport;
+using ClusterActors.Core;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Dialing;
 
@@ -159,7 +159,7 @@ internal sealed class PeerLinksActor : UntypedActor
     public static Props Props(GatewayOptions options) => Akka.Actor.Props.Create(() => new PeerLinksActor(options));
 
     // Each attempt gets one reply. Retrying is up to the caller.
-    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Stop);
 
     protected override void PostStop()
     {

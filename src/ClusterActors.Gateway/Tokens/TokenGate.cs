@@ -5,8 +5,8 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core;
 using ClusterActors.Core.Configuration;
-using ClusterActors.Transport;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 

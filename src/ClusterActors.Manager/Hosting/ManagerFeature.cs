@@ -12,7 +12,6 @@ using ClusterActors.Manager.Leadership.Database;
 using ClusterActors.Manager.Leadership.Files;
 using ClusterActors.Manager.Links;
 using ClusterActors.Manager.Registry;
-using ClusterActors.Transport;
 
 namespace ClusterActors.Manager.Hosting;
 

@@ -9,7 +9,6 @@ using ClusterActors.Manager.Leadership.Files;
 using ClusterActors.Manager.Leadership.Registers;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Transport;
 
 namespace ClusterActors.Manager.Leadership;
 
@@ -64,7 +63,7 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
     public static Props Props(LeadershipOptions options) => Akka.Actor.Props.Create(() => new LeadershipActor(options));
 
     // A failed child resumes with its state. The message is lost, which the protocol allows, and is sent again.
-    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Resume);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Resume);
 
     protected override void PreStart()
     {

@@ -6,7 +6,6 @@ using ClusterActors.Core;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Frames;
-using ClusterActors.Transport;
 
 namespace ClusterActors.Manager.Links;
 
@@ -63,7 +62,7 @@ internal sealed class ManagerDialActor : PartActor
         Akka.Actor.Props.Create(() => new ManagerDialActor(address, reports, options, leadership));
 
     // A crashed attempt is retried after a pause, like any other failed attempt.
-    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Stop);
 
     protected override void PreStart() => Dial();
 

@@ -11,7 +11,6 @@ using ClusterActors.Gateway.Links;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Transport;
 
 namespace ClusterActors.Manager.Links;
 
@@ -60,7 +59,7 @@ internal sealed class SelfLinkActor : PartActor
         Akka.Actor.Props.Create(() => new SelfLinkActor(address, name, options, links));
 
     // A failed request gets no reply, and its caller times out.
-    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Stop);
 
     protected override void PreStart()
     {

@@ -7,7 +7,6 @@ using ClusterActors.Core.Worker;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Stores;
 using ClusterActors.Store.Files;
-using ClusterActors.Transport;
 
 namespace ClusterActors.Replication.Disk;
 
@@ -37,7 +36,7 @@ internal sealed class DiskWatchdogActor : PartActor
     public static Props Props(DiskWatchdogOptions options) => Akka.Actor.Props.Create(() => new DiskWatchdogActor(options));
 
     // The probe replies with its errors instead of throwing them.
-    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Restart);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Restart);
 
     protected override void PreStart()
     {

@@ -14,7 +14,6 @@ using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Writes;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
-using ClusterActors.Transport;
 
 namespace ClusterActors.Replication.Primaries;
 
@@ -62,7 +61,7 @@ internal sealed class PrimaryActor : PartActor
     public static Props Props(PrimaryOptions options) => Akka.Actor.Props.Create(() => new PrimaryActor(options)).WithDispatcher(Dispatcher);
 
     // A failed failover has written nothing that counts, so it can restart.
-    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Restart);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Restart);
 
     protected override void PreStart() => Self.Tell(new Open());
 

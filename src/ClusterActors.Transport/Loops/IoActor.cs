@@ -117,7 +117,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
         Akka.Actor.Props.Create(() => new IoActor(group, count, newPoller, time, reserves));
 
     /// <inheritdoc/>
-    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Decider.From(Directive.Stop));
 
     /// <inheritdoc/>
     protected override void PreStart()
@@ -127,8 +127,8 @@ internal sealed class IoActor : UntypedActor, IWithTimers
         _group.Count = _count;
         if (_reserves)
             Reserve();
-        Context.StartVital(EvictionActor.Props(_group, isOutput: true), "slow-readers");
-        Context.StartVital(EvictionActor.Props(_group, isOutput: false), "slow-senders");
+        StartVital(EvictionActor.Props(_group, isOutput: true), "slow-readers");
+        StartVital(EvictionActor.Props(_group, isOutput: false), "slow-senders");
     }
 
     /// <inheritdoc/>
@@ -191,6 +191,13 @@ internal sealed class IoActor : UntypedActor, IWithTimers
     // (such as dialers) do that concurrently, they block every thread that the pool adds and stall the system for a minute.
     // So start the scheduler before the first connection.
     private static void StartTimers(IScheduler scheduler) => scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, () => { });
+
+    private static IActorRef StartVital(Props props, string name)
+    {
+        var child = Context.ActorOf(props, name);
+        Context.System.EventStream.Publish(new VitalMark(child, IsVital: true));
+        return child;
+    }
 
     // Each step begins once the one before it is complete: lanes start, lanes move, loops end.
     private void Advance()
@@ -283,7 +290,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
     {
         _starting.Add(lane);
         lane.Loop.Take(lane, () => { });
-        var supervisor = Context.StartVital(LaneSupervisor.Props(lane, _group), $"lane-{lane.Number}");
+        var supervisor = StartVital(LaneSupervisor.Props(lane, _group), $"lane-{lane.Number}");
         Context.WatchWith(supervisor, new LaneEnded(lane));
     }
 

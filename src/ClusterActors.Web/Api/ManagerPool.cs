@@ -4,11 +4,11 @@ using System.Net;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Metrics;
 using ClusterActors.Client;
+using ClusterActors.Core;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Transport;
 
 namespace ClusterActors.Web.Api;
 

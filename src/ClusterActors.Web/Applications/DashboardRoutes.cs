@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using ClusterActors.Actors;
+using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Access;
-using ClusterActors.Transport;
 using ClusterActors.Web.Api;
 using ClusterActors.Web.Http;
 using ClusterActors.Web.Page;

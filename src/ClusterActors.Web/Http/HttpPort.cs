@@ -8,7 +8,6 @@ using ClusterActors.Actors.Hosting;
 using ClusterActors.Core;
 using ClusterActors.Core.Certificates;
 using ClusterActors.Core.Hosting;
-using ClusterActors.Transport;
 using ClusterActors.Web.Api;
 
 namespace ClusterActors.Web.Http;

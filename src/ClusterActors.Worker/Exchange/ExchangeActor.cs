@@ -7,7 +7,6 @@ using ClusterActors.Core;
 using ClusterActors.Core.Logs;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Transport;
 using ClusterActors.Worker.Threads;
 
 namespace ClusterActors.Worker.Exchange;
@@ -63,7 +62,7 @@ internal sealed class ExchangeActor : PartActor
 
     public static Props Props(ExchangeSettings settings) => Akka.Actor.Props.Create(() => new ExchangeActor(settings));
 
-    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Stop);
 
     protected override void PreStart() => _ticks = new LinkTicks(Context.System.Scheduler, Self, new Tick());
 

@@ -3,7 +3,6 @@ using Akka.Event;
 using ClusterActors.Core;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Transport;
 
 namespace ClusterActors.Manager.Leadership.Registers;
 
@@ -37,7 +36,7 @@ internal sealed class RegistersActor : PartActor
     public static Props Props(LeadershipOptions options) => Akka.Actor.Props.Create(() => new RegistersActor(options));
 
     // The child keeps what it has read from disk. A failed request is sent again.
-    protected override SupervisorStrategy SupervisorStrategy() => new LoggedStrategy(Directive.Resume);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Resume);
 
     protected override void OnReceive(object message)
     {
