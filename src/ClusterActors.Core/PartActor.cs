@@ -11,4 +11,7 @@ internal abstract class PartActor : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     protected ILoggingAdapter Log { get; } = Context.GetPartLogger();
+
+    /// <inheritdoc/>
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Akka.Actor.SupervisorStrategy.DefaultDecider);
 }

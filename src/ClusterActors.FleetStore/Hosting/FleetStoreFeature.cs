@@ -138,7 +138,7 @@ internal sealed class FleetStoreFeature : INodeFeature
             return;
         StoreInstruments.RegisterDisk(node.Metrics.Meter, stores.Origins, () => stores.FreeBytes(stores.Directory));
         if (DiskWatchdogOptions.Of(stores) is { } watchdog)
-            node.System.ActorOf(DiskWatchdogActor.Props(watchdog), "disk-watchdog");
+            node.System.StartVital(DiskWatchdogActor.Props(watchdog), "disk-watchdog");
     }
 
     private static void StartPlanning(NodeContext node, IActorRef leadership)

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors;
+using ClusterActors.Core;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.FleetStore.Placement;
 using ClusterActors.Replication.Disk;
@@ -76,7 +77,7 @@ internal sealed class PartitionEngine(PartitionsOptions options, PartitionFiles 
             }
         }
 
-        _actor = context.ActorOf(EngineActor.Props(engine, options.Rules.HeartbeatInterval));
+        _actor = context.StartVital(EngineActor.Props(engine, options.Rules.HeartbeatInterval));
         return engine;
     }
 
@@ -98,7 +99,11 @@ internal sealed class PartitionEngine(PartitionsOptions options, PartitionFiles 
     public void Close()
     {
         if (_actor is not null)
+        {
+            context.System.UnmarkVital(_actor);
             context.Stop(_actor);
+        }
+
         Current?.Close();
         Current = null;
         _actor = null;

@@ -45,7 +45,7 @@ internal sealed class ManagerFeature : INodeFeature
         var settings = ToManager(node.Settings) with { IsOnDatabase = node.Find<ILeaseDatabase>() is not null };
 
         // A worker also becomes a manager when leadership is handed over to it, which it can be only after the gateway listens.
-        var manager = node.Add(new ManagerOnDemand(() => node.System.ActorOf(
+        var manager = node.Add(new ManagerOnDemand(() => node.System.StartVital(
             ManagerActor.Props(settings, node.Time, Random.Shared, gate, node.GetActor<LeadershipActor>(), gateway).WithDispatcher(SleepingDispatcher.Name),
             "manager")));
         var links = new ManagerLinks(manager, gate, node.Settings.ClustersSwitch ? StartLeadership(node, manager, gate, gateway) : null);
@@ -59,7 +59,11 @@ internal sealed class ManagerFeature : INodeFeature
     {
         var readiness = Readiness.Of(node.System);
         readiness.FleetProblem = FleetContact.NotJoined;
-        var options = ToLeadership(node.Settings, manager, node.FindActor<WorkerContracts.ICommands>(), gate) with { Database = node.Find<ILeaseDatabase>() };
+        var options = ToLeadership(node.Settings, manager, node.FindActor<WorkerContracts.ICommands>(), gate) with
+        {
+            Database = node.Find<ILeaseDatabase>(),
+            Dashboard = DashboardAddress.Of(node.System),
+        };
         var leadership = node.StartActor<LeadershipActor>(LeadershipActor.Props(options).WithDispatcher(SleepingDispatcher.Name), "authority");
         ManagerInstruments.RegisterManager(node.Metrics.Meter, ManagerStatistics.Of(node.System));
         ManagerInstruments.RegisterLeadership(node.Metrics.Meter, gate, readiness);

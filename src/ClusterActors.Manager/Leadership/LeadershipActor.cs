@@ -63,15 +63,15 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
     public static Props Props(LeadershipOptions options) => Akka.Actor.Props.Create(() => new LeadershipActor(options));
 
     // A failed child resumes with its state. The message is lost, which the protocol allows, and is sent again.
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Resume));
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Resume);
 
     protected override void PreStart()
     {
         if (_options.Database is not null)
             return;
-        _store = Context.ActorOf(LeadershipStoreActor.Props(_options.Ballots, _options.Fences), "store");
-        _registers = Context.ActorOf(RegistersActor.Props(_options).WithDispatcher(Context.Props.Dispatcher), "registers");
-        _voterChanges = Context.ActorOf(VoterChangeActor.Props(_options.Gate), "voters");
+        _store = Context.StartVital(LeadershipStoreActor.Props(_options.Ballots, _options.Fences), "store");
+        _registers = Context.StartVital(RegistersActor.Props(_options).WithDispatcher(Context.Props.Dispatcher), "registers");
+        _voterChanges = Context.StartVital(VoterChangeActor.Props(_options.Gate), "voters");
     }
 
     protected override void OnReceive(object message) => Waiting(message);
@@ -152,6 +152,7 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
             case StatusDue:
                 ScheduleStatus();
                 _announcements.SendStatus();
+                _announcements.DropFormerManagers();
                 if (ChangeOfLease.Plan(Snapshot, Now) is not null)
                     _voterChanges.Tell(new VoterChangeActor.LeaseDue());
                 break;
@@ -357,9 +358,17 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
         if (_state.Leader is { IsIndirect: false } known && moved.Epoch < known.Epoch)
             return;
         if (moved.Leader == _state.Self.Node)
+        {
+            // It may become the only manager that votes, and must then start elections like a configured one.
+            if (_state.Database is null)
+                _state = _state with { Rank = _state.Rank ?? _state.Voters.Voters.Length };
             _announcements.BecomeManager();
+        }
         else
+        {
             _announcements.DialAnnounced(moved.Leader);
+        }
+
         Submit(new LeadershipInput.LeaderReported(moved.Leader, moved.Epoch));
     }
 
@@ -416,6 +425,9 @@ internal sealed record LeadershipOptions
 
     /// <summary>Holds the lease in a fleet without voters. The files are then not used.</summary>
     public ILeaseDatabase? Database { get; init; }
+
+    /// <summary>The address of this node's dashboard, for its status.</summary>
+    public DashboardAddress? Dashboard { get; init; }
 
     public required BallotFile Ballots { get; init; }
 

@@ -62,7 +62,7 @@ internal sealed class ManagerDialActor : PartActor
         Akka.Actor.Props.Create(() => new ManagerDialActor(address, reports, options, leadership));
 
     // A crashed attempt is retried after a pause, like any other failed attempt.
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Stop);
 
     protected override void PreStart() => Dial();
 
@@ -153,6 +153,9 @@ internal sealed class ManagerDialActor : PartActor
         {
             case LinkEvents.Reports:
                 _reports = true;
+                break;
+            case GatewayCommands.StopReporting:
+                _reports = false;
                 break;
             case LinkEvents.Ask ask:
                 ask.ReplyTo.Tell(new LinkEvents.Answered(ask.Request.Seq!, null));

@@ -59,7 +59,7 @@ internal sealed class SelfLinkActor : PartActor
         Akka.Actor.Props.Create(() => new SelfLinkActor(address, name, options, links));
 
     // A failed request gets no reply, and its caller times out.
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Stop);
 
     protected override void PreStart()
     {

@@ -36,11 +36,11 @@ internal sealed class DiskWatchdogActor : PartActor
     public static Props Props(DiskWatchdogOptions options) => Akka.Actor.Props.Create(() => new DiskWatchdogActor(options));
 
     // The probe replies with its errors instead of throwing them.
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Restart));
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Restart);
 
     protected override void PreStart()
     {
-        _probe = Context.ActorOf(_options.Probe, "probe");
+        _probe = Context.StartVital(_options.Probe, "probe");
         ScheduleCheck();
     }
 

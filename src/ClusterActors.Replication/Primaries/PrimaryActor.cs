@@ -61,7 +61,7 @@ internal sealed class PrimaryActor : PartActor
     public static Props Props(PrimaryOptions options) => Akka.Actor.Props.Create(() => new PrimaryActor(options)).WithDispatcher(Dispatcher);
 
     // A failed failover has written nothing that counts, so it can restart.
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Restart));
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Restart);
 
     protected override void PreStart() => Self.Tell(new Open());
 

@@ -62,12 +62,14 @@ internal sealed class HttpPort
             end.ThrowIfCancellationRequested();
             var settings = _node.Settings.Http;
             using var listener = Listen(settings);
-            _address.TrySetResult(Url((IPEndPoint)listener.LocalEndPoint!));
+            var url = Url((IPEndPoint)listener.LocalEndPoint!);
+            DashboardAddress.Of(_node.System).Opened(url, _node.Settings.Host);
+            _address.TrySetResult(url);
             var tls = settings.Tls is null ? null : new PortTls(settings.Tls);
             if (tls is not null)
-                _node.System.ActorOf(CertificateActor.Props([tls], _node.Time), "http-certificate");
+                _node.System.StartVital(CertificateActor.Props([tls], _node.Time), "http-certificate");
             var history = new HistoryRecorder(_node.Time);
-            _node.System.ActorOf(HistoryActor.Props(history), "http-history");
+            _node.System.StartVital(HistoryActor.Props(history), "http-history");
             var first = await listener.AcceptAsync(end).ConfigureAwait(false);
             await NodeWebServer.RunAsync(_node, new ClaimedListener(listener, first), tls, history, _log, end).ConfigureAwait(false);
         }

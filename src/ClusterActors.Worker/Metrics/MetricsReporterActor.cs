@@ -4,9 +4,11 @@ using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Core;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
 using ClusterActors.Manager;
 using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Worker.Metrics;
 
@@ -22,6 +24,7 @@ internal sealed class MetricsReporterActor : PartActor
 
     private const string ProtocolVersion = "1";
 
+    private readonly DashboardAddress _dashboard = DashboardAddress.Of(Context.System);
     private readonly MoveProgress _moves = MoveProgress.Of(Context.System);
     private readonly ProgramStatistics _program = ProgramStatistics.Of(Context.System);
     private readonly Readiness _readiness = Readiness.Of(Context.System);
@@ -102,7 +105,9 @@ internal sealed class MetricsReporterActor : PartActor
                 _worker.Tell(WorkerQueries.Describe.Instance);
                 break;
             case WorkerQueries.Status status:
-                _gateway.Tell(new GatewayCommands.SendReport(Build(status)));
+                var report = Build(status);
+                ReportLog.Sent(Log, report);
+                _gateway.Tell(new GatewayCommands.SendReport(report));
                 break;
             default:
                 Unhandled(message);
@@ -124,6 +129,7 @@ internal sealed class MetricsReporterActor : PartActor
             Epoch = _gate.FenceEpoch,
             Role = _settings.Role | (_manager.Current is null ? 0 : ServerRole.Manager),
             Urls = _settings.UrlsOf(worker.Ports),
+            Dashboard = _dashboard.Url,
             Leases = worker.Leases,
             Movable = _moves.Movable,
             Moving = _moves.Moving is > 0 and var moving ? moving : null,
