@@ -12,6 +12,7 @@ using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Membership;
+using ClusterActors.Membership.Configuration;
 using ClusterActors.Replication.Stores;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -149,7 +150,9 @@ public static class NodeRegistration
     /// <param name="handler">The handler. The default is the one that <c>worker.handler</c> names.</param>
     /// <param name="time">The clock for connection and server timeouts. The default is the system clock.</param>
     /// <param name="akka">The <c>akka</c> section of your configuration. Akka.Remote and Akka.Cluster settings apply to the
-    /// fleet membership (<c>akkaMember</c>). All others apply to the actor system that the node is added to.</param>
+    /// fleet membership (<c>akkaMember</c>). All others apply to the actor system that the node is added to, and to the actors of
+    /// <c>AddFleetActors</c>.</param>
+    /// <exception cref="Configuration.ConfigurationException">A value in <paramref name="akka"/> is invalid, or the node owns its key.</exception>
     /// <exception cref="ArgumentException"><c>worker.handler</c> does not name a valid handler.</exception>
     public static AkkaConfigurationBuilder AddClusterActors(
         this AkkaConfigurationBuilder builder,
@@ -174,14 +177,18 @@ public static class NodeRegistration
         PackageVersions.Check();
         var stores = new OriginStores(settings.Node, BootClock.Instance);
         handler = settings.RunsWorker ? handler ?? HandlerServices.Named(settings.Worker.Handler, stores) : null;
-        var (ofNode, ofMembership) = settings.JoinsAkkaCluster ? AkkaClusterConfig.Divide(akka) : (akka, Config.Empty);
+
+        // The section may name types of the handler, which is loaded by now.
+        var code = builder.Configuration.GetOrElse(Config.Empty);
+        MemberSettings.Check(settings, akka, code);
+        settings.Source?.Check = read => MemberSettings.Check(read.Settings, read.Akka, code);
         var setup = new NodeSetup
         {
             Settings = settings,
             Startup = startup,
             Time = time,
             Handler = handler?.Type,
-            Membership = ofMembership,
+            Membership = akka,
             Features = NodeFeatures.Of(builder, stores),
         };
         return builder
@@ -190,6 +197,6 @@ public static class NodeRegistration
             .AddHocon(SleepingDispatcher.Settings(settings.Authority.Lease), HoconAddMode.Append)
             .AddSetup(setup)
             .WithActors((system, _) => NodeFeatures.StartAsync(NodeContext.Of(system), handler))
-            .AddHocon(ofNode, HoconAddMode.Prepend);
+            .AddHocon(MemberSettings.OfNode(settings, akka), HoconAddMode.Prepend);
     }
 }

@@ -37,10 +37,10 @@ internal sealed class AkkaPort : IDisposable
     }
 
     /// <summary>
-    /// Describes in one line why Akka.Remote failed to start. Another program may have bound the port since its release.
+    /// Describes in one line why Akka.Remote could not open the port, or returns null if it failed for another reason. Another
+    /// program may have bound the port since its release.
     /// </summary>
-    public static string Explain(Exception failure, IPEndPoint endpoint) =>
-        SocketErrorIn(failure) is { } socket ? Explain(endpoint, socket) : failure.GetBaseException().Message;
+    public static string? Explain(Exception failure, IPEndPoint endpoint) => SocketErrorIn(failure) is { } socket ? Explain(endpoint, socket) : null;
 
     /// <summary>Releases the port for Akka.Remote.</summary>
     public void Dispose() => _socket.Dispose();

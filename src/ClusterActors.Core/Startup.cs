@@ -8,9 +8,10 @@ namespace ClusterActors.Actors;
 [EditorBrowsable(Never)]
 public sealed class Startup
 {
-    private sealed record Opening(int? ClusterPort, ImmutableSortedDictionary<int, int> ClientPorts);
+    private sealed record Opening(int? ClusterPort, ImmutableSortedDictionary<int, int> ClientPorts, bool IsHeld = false);
 
     private readonly TaskCompletionSource<OpenPorts> _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly bool _clusterPortExpected;
     private int _businessPortsExpected;
     private string? _waitsFor;
@@ -30,6 +31,9 @@ public sealed class Startup
     /// <see cref="StoreBrokenException"/> if the store is unusable.
     /// </summary>
     public Task<OpenPorts> Ready => _ready.Task;
+
+    /// <summary>Completes when all ports are open, even if <see cref="Hold"/> delays <see cref="Ready"/>.</summary>
+    internal Task Opened => _opened.Task;
 
     /// <summary>The port of Akka.Remote, if any. Set it before the other ports open.</summary>
     internal int? AkkaPort { get; set; }
@@ -65,6 +69,12 @@ public sealed class Startup
     /// <summary>Reports that the node cannot start because its store is unusable.</summary>
     public void StoreBroken(string reason) => _ready.TrySetException(new StoreBrokenException(reason));
 
+    /// <summary>Delays <see cref="Ready"/> until <see cref="Release"/>, so that the start can still fail. Call it before the last port opens.</summary>
+    internal void Hold() => Update(open => open with { IsHeld = true });
+
+    /// <summary>Ends <see cref="Hold"/>.</summary>
+    internal void Release() => Update(open => open with { IsHeld = false });
+
     private void Update(Func<Opening, Opening> change)
     {
         ImmutableInterlocked.Update(ref _open, change);
@@ -73,7 +83,10 @@ public sealed class Startup
 
     private void CompleteWhenAllAreOpen(Opening open)
     {
-        if (open.ClientPorts.Count >= _businessPortsExpected && (open.ClusterPort is not null || !_clusterPortExpected))
+        if (open.ClientPorts.Count < _businessPortsExpected || (open.ClusterPort is null && _clusterPortExpected) || _ready.Task.IsFaulted)
+            return;
+        _opened.TrySetResult();
+        if (!open.IsHeld)
             _ready.TrySetResult(new OpenPorts(open.ClusterPort, [.. open.ClientPorts.Values]) { AkkaPort = AkkaPort });
     }
 }

@@ -1,28 +1,19 @@
 using System.Globalization;
 using System.Net;
-using Akka.Actor;
 using Akka.Configuration;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Core;
-using ClusterActors.Core.Configuration.Hocon;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Membership.Leases;
 using ClusterActors.Membership.Remote;
 
 namespace ClusterActors.Membership;
 
-/// <summary>
-/// The configuration of the membership system. The <c>akka</c> section of the user's file overrides <see cref="Of"/>.
-/// </summary>
+/// <summary>The node's own settings for the membership system. <see cref="Configuration.MemberSettings"/> merges them with the user's.</summary>
 internal static class AkkaClusterConfig
 {
     /// <summary>The prefix of the Akka.Cluster role that carries the node id, as in <c>node:worker-1</c>.</summary>
     public const string NodeRolePrefix = "node:";
-
-    private const string Section = "akka";
-    private const string Actor = "actor";
-
-    private static readonly string[] OfMembership = ["remote", "cluster"];
 
     // keep-majority has no role, because it would then count only that role's members and choose their side.
     // With tcp-reuse-addr, two nodes that start concurrently would share a port on Linux, where .NET sets SO_REUSEPORT.
@@ -60,6 +51,8 @@ internal static class AkkaClusterConfig
             use-passive-connections = off
           }
           cluster {
+            seed-nodes = []
+            auto-down-unreachable-after = off
             log-info = off
             gossip-interval = 500ms
             leader-actions-interval = 500ms
@@ -70,12 +63,15 @@ internal static class AkkaClusterConfig
             downing-provider-class = "Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster"
             split-brain-resolver {
               active-strategy = keep-majority
+              keep-majority.role = ""
               stable-after = 15s
               down-all-when-unstable = off
             }
           }
 
-          # Timeouts for a graceful leave. Their sum is less than the timeout of MembershipSystemActor.
+          coordinated-shutdown.terminate-actor-system = on
+
+          # Timeouts for a graceful leave without users' actors. Their sum is less than the timeout of MembershipSystemActor.
           coordinated-shutdown.phases {
             cluster-leave.timeout = 2s
             cluster-exiting.timeout = 2s
@@ -164,32 +160,6 @@ internal static class AkkaClusterConfig
 
         akka.remote.dot-netty.tcp.transport-class = "{typeof(FleetTransport).AssemblyQualifiedName}"
         """;
-
-    /// <summary>
-    /// Splits the user's <c>akka</c> section. Akka.Remote and Akka.Cluster settings go to the membership system. The rest
-    /// goes to the node's own actor system, which needs neither.
-    /// </summary>
-    public static (Config Node, Config Membership) Divide(Config file)
-    {
-        var all = AkkaConfigConversion.ToSection(file, Section);
-        if (all.Members.GetValueOrDefault(Section) is not HoconSection akka)
-            return (file, Config.Empty);
-        var rest = akka with { Members = akka.Members.RemoveRange(OfMembership) };
-        if (rest.Members.GetValueOrDefault(Actor) is HoconSection actor)
-            rest = rest with { Members = rest.Members.SetItem(Actor, actor with { Members = actor.Members.Remove("provider") }) };
-        var own = akka with { Members = akka.Members.RemoveRange(akka.Members.Keys.Except(OfMembership)) };
-        return (ToConfig(rest), ToConfig(own));
-
-        Config ToConfig(HoconSection part) => AkkaConfigConversion.ToConfig(all with { Members = all.Members.SetItem(Section, part) });
-    }
-
-    /// <summary>
-    /// Returns the Akka.Remote and Akka.Cluster settings that the application set in code, unless it runs its own cluster.
-    /// </summary>
-    public static Config SetInCode(ActorSystem node) =>
-        ((ExtendedActorSystem)node).Provider is LocalActorRefProvider && OfMembership.Any(part => node.Settings.Config.HasPath($"{Section}.{part}"))
-            ? Divide(node.Settings.Config).Membership
-            : Config.Empty;
 
     /// <summary>
     /// Builds a member's configuration. With authentication, the actor system's setup also needs a <see cref="FleetTls"/>.

@@ -27,6 +27,22 @@ internal static partial class AkkaWording
             : text;
     }
 
+    /// <summary>Describes a line of an endpoint about a message that it has dropped, or a queue that grows; null for a line about its connection.</summary>
+    /// <returns>The text with the cause, and a kind that is the same for all messages of that type and cause.</returns>
+    public static (string Kind, string Text)? OfDrop(LogEvent line)
+    {
+        var text = TextOf(line);
+        if (line is not (Warning or Error) || !Dropped().IsMatch(text))
+            return null;
+        var cause = line.Cause?.GetBaseException().Message ?? "";
+        var said = Transient().Replace(text, "").Trim();
+        var details = said.Contains(cause, StringComparison.Ordinal) ? said : $"{said} {cause}".Trim();
+
+        // Paths, sizes and counts differ from message to message.
+        var kind = Varying().Replace(said.Length > 0 ? said.Split(". ")[0] : cause, "");
+        return (kind, text.Contains("buffered messages", StringComparison.Ordinal) ? text : $"Akka.Remote dropped a message: {details}");
+    }
+
     /// <summary>Rewords one of the <see cref="PassingWarnings"/> that has not lasted.</summary>
     public static string OfPassing(string text) =>
         text.StartsWith("rooms: ", StringComparison.Ordinal) ? "Some calls to rooms are waiting, because their shards are being placed or moved" : text;
@@ -35,6 +51,15 @@ internal static partial class AkkaWording
 
     [GeneratedRegex(@"^(Shutting down remote daemon|Remote daemon shut down|Remoting shut down|Quarantined address \[)")]
     private static partial Regex RemotingStep();
+
+    [GeneratedRegex(@"\(association remains live\)|^Dropping message \[|buffered messages in EndpointWriter")]
+    private static partial Regex Dropped();
+
+    [GeneratedRegex(@" ?Transient [\w ]+ \(association remains live\)\.?")]
+    private static partial Regex Transient();
+
+    [GeneratedRegex(@"akka[\w.]*://\S+|\d+")]
+    private static partial Regex Varying();
 
     // A stopping worker counts its shards until they have moved. One that moves during a count does not reply.
     [GeneratedRegex(@"^rooms: (Shard region had zero shards to gather metadata from|Queried \[\d+\] shards)")]

@@ -16,39 +16,33 @@ internal sealed record MemberWorkload(IReadOnlyList<string> Roles, Config Defaul
     /// <summary>Creates the system. Users' actors replace this, so that Akka.Hosting can add its settings.</summary>
     public Func<MemberSetup, ActorSystem> CreateSystem { get; init; } = static setup => setup.CreateSystem();
 
+    /// <summary>Called when all actors of a system have started, those of the node too.</summary>
+    public Action<ActorSystem>? Started { get; init; }
+
     /// <summary>Whether users' actors run here. Their messages may need the serializers that <see cref="RefusingSerializer"/> replaces.</summary>
     public bool HasUsersActors { get; init; }
 
-    /// <summary>Adds another workload to the system that this one creates.</summary>
+    /// <summary>Adds another workload to the system that this one creates. It starts second, so it can see which of its names are taken.</summary>
     public MemberWorkload And(MemberWorkload other) => this with
     {
         Roles = [.. Roles, .. other.Roles],
         Defaults = Defaults.WithFallback(other.Defaults),
         Start = async system =>
         {
-            await other.Start(system).ConfigureAwait(false);
             await Start(system).ConfigureAwait(false);
+            await other.Start(system).ConfigureAwait(false);
         },
     };
 }
 
 /// <summary>Everything that a membership system is created from.</summary>
-/// <param name="Required">The node's address and the user's file. They override settings made in code.</param>
-/// <param name="Defaults">All other settings.</param>
-/// <param name="Roles">The member's roles.</param>
+/// <param name="Defaults">The node's defaults, to which the code of users' actors adds its settings.</param>
+/// <param name="Merge">Returns the whole configuration, given the result of that code if there is any.</param>
 /// <param name="Setups">Objects that Akka.NET's plug-ins look up.</param>
-internal sealed record MemberSetup(Config Required, Config Defaults, IReadOnlyList<string> Roles, IReadOnlyList<Setup> Setups)
+internal sealed record MemberSetup(Config Defaults, Func<Config?, Config> Merge, IReadOnlyList<Setup> Setups)
 {
-    /// <summary>Returns the settings that override those made in code. Roles are combined instead of replaced.</summary>
-    public Config Over(Config code)
-    {
-        const string Path = "akka.cluster.roles";
-        var roles = Required.GetStringList(Path).Concat(code.GetStringList(Path, [])).Concat(Roles).Distinct();
-        return ConfigurationFactory.ParseString($"{Path} = [{string.Join(", ", roles.Select(role => $"\"{role}\""))}]").WithFallback(Required);
-    }
-
-    public ActorSystem CreateSystem() => ActorSystem.Create(
-        MembershipSystem.Name, ActorSystemSetup.Create([BootstrapSetup.Create().WithConfig(Over(Config.Empty).WithFallback(Defaults)), .. Setups]));
+    public ActorSystem CreateSystem() =>
+        ActorSystem.Create(MembershipSystem.Name, ActorSystemSetup.Create([BootstrapSetup.Create().WithConfig(Merge(null)), .. Setups]));
 }
 
 /// <summary>The Akka.Cluster roles that tell what a member can do.</summary>

@@ -8,8 +8,8 @@ using ClusterActors.Gateway.Links;
 namespace ClusterActors.Membership;
 
 /// <summary>
-/// Keeps this node in the fleet's Akka.Cluster by running a separate actor system. It starts the system when the node is
-/// ready, and restarts it with backoff if it stops or fails to start. The node keeps serving meanwhile.
+/// Keeps this node in the fleet's Akka.Cluster by running a separate actor system. It starts the system when the ports are
+/// open, and restarts it with backoff if it stops or fails to start. The node keeps serving meanwhile.
 /// </summary>
 /// <remarks>
 /// States: Waiting (until the ports are open or wait for data), Starting (until the system starts or fails), Living (until
@@ -18,8 +18,9 @@ namespace ClusterActors.Membership;
 internal sealed class MembershipSystemActor : PartActor
 {
     /// <summary>Leaves the Akka.Cluster permanently.</summary>
-    /// <param name="Done">Called when this node has left, or after <see cref="LeaveTimeout"/>.</param>
-    public sealed record Leave(Action Done) : INoSerializationVerificationNeeded;
+    /// <param name="Done">Called when this node has left, or after the timeout.</param>
+    /// <param name="Extra">How much longer than <see cref="LeaveTimeout"/> it may take.</param>
+    public sealed record Leave(Action Done, TimeSpan Extra = default) : INoSerializationVerificationNeeded;
 
     private sealed record CheckStartup : INoSerializationVerificationNeeded;
 
@@ -31,7 +32,7 @@ internal sealed class MembershipSystemActor : PartActor
 
     private sealed record Ended : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record LeaveTimedOut : INoSerializationVerificationNeeded;
+    private sealed record LeaveTimedOut(TimeSpan After) : INoSerializationVerificationNeeded;
 
     /// <summary>The timeout for a graceful leave. After it, the other members detect the departure themselves.</summary>
     public static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(8);
@@ -54,7 +55,7 @@ internal sealed class MembershipSystemActor : PartActor
         Become(Waiting);
     }
 
-    /// <param name="startup">Signals when the node is ready.</param>
+    /// <param name="startup">Signals when the ports are open.</param>
     /// <param name="create">Creates the system. May block, and throws on failure.</param>
     /// <param name="time">Clock; only the timestamp is used.</param>
     public static Props Props(Startup startup, Func<Task<ActorSystem>> create, TimeProvider time) =>
@@ -63,7 +64,7 @@ internal sealed class MembershipSystemActor : PartActor
     protected override void PreStart()
     {
         var self = Self;
-        _startup.Ready.ContinueWith(
+        _startup.Opened.ContinueWith(
             _ => self.Tell(new Begin(), ActorRefs.NoSender), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
         Timers.StartPeriodicTimer(nameof(CheckStartup), new CheckStartup(), CheckInterval);
     }
@@ -120,14 +121,17 @@ internal sealed class MembershipSystemActor : PartActor
             case Started started:
                 Live(started.System);
                 break;
+            case NotStarted when _startup.Ready.IsFaulted:
+                FinishLeaving(_left);
+                break;
             case NotStarted failure:
                 Pause($"This server cannot join the Akka.Cluster: {failure.Reason}");
                 break;
             case Leave leave:
-                _left = leave.Done;
-                Timers.StartSingleTimer(nameof(LeaveTimedOut), new LeaveTimedOut(), LeaveTimeout);
+                BeginLeaving(leave);
                 break;
-            case LeaveTimedOut:
+            case LeaveTimedOut late:
+                WarnOfCut(late);
                 FinishLeaving(_left!);
                 break;
             case Begin:
@@ -159,8 +163,7 @@ internal sealed class MembershipSystemActor : PartActor
                 Pause($"This server is no longer a member of the Akka.Cluster: {WhyEnded(_system!)}");
                 break;
             case Leave leave:
-                _left = leave.Done;
-                Timers.StartSingleTimer(nameof(LeaveTimedOut), new LeaveTimedOut(), LeaveTimeout);
+                BeginLeaving(leave);
                 LeaveCluster(_system!);
                 break;
             case Begin:
@@ -210,6 +213,12 @@ internal sealed class MembershipSystemActor : PartActor
         }
     }
 
+    private void BeginLeaving(Leave leave)
+    {
+        _left = leave.Done;
+        Timers.StartSingleTimer(nameof(LeaveTimedOut), new LeaveTimedOut(LeaveTimeout + leave.Extra), LeaveTimeout + leave.Extra);
+    }
+
     /// <summary>Leaves gracefully, so that the other members need not detect a failure.</summary>
     private void LeaveCluster(ActorSystem system)
     {
@@ -219,16 +228,23 @@ internal sealed class MembershipSystemActor : PartActor
 
     private void Leaving(object message)
     {
+        if (message is LeaveTimedOut late)
+            WarnOfCut(late);
         if (message is Ended or LeaveTimedOut)
             FinishLeaving(_left!);
         else
             Unhandled(message);
     }
 
-    private void FinishLeaving(Action done)
+    private void WarnOfCut(LeaveTimedOut late) => Log.Warning(
+        "This node has not left the Akka.Cluster within {Seconds:0} s, so the stop cuts its actors and their shutdown tasks short. "
+            + "A longer fleetStore.handOverTimeout gives the actors of AddFleetActors more time",
+        late.After.TotalSeconds);
+
+    private void FinishLeaving(Action? done)
     {
         Timers.CancelAll();
-        done();
+        done?.Invoke();
         Become(Gone);
     }
 

@@ -1,7 +1,6 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Event;
 using Akka.Serialization;
 
 namespace ClusterActors.Membership;
@@ -32,16 +31,9 @@ internal sealed class RefusingSerializer(ExtendedActorSystem system, Config conf
 
     /// <inheritdoc/>
     public override byte[] ToBinary(object obj) =>
-        throw Refuse($"Cannot send a {obj.GetType().Name} to another member, because it has no serializer of its own.");
+        throw new SerializationException($"Cannot send a {obj.GetType().Name} to another member, because it has no serializer of its own.");
 
     /// <inheritdoc/>
-    public override object FromBinary(byte[] bytes, string manifest) => throw Refuse(
+    public override object FromBinary(byte[] bytes, string manifest) => throw new SerializationException(
         $"Refused a message on the Akka port that names the types to create (serializer {Identifier}). Only a node that calls AddFleetActors accepts those.");
-
-    // Akka.Remote's own line is logged at DEBUG level only.
-    private SerializationException Refuse(string reason)
-    {
-        Logging.GetLogger(system, LogRelayActor.Remoting).Warning("{Reason}", reason);
-        return new SerializationException(reason);
-    }
 }

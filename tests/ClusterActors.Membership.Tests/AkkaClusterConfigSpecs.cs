@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Configuration;
 using ClusterActors.TestHarness;
 
 namespace ClusterActors.Membership.Tests;
@@ -58,47 +57,13 @@ public class AkkaClusterConfigSpecs
     public void A_member_of_another_program_has_no_node_id() => Assert.Null(AkkaClusterConfig.NodeOf(["role:1", "nodes"]));
 
     [Fact]
-    public void Cluster_settings_in_a_file_apply_to_the_membership_system_and_the_rest_to_the_node()
-    {
-        var file = ConfigurationLoader.Load(null, ["akka.loglevel=DEBUG", "akka.remote.dot-netty.tcp.public-port=1234", "akka.cluster.gossip-interval=2s", "akka.actor.provider=cluster"]);
-
-        var (node, membership) = AkkaClusterConfig.Divide(file.Akka);
-
-        Assert.Equal("DEBUG", node.GetString("akka.loglevel"));
-        Assert.False(node.HasPath("akka.remote"));
-        Assert.False(node.HasPath("akka.cluster"));
-        Assert.False(node.HasPath("akka.actor.provider")); // the node would open a port of its own for strangers
-        Assert.Equal(1234, membership.GetInt("akka.remote.dot-netty.tcp.public-port"));
-        Assert.Equal(TimeSpan.FromSeconds(2), membership.GetTimeSpan("akka.cluster.gossip-interval"));
-        Assert.False(membership.HasPath("akka.loglevel"));
-    }
-
-    [Fact]
-    public async Task Cluster_settings_made_in_code_apply_to_the_membership_system()
-    {
-        using var system = Akka.Actor.ActorSystem.Create("shop", "akka { stdout-loglevel = OFF, loglevel = OFF, remote.dot-netty.tcp.public-port = 1234 }");
-
-        Assert.Equal(1234, AkkaClusterConfig.SetInCode(system).GetInt("akka.remote.dot-netty.tcp.public-port"));
-        await system.Terminate();
-    }
-
-    [Fact]
-    public void A_configuration_without_an_Akka_section_yields_empty_Akka_settings()
-    {
-        var (node, membership) = AkkaClusterConfig.Divide(ConfigurationLoader.Load(null, []).Akka);
-
-        Assert.True(node.IsEmpty);
-        Assert.True(membership.IsEmpty);
-    }
-
-    [Fact]
     public void The_split_brain_resolver_keeps_the_majority_regardless_of_roles()
     {
         var cluster = AkkaClusterConfig.Of(Loading.Sets()).GetConfig("akka.cluster");
 
         Assert.Equal("Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster", cluster.GetString("downing-provider-class"));
         Assert.Equal("keep-majority", cluster.GetString("split-brain-resolver.active-strategy"));
-        Assert.False(cluster.HasPath("split-brain-resolver.keep-majority.role"));
+        Assert.Empty(cluster.GetString("split-brain-resolver.keep-majority.role"));
         Assert.False(cluster.GetBoolean("split-brain-resolver.down-all-when-unstable"));
         Assert.Equal(TimeSpan.FromSeconds(15), cluster.GetTimeSpan("split-brain-resolver.stable-after"));
         Assert.Equal(TimeSpan.FromSeconds(6), cluster.GetTimeSpan("failure-detector.acceptable-heartbeat-pause"));

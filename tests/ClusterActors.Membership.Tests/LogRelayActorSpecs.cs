@@ -44,6 +44,29 @@ public sealed class LogRelayActorSpecs : IDisposable
             ["Tried to associate with a", "Tried to associate with b", "the end"],
             await HearsAsync("INFO", Unreachable("a"), Trace, Unreachable("a"), Unreachable("b"), Trace, Unreachable("a")));
 
+    [Fact]
+    public async Task A_dropped_message_is_logged_with_its_cause_once_for_each_type()
+    {
+        const string Live = "Transient association error (association remains live)";
+
+        var heard = await HearsAsync("INFO", Oversized("Photo", 1), Oversized("Photo", 2), Trace, Oversized("Film", 3), Refused(), Refused());
+
+        Assert.Equal(
+            [
+                "Akka.Remote dropped a message: Sent to akka.tcp://a@b:1/temp/1: Photo was 200001 bytes",
+                "Akka.Remote dropped a message: Sent to akka.tcp://a@b:1/temp/3: Film was 200003 bytes",
+                "Akka.Remote dropped a message: Serialization failed for message [Loop]. it refers to itself",
+                "the end",
+            ],
+            heard);
+
+        static Error Oversized(string type, int n) =>
+            new(new InvalidOperationException($"Sent to akka.tcp://a@b:1/temp/{n}: {type} was {200_000 + n} bytes"), Trace.LogSource, typeof(string), Live);
+
+        static Error Refused() =>
+            new(new InvalidOperationException("it refers to itself"), Trace.LogSource, typeof(string), $"Serialization failed for message [Loop]. {Live}");
+    }
+
     [Theory]
     [InlineData("heartbeat interval is growing too large for address a: 1360 millis", LogLevel.InfoLevel)]
     [InlineData("ClusterSingletonProxy failed to find an associated singleton named [board] after 30 seconds.", LogLevel.InfoLevel)]

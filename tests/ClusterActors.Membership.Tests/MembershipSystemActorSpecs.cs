@@ -110,6 +110,23 @@ public sealed class MembershipSystemActorSpecs : ActorKit
     }
 
     [Fact]
+    public async Task A_leave_that_cuts_a_shutdown_task_short_is_a_warning()
+    {
+        _startup.ClusterPortOpened(9292);
+        await Lives(1);
+        var (task, left) = (new TaskCompletionSource<Akka.Done>(), new TaskCompletionSource());
+        CoordinatedShutdown.Get(_systems.Single()).AddTask(CoordinatedShutdown.PhaseServiceStop, "flush", () => task.Task);
+
+        await EventFilter.Warning(contains: "so the stop cuts its actors and their shutdown tasks short").ExpectOneAsync(() =>
+        {
+            _membership.Tell(new MembershipSystemActor.Leave(left.SetResult, Extra: TimeSpan.FromSeconds(0.5) - MembershipSystemActor.LeaveTimeout));
+            return left.Task.WaitAsync(Eventually.Limit);
+        });
+
+        task.SetResult(Akka.Done.Instance);
+    }
+
+    [Fact]
     public async Task Leave_before_the_start_completes_and_prevents_the_start()
     {
         await LeaveAsync();

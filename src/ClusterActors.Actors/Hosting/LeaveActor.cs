@@ -7,6 +7,7 @@ using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
+using ClusterActors.Membership.Hosting;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Worker.Clients.Dispatch;
@@ -31,6 +32,8 @@ internal sealed class LeaveActor : PartActor
 
     private sealed record Flushed(string What) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    private sealed record ActorsStopped : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     private sealed record StepTookTooLong : INoSerializationVerificationNeeded;
 
     // Each is rarely needed. All of them together end with the phase of the coordinated shutdown that this runs in (reference-akka.hocon).
@@ -45,6 +48,7 @@ internal sealed class LeaveActor : PartActor
     private static readonly TimeSpan AfterCalls = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan AfterFlush = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan FlushAfterActors = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(3);
     private static readonly FramedActor.CloseRequest ShutdownCloseRequest = new(
@@ -173,6 +177,9 @@ internal sealed class LeaveActor : PartActor
                 if (_unflushed.Remove(flushed.What) && _unflushed.Count == 0)
                     EndStreams();
                 break;
+            case ActorsStopped:
+                LimitLeaving(AfterFlush, atLeast: FlushAfterActors);
+                break;
             case StepTookTooLong:
                 Log.Warning("The handler's last {What} were not confirmed in time and may be lost in the shutdown", string.Join(" and ", _unflushed));
                 EndStreams();
@@ -246,7 +253,16 @@ internal sealed class LeaveActor : PartActor
             flush().PipeTo(Self, success: () => new Flushed(what));
         }
 
-        LimitLeaving(AfterFlush);
+        if (worker.ActorsStopped is { } stopped)
+        {
+            Timers.Cancel(nameof(StepTookTooLong));
+            stopped.PipeTo(Self, success: static () => new ActorsStopped());
+        }
+        else
+        {
+            LimitLeaving(AfterFlush);
+        }
+
         Become(Flushing);
     }
 
@@ -277,7 +293,9 @@ internal sealed class LeaveActor : PartActor
         _io.Tell(new IoActor.WhenEmpty(() => self.Tell(new Emptied()), butForLast));
     }
 
-    private void LimitLeaving(TimeSpan reserve) => Limit(_deadline - reserve - Now is var left && left > MinWait ? left : MinWait);
+    private void LimitLeaving(TimeSpan reserve) => LimitLeaving(reserve, MinWait);
+
+    private void LimitLeaving(TimeSpan reserve, TimeSpan atLeast) => Limit(_deadline - reserve - Now is var left && left > atLeast ? left : atLeast);
 
     private void Limit(TimeSpan time) => Timers.StartSingleTimer(nameof(StepTookTooLong), new StepTookTooLong(), time);
 }
@@ -288,7 +306,11 @@ internal sealed class LeaveActor : PartActor
 /// <param name="RefreshWorkers">Updates the list of workers.</param>
 /// <param name="Outputs">What the handler sends and stores: a name for the log, and a function that waits for all that was accepted so far.</param>
 internal sealed record LeavingWorker(
-    IActorRef Actor, HandlerWork Calls, Func<Task> RefreshWorkers, IReadOnlyList<(string What, Func<Task> Flush)> Outputs);
+    IActorRef Actor, HandlerWork Calls, Func<Task> RefreshWorkers, IReadOnlyList<(string What, Func<Task> Flush)> Outputs)
+{
+    /// <summary>Completes when users' actors have stopped, which the flush waits for. They have their own time limit. Null if there are none.</summary>
+    public Task? ActorsStopped { get; init; }
+}
 
 /// <summary>Makes a node leave its fleet gracefully when it stops, as on SIGTERM and Ctrl-C.</summary>
 internal sealed class LeaveFeature : INodeFeature
@@ -303,8 +325,18 @@ internal sealed class LeaveFeature : INodeFeature
                 started.Actor, started.Calls, started.RefreshWorkers, [.. additions.Outputs.Select(output => (output.What, Last(output.Flush)))])
             : null;
         var (io, leadership, gateway) = (node.GetActor<IoActor>(), node.FindActor<LeadershipActor>(), node.GetActor<GatewayActor>());
-        node.System.OnStop(StopStage.Leave, "leave", () => NodeStages.StepAsync(
-            done => node.System.ActorOf(LeaveActor.Props(io, leadership, gateway, worker, node.Loops, done), "leave"), Timeout.InfiniteTimeSpan));
+        if (node.Find<FleetMembership>() is { } membership)
+        {
+            worker = worker is null ? null : worker with { ActorsStopped = membership.ActorsStopped };
+            membership.OnLeave("leave", LeaveAsync);
+        }
+        else
+        {
+            node.System.OnStop(StopStage.Leave, "leave", LeaveAsync);
+        }
+
+        Task LeaveAsync() => NodeStages.StepAsync(
+            done => node.System.ActorOf(LeaveActor.Props(io, leadership, gateway, worker, node.Loops, done), "leave"), Timeout.InfiniteTimeSpan);
 
         Func<Task> Last(Func<Task> flush) => async () =>
         {

@@ -88,11 +88,10 @@ public static class ConfigurationLoader
     {
         var settings = NodeSettingsReader.Read(written, reference, machineName, journal, mentioned, environment ?? Environment.GetEnvironmentVariable);
         journal.ThrowIfRefused();
-        return new LoadedConfiguration(
-            settings,
-            written.Members.GetValueOrDefault(KnownKeys.Akka) is HoconSection akka
-                ? AkkaConfigConversion.ToConfig(HoconSection.Empty(akka.Origin).With([KnownKeys.Akka], akka))
-                : Config.Empty);
+        if (written.Members.GetValueOrDefault(KnownKeys.Akka) is not HoconSection akka)
+            return new LoadedConfiguration(settings, Config.Empty);
+        var root = HoconSection.Empty(akka.Origin).With([KnownKeys.Akka], akka);
+        return new LoadedConfiguration(settings with { AkkaSection = root }, AkkaConfigConversion.ToConfig(root));
     }
 
     private static HoconSection Reference()

@@ -64,6 +64,9 @@ internal sealed class ConfigurationSource(Func<LoadedConfiguration> load, Loaded
         set => _inUse = value;
     }
 
+    /// <summary>Throws a <see cref="ConfigurationException"/> for the errors that only a node can find, because it has loaded its handler.</summary>
+    public Action<LoadedConfiguration>? Check { get; set; }
+
     /// <summary>Loads a configuration, and remembers how to load it again.</summary>
     /// <param name="load">Reads the configuration.</param>
     /// <param name="refresh">Runs before each later load.</param>
@@ -80,5 +83,10 @@ internal sealed class ConfigurationSource(Func<LoadedConfiguration> load, Loaded
     }
 
     /// <exception cref="ConfigurationException">The configuration is invalid.</exception>
-    public LoadedConfiguration Load() => load();
+    public LoadedConfiguration Load()
+    {
+        var read = load();
+        Check?.Invoke(read);
+        return read;
+    }
 }

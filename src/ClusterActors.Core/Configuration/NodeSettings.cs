@@ -132,6 +132,9 @@ public sealed record NodeSettings
     /// <summary>Top-level variables that no substitution uses, each with its location.</summary>
     internal IReadOnlyList<string> Unused { get; init; } = [];
 
+    /// <summary>The section <c>akka</c> inside a root, with the location of each value; null if there is none.</summary>
+    internal Core.Configuration.Hocon.HoconSection? AkkaSection { get; init; }
+
     /// <summary>Why other nodes cannot reach the detected address; null if nothing is known against it.</summary>
     internal string? AddressWarning { get; init; }
 

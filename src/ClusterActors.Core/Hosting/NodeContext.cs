@@ -40,7 +40,7 @@ internal sealed class NodeSetup : Setup
     /// <summary>The type of the handler; null on a node without a worker.</summary>
     public required Type? Handler { get; init; }
 
-    /// <summary>The user's settings for Akka.Remote and Akka.Cluster.</summary>
+    /// <summary>The user's section <c>akka</c>, for the membership system.</summary>
     public required Config Membership { get; init; }
 
     /// <summary>Enumerated once, when the actor system exists.</summary>

@@ -57,6 +57,9 @@ internal enum StopStage
     /// <summary>The handler is notified. The node gives up leadership, closes its clients, flushes what they wrote, and leaves the fleet.</summary>
     Leave,
 
+    /// <summary>The tasks of <see cref="Leave"/> that wait for users' actors end. They have their own limit.</summary>
+    FinishLeaving,
+
     /// <summary>What the handler's last calls may have used stops, such as the rooms of a standalone server.</summary>
     AfterClients,
 
@@ -88,6 +91,14 @@ internal static class NodeStages
         });
     }
 
+    /// <summary>Begins a task in <see cref="StopStage.Leave"/>, and waits for it longer than that stage's time limit.</summary>
+    public static void OnLongLeave(this ActorSystem system, string name, Func<Task> task, Func<TimeSpan> extra)
+    {
+        var limited = new Lazy<Task>(() => task().WaitAsync(CoordinatedShutdown.Get(system).Timeout(PhaseOf(StopStage.Leave)) + extra()));
+        system.OnStop(StopStage.Leave, name, () => Task.FromResult(limited.Value));
+        system.OnStop(StopStage.FinishLeaving, name, () => limited.Value);
+    }
+
     /// <summary>Runs <see cref="StopStage.HandOver"/> ahead of the shutdown, which then only waits for it. The node keeps serving.</summary>
     public static Task HandOverAsync(this ActorSystem system) => Task.WhenAll(HandOverOf(system).Select(task => task.Value));
 
@@ -105,6 +116,7 @@ internal static class NodeStages
     {
         StopStage.HandOver => "hand-over-data",
         StopStage.Leave => CoordinatedShutdown.PhaseBeforeServiceUnbind,
+        StopStage.FinishLeaving => "finish-leaving",
         StopStage.AfterClients => CoordinatedShutdown.PhaseServiceRequestsDone,
         StopStage.Services => CoordinatedShutdown.PhaseServiceStop,
         StopStage.Handler => CoordinatedShutdown.PhaseClusterShutdown,

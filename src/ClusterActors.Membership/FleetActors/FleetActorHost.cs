@@ -4,9 +4,10 @@ using Akka.DependencyInjection;
 using Akka.Hosting;
 using ClusterActors.Membership.Leases;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
 using ServiceProvider = Microsoft.Extensions.DependencyInjection.ServiceProvider;
 
 namespace ClusterActors.Membership.FleetActors;
@@ -27,25 +28,20 @@ internal sealed class FleetActorHost(IServiceProvider services, IEnumerable<Flee
         public ServiceProvider Container => container();
 
         public TaskCompletionSource ActorsStarted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource NodeStarted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
-    /// <summary>
-    /// When its system is downed, Akka.Hosting sets the exit code of the process to -1 and stops the application. This node
-    /// rejoins instead.
-    /// </summary>
-    private sealed class SurvivingLifetime : IHostApplicationLifetime
+    /// <summary>Runs the user's code that starts actors. It leaves the report of a failure, and the end of the system, to its caller.</summary>
+    private sealed class Starter(IServiceProvider container)
+        : AkkaHostedService(container.GetRequiredService<AkkaConfigurationBuilder>(), container, NullLogger<AkkaHostedService>.Instance, null)
     {
-        public CancellationToken ApplicationStarted => default;
+        public override Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
 
-        public CancellationToken ApplicationStopping => default;
-
-        public CancellationToken ApplicationStopped => default;
-
-        public void StopApplication()
-        {
-            if (Environment.ExitCode == -1)
-                Environment.ExitCode = 0;
-        }
+    private sealed class StartupTaskFailed : CoordinatedShutdown.Reason
+    {
+        public override int ExitCode => 1;
     }
 
     /// <summary>Resolves the actor system and its registry from the system's container, and everything else from the user's.</summary>
@@ -77,9 +73,31 @@ internal sealed class FleetActorHost(IServiceProvider services, IEnumerable<Flee
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private ActorSystem? _system;
+    private ServiceProvider? _container;
 
     /// <summary>What to run in each membership system.</summary>
-    public MemberWorkload Workload => new([Role], Defaults(), StartAsync) { CreateSystem = CreateSystem, HasUsersActors = true };
+    public MemberWorkload Workload => new([Role], Defaults(), StartAsync)
+    {
+        CreateSystem = CreateSystem,
+        Started = static system => system.Settings.Setup.Get<Hosted>().Value.NodeStarted.SetResult(),
+        HasUsersActors = true,
+    };
+
+    private ILoggerFactory Loggers => services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
+
+    private ILogger Log => Loggers.CreateLogger("ClusterActors.Actors.Membership");
+
+    /// <summary>Runs the user's code without an actor system, and returns the health checks that it adds.</summary>
+    public IReadOnlyList<HealthCheckRegistration> ListChecks()
+    {
+        using var container = ContainerFor(AddUsersCode);
+        return [.. ChecksIn(container)];
+    }
+
+    /// <summary>Creates a health check of the newest system, with the other services of a scope; null if there is none yet.</summary>
+    public IHealthCheck? CreateCheck(string name, IServiceProvider scope) => Volatile.Read(ref _container) is { } container
+        ? ChecksIn(container).FirstOrDefault(check => check.Name == name)?.Factory(new ActorServices(() => container, scope))
+        : null;
 
     /// <summary>Returns the current system, once it is in the leader's cluster.</summary>
     public async ValueTask<ActorSystem> GetSystemAsync(CancellationToken cancellation)
@@ -96,6 +114,9 @@ internal sealed class FleetActorHost(IServiceProvider services, IEnumerable<Flee
                 + "Check that it is a worker, that the fleet has a leader, and that akkaPort is open between all nodes.");
     }
 
+    private static ICollection<HealthCheckRegistration> ChecksIn(IServiceProvider container) =>
+        container.GetRequiredService<IOptions<HealthCheckServiceOptions>>().Value.Registrations;
+
     // Managers and workers without these actors are members too, so everything is confined to one role.
     private static Config Defaults() => ConfigurationFactory.ParseString($$"""
         cluster-actors.member-lease.lease-class = "{{typeof(AkkaMemberLease).FullName}}, ClusterActors.Membership"
@@ -106,6 +127,7 @@ internal sealed class FleetActorHost(IServiceProvider services, IEnumerable<Flee
           singleton-proxy.role = "{{Role}}"
           distributed-data.role = "{{Role}}"
           pub-sub.role = "{{Role}}"
+          client.receptionist.role = "{{Role}}"
         }
         """);
 
@@ -113,37 +135,68 @@ internal sealed class FleetActorHost(IServiceProvider services, IEnumerable<Flee
     {
         ServiceProvider container = null!;
         var hosted = new Hosted(() => container);
-        container = new ServiceCollection()
-            .AddSingleton(services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance)
-            .AddSingleton(typeof(ILogger<>), typeof(Logger<>))
-            .AddSingleton<IHostApplicationLifetime>(new SurvivingLifetime())
-            .AddAkka(MembershipSystem.Name, akka => Configure(akka, setup, hosted))
-            .BuildServiceProvider();
-        return container.GetRequiredService<ActorSystem>();
+        container = ContainerFor(akka => Configure(akka, setup, hosted));
+        var system = container.GetRequiredService<ActorSystem>();
+        if (Interlocked.Exchange(ref _container, container) is null && ChecksIn(container).Count > 0
+            && services.GetService<IServiceProviderIsService>()?.IsService(typeof(HealthCheckService)) == false)
+        {
+            Log.LogWarning(
+                "The health checks in AddFleetActors never run ({Names}), because the application has not called AddHealthChecks",
+                string.Join(", ", ChecksIn(container).Select(check => check.Name)));
+        }
+
+        return system;
+    }
+
+    private ServiceProvider ContainerFor(Action<AkkaConfigurationBuilder> configure) =>
+        new ServiceCollection().AddSingleton(Loggers).AddAkka(MembershipSystem.Name, configure).BuildServiceProvider();
+
+    private void AddUsersCode(AkkaConfigurationBuilder akka)
+    {
+        foreach (var registration in registrations)
+            registration.Configure(akka);
     }
 
     private void Configure(AkkaConfigurationBuilder akka, MemberSetup setup, Hosted hosted)
     {
         akka.AddHocon(setup.Defaults, HoconAddMode.Prepend);
-        foreach (var registration in registrations)
-            registration.Configure(akka);
-        akka.AddHocon(setup.Over(akka.Configuration.Value), HoconAddMode.Prepend);
+        AddUsersCode(akka);
+        akka.AddHocon(setup.Merge(akka.Configuration.Value), HoconAddMode.Prepend);
+
+        // WithRemoting selects a provider without Akka.Cluster.
+        if (akka.ActorRefProvider is { HasValue: true, Value: not ProviderSelection.Custom })
+            akka.WithActorRefProvider(ProviderSelection.Cluster.Instance);
         foreach (var each in setup.Setups.Append(hosted))
             akka.AddSetup(each);
 
         // AddSetup ignores a resolver.
         akka.Setups.Add(DependencyResolverSetup.Create(new ActorServices(() => hosted.Container, services)));
-        akka.WithActors((_, _) => hosted.ActorsStarted.SetResult());
+        akka.WithActors((_, _) =>
+        {
+            hosted.ActorsStarted.SetResult();
+            return hosted.NodeStarted.Task;
+        });
+
+        // Once its start has completed, Akka.Hosting sets the process's exit code when the system is downed. This node rejoins
+        // instead, and the exit code belongs to the application. So the last startup task never ends.
+        akka.AddStartup((_, _) => new TaskCompletionSource().Task);
     }
 
     private async Task StartAsync(ActorSystem system)
     {
         var hosted = system.Settings.Setup.Get<Hosted>().Value;
 
-        // The user's startup tasks run after the actors have started. They may wait for the cluster, so the join must not wait for them.
-        var starting = hosted.Container.GetRequiredService<IHostedService>().StartAsync(CancellationToken.None);
+        // The user's startup tasks run after the node's actors have started. They may wait for the cluster, so the join must not wait for them.
+        var starting = new Starter(hosted.Container).StartAsync(CancellationToken.None);
         await (await Task.WhenAny(starting, hosted.ActorsStarted.Task).ConfigureAwait(false)).ConfigureAwait(false);
+        _ = starting.ContinueWith(StartAgain, CancellationToken.None, TaskContinuationOptions.NotOnRanToCompletion, TaskScheduler.Default);
         Volatile.Write(ref _system, system);
+
+        void StartAgain(Task failed)
+        {
+            Log.LogError(failed.Exception?.GetBaseException(), "A startup task of AddFleetActors has failed, so the node starts its actors again");
+            _ = CoordinatedShutdown.Get(system).Run(new StartupTaskFailed());
+        }
     }
 }
 

@@ -3,6 +3,8 @@ using Akka.Hosting;
 using ClusterActors.Membership.FleetActors;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Options;
 
 namespace ClusterActors;
 
@@ -37,13 +39,16 @@ public static class FleetActorRegistration
     /// </summary>
     /// <example><c>services.AddFleetActors(akka => akka.WithSingleton&lt;Clock&gt;("clock", Props.Create&lt;Clock&gt;()))</c></example>
     /// <param name="services">The services of the host or of the handler's assembly.</param>
-    /// <param name="configure">Adds the actors with Akka.Hosting. It runs again each time the node rejoins the cluster.</param>
+    /// <param name="configure">
+    /// Adds the actors with Akka.Hosting. It runs again each time the node rejoins the cluster, and once more to list its health checks.
+    /// </param>
     public static IServiceCollection AddFleetActors(this IServiceCollection services, Action<AkkaConfigurationBuilder> configure)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configure);
         services.TryAddSingleton<FleetActorHost>();
         services.TryAddSingleton(typeof(IFleetActor<>), typeof(FleetActor<>));
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<HealthCheckServiceOptions>, FleetActorChecks>());
         return services.AddSingleton(new FleetActorHost.Registration(configure));
     }
 }

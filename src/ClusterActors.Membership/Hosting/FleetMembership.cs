@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
@@ -18,6 +19,13 @@ namespace ClusterActors.Membership.Hosting;
 /// <param name="workload">The users' actors, if any.</param>
 internal sealed class FleetMembership(NodeContext node, MembershipSystem member, MemberWorkload? workload)
 {
+    // The code that starts users' actors may wait for the application, which waits for the node.
+    private static readonly TimeSpan MaxHoldForActors = TimeSpan.FromSeconds(5);
+
+    // A whole stop may take 20 s longer than fleetStore.handOverTimeout. The steps after the member's need the rest of that.
+    private static readonly TimeSpan AfterHandOver = TimeSpan.FromSeconds(15);
+
+    private readonly Lazy<long> _stopBegan = new(Stopwatch.GetTimestamp);
     private readonly TaskCompletionSource _handedOff = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<Done> _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private MemberWorkload? _workload = workload;
@@ -28,6 +36,21 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
 
     /// <summary>Raised for each actor system of the member. A member that was removed from the cluster gets a new one.</summary>
     public event Action<ActorSystem>? SystemCreated;
+
+    /// <summary>Completes when the actors of <c>AddFleetActors</c> have stopped, or their time is over; null without such actors.</summary>
+    public Task? ActorsStopped => HasUsersActors ? Task.WhenAny(_handedOff.Task, _left.Task) : null;
+
+    private bool HasUsersActors => _workload is { HasUsersActors: true };
+
+    /// <summary>How much longer than <see cref="MembershipSystemActor.LeaveTimeout"/> a leave that begins now may take.</summary>
+    private TimeSpan ExtraTime
+    {
+        get
+        {
+            var left = node.Settings.FleetStore.HandOverTimeout + AfterHandOver - Stopwatch.GetElapsedTime(_stopBegan.Value);
+            return HasUsersActors && left > MembershipSystemActor.LeaveTimeout ? left - MembershipSystemActor.LeaveTimeout : TimeSpan.Zero;
+        }
+    }
 
     /// <summary>Runs a workload in the cluster. Call it before <see cref="StartStage.Join"/>.</summary>
     /// <param name="added">The workload.</param>
@@ -44,8 +67,37 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
             _workload = _workload with { Defaults = _workload.Defaults.WithFallback(VersionOfLoadedHandler()) };
         }
 
-        _membership = node.StartActor<MembershipSystemActor>(MembershipSystemActor.Props(node.Startup, CreateAsync, node.Time), "membership");
+        // Only the first system shows whether the user's settings and names work, so the node is not ready before it.
+        if (HasUsersActors || member.IsCustomized)
+            node.Startup.Hold();
+        if (_workload is { HasUsersActors: true, Start: var start })
+            _workload = _workload with { Start = system => StartActorsAsync(start, system) };
+        _membership = node.StartActor<MembershipSystemActor>(MembershipSystemActor.Props(node.Startup, CreateOrFailAsync, node.Time), "membership");
         LeaveOnStop();
+
+        async Task StartActorsAsync(Func<ActorSystem, Task> startActors, ActorSystem system)
+        {
+            using var limit = new CancellationTokenSource(MaxHoldForActors);
+            limit.Token.Register(node.Startup.Release);
+            await startActors(system).ConfigureAwait(false);
+        }
+
+        async Task<ActorSystem> CreateOrFailAsync()
+        {
+            try
+            {
+                return await CreateAsync().ConfigureAwait(false);
+            }
+            catch (ConfigurationException failure)
+            {
+                node.Startup.Failed(failure.Message);
+                throw;
+            }
+            finally
+            {
+                node.Startup.Release();
+            }
+        }
 
         async Task<ActorSystem> CreateAsync()
         {
@@ -54,15 +106,25 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
             if (_workload is not null && Volatile.Read(ref _hasJoined) == 0)
                 Akka.Cluster.Cluster.Get(system).RegisterOnMemberUp(() => _ = BecomeReadyAsync(MemberLease.Of(system)));
 
-            SystemCreated?.Invoke(system);
+            try
+            {
+                SystemCreated?.Invoke(system);
+            }
+            catch (InvalidActorNameException failure)
+            {
+                await MembershipSystem.AbortAsync(system).ConfigureAwait(false);
+                throw MembershipSystem.Explain(failure);
+            }
 
-            // This phase follows the one in which the shard regions stop.
-            CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterLeave, "report-hand-off", () =>
+            // These phases follow the ones in which the singletons and the shard regions stop.
+            var phase = HasUsersActors ? CoordinatedShutdown.PhaseClusterExitingDone : CoordinatedShutdown.PhaseClusterLeave;
+            CoordinatedShutdown.Get(system).AddTask(phase, "report-hand-off", () =>
             {
                 if (Volatile.Read(ref _isLeaving) != 0)
                     _handedOff.TrySetResult();
                 return Task.FromResult(Done.Instance);
             });
+            _workload?.Started?.Invoke(system);
             return system;
         }
 
@@ -76,6 +138,15 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
         LeaderView Leader() => LeaderView.Of(gate);
     }
 
+    /// <summary>Runs a task of <see cref="StopStage.Leave"/> that waits for the member, and so may take <see cref="ExtraTime"/> longer.</summary>
+    public void OnLeave(string name, Func<Task> task)
+    {
+        if (HasUsersActors)
+            node.System.OnLongLeave(name, task, () => ExtraTime);
+        else
+            node.System.OnStop(StopStage.Leave, name, task);
+    }
+
     /// <summary>
     /// A host leaves after its handler's last calls, which may use rooms, and before the final flush, which must include what the
     /// rooms publish and save while they are handed off.
@@ -85,7 +156,8 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
         var waitsForHandler = _workload is not null && node.Handler is not null;
         if (waitsForHandler)
             node.Get<WorkerAdditions>().BeforeFlush.Add(HandOffAsync);
-        node.System.OnStop(StopStage.Leave, "leave-akka-cluster", () =>
+        node.System.OnStop(StopStage.HandOver, "note-the-time", () => Task.FromResult(_stopBegan.Value));
+        OnLeave("leave-akka-cluster", () =>
         {
             if (!waitsForHandler)
                 _ = HandOffAsync();
@@ -104,7 +176,7 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
     private async Task HandOffAsync()
     {
         if (Interlocked.Exchange(ref _isLeaving, 1) == 0)
-            _membership.Tell(new MembershipSystemActor.Leave(() => _left.TrySetResult(Done.Instance)), ActorRefs.NoSender);
+            _membership.Tell(new MembershipSystemActor.Leave(() => _left.TrySetResult(Done.Instance), ExtraTime), ActorRefs.NoSender);
         await Task.WhenAny(_handedOff.Task, _left.Task).ConfigureAwait(false);
     }
 }

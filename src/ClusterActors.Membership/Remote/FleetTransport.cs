@@ -83,6 +83,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
         _self = ToAddress(string.IsNullOrEmpty(host) ? bound.Address.ToString() : host, port > 0 ? port : bound.Port);
         _loop = new RemoteLoop(RuntimeFeature.ToEngine(Enum.Parse<ConnectionEngine>(Config.GetString(EngineKey, nameof(ConnectionEngine.Auto)))));
         _ = AcceptAsync(_listening);
+        NodeParts.Add(System, this);
         return (_self, _owner);
     }
 

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Membership.Configuration;
 using ClusterActors.Node.Run;
 
 namespace ClusterActors.Node.Operator;
@@ -80,7 +82,9 @@ internal static class CheckConfigCommand
     {
         try
         {
-            foreach (var line in ConfigurationSummary.Describe(options.Load().Settings))
+            var (settings, akka) = options.Load();
+            var warnings = akka.IsEmpty ? [] : MemberSettings.Check(settings, akka, LoadHandler(settings) ? Akka.Configuration.Config.Empty : null);
+            foreach (var line in ConfigurationSummary.Describe(settings).Concat(warnings.Select(warning => $"Warning: {warning}.")))
                 console.WriteLine(line);
             return ExitCodes.Success;
         }
@@ -90,5 +94,22 @@ internal static class CheckConfigCommand
                 console.WriteError(error.Sentence);
             return ExitCodes.Configuration;
         }
+    }
+
+    /// <summary>Loads the assembly of the user's handler, whose types Akka's settings may name. Returns whether there is such a handler.</summary>
+    private static bool LoadHandler(NodeSettings settings)
+    {
+        if (!settings.RunsWorker || BusinessHandlers.IsBuiltIn(settings.Worker.Handler))
+            return false;
+        try
+        {
+            _ = BusinessHandlers.FindWithServices(settings.Worker.Handler);
+        }
+        catch (ArgumentException)
+        {
+            // A file is often checked on a machine without the handler. A setting that needs one of its types then has its own error.
+        }
+
+        return true;
     }
 }

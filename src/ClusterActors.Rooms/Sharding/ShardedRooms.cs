@@ -57,6 +57,10 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
         use-lease = ""
         """;
 
+    // Users' entities get Akka's default. Rooms stop quickly, and keep the node's default beside them.
+    private const string HandOffKey = "akka.cluster.sharding.handoff-timeout";
+    private static readonly TimeSpan HandOffOfUsers = TimeSpan.FromSeconds(60);
+
     private readonly RoomContext _context = features.Context;
     private Running? _running;
 
@@ -109,9 +113,9 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
     /// <summary>The settings that register <see cref="RoomSerializer"/> and <see cref="OrderedShardingSerializer"/>.</summary>
     public static Config Serializers() => ConfigurationFactory.ParseString($$"""
         akka.actor {
-          serializers.rooms = "{{typeof(RoomSerializer).FullName}}, ClusterActors.Rooms"
+          serializers.cluster-actors-rooms = "{{typeof(RoomSerializer).FullName}}, ClusterActors.Rooms"
           serializers.akka-sharding = "{{typeof(OrderedShardingSerializer).FullName}}, ClusterActors.Rooms"
-          serialization-bindings { "{{typeof(IRoomMessage).FullName}}, ClusterActors.Rooms" = rooms }
+          serialization-bindings { "{{typeof(IRoomMessage).FullName}}, ClusterActors.Rooms" = cluster-actors-rooms }
         }
         """);
 
@@ -135,6 +139,10 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
 
     private async Task StartAsync(ActorSystem system)
     {
+        // Akka would hand both of them the same region. Other nodes know the node's by this name.
+        var sharding = ClusterSharding.Get(system);
+        if (sharding.ShardTypeNames.Contains(TypeName))
+            throw new ConfigurationException($"The shard region \"{TypeName}\" in AddFleetActors needs another name, because the node's rooms use that one.");
         var lease = MemberLease.Of(system);
         var outbox = new LinkOutbox(new Beat(), _context.Clock.Provider);
         var link = system.ActorOf(RoomLinkActor.Props(outbox, _context.Caller, _context.Caller.TryDeliver, OnWorkerLost), RoomLinkActor.Name);
@@ -151,9 +159,8 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
         var host = new GuestRoomsActor.Worker(
             BootClock.Instance, parent, sublease => RoomActor.Props(features, sublease), outbox, type => hosts().MustMove(type, cluster.State));
         var guests = system.ActorOf(GuestRoomsActor.Props(host), GuestRoomsActor.Name);
-        var sharding = ClusterSharding.Get(system);
-        var own = ConfigurationFactory.ParseString(Region);
         var all = system.Settings.Config;
+        var own = ConfigurationFactory.ParseString(all.GetTimeSpan(HandOffKey) == HandOffOfUsers ? $"{Region}\nhandoff-timeout = 10s" : Region);
         var settings = ClusterShardingSettings.Create(
             own.WithFallback(all.GetConfig("akka.cluster.sharding")), own.WithFallback(all.GetConfig("akka.cluster.singleton")));
         var region = await sharding

@@ -36,8 +36,6 @@ public sealed class RefusingSerializerSpecs
                 var refusal = Assert.Throws<SerializationException>(() => system.Serialization.Deserialize(json, serializer, typeof(Note).AssemblyQualifiedName));
                 Assert.Contains("names the types to create", refusal.Message, StringComparison.Ordinal);
             }
-
-            await node.HasLoggedAsync("Refused a message on the Akka port");
         }
         finally
         {

@@ -17,13 +17,16 @@ internal static class ActorShapeRule
             yield return $"{actor.FullName} is public";
         if (!actor.IsSealed)
             yield return $"{actor.FullName} is not sealed";
-        if (!actor.Methods.Any(IsProps) && !IsLogger(actor))
+        if (!actor.Methods.Any(IsProps) && !IsLogger(actor) && !IsJournal(actor))
             yield return $"{actor.FullName} has no static Props";
     }
 
     /// <summary>Loggers are made by Akka, which finds them by the name of their type.</summary>
     private static bool IsLogger(TypeDefinition actor) =>
         actor.Interfaces.Any(each => each.InterfaceType.FullName == "Akka.Dispatch.IRequiresMessageQueue`1<Akka.Event.ILoggerMessageQueueSemantics>");
+
+    /// <summary>So are journals.</summary>
+    private static bool IsJournal(TypeDefinition actor) => actor.BaseType.Namespace == "Akka.Persistence.Journal";
 
     private static bool IsProps(MethodDefinition method) =>
         method is { IsStatic: true, Name: "Props", ReturnType.FullName: "Akka.Actor.Props" };

@@ -35,6 +35,19 @@ public sealed class CheckConfigCommandSpecs : IDisposable
         Assert.Contains(sentences, sentence => sentence.Contains("worker.threads = many", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("akka.cluster.gossip-interval = \"00:00:01\"", 2, "line 2: akka.cluster.gossip-interval = 00:00:01: Akka.NET cannot read this value")]
+    [InlineData("akka.cluster.seed-nodes = [\"akka.tcp://shop@10.0.0.1:1\"]", 0, "line 2: akka.cluster.seed-nodes is ignored")]
+    public async Task The_section_akka_is_checked_too(string line, int code, string message)
+    {
+        await File.WriteAllTextAsync(_file, $"clusterActors {{ }}\n{line}");
+        var console = new CapturedConsole();
+
+        Assert.Equal(code, await console.RunAsync("check-config", _file));
+
+        Assert.Contains(message, code == 0 ? console.Output : console.Errors, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_missing_file_prints_an_error_and_exits_with_2()
     {

@@ -20,6 +20,28 @@ internal static class AkkaConfigConversion
 
     public static Config ToConfig(HoconSection section) => new(new HoconRoot(ToValue(section)));
 
+    /// <summary>Returns the value at a path, or <see langword="null"/> if there is none.</summary>
+    public static HoconValue? Find(Config config, IEnumerable<string> path) =>
+        config.IsEmpty ? null : path.Aggregate((HoconValue?)config.Root, (value, name) => value?.GetChildObject(name));
+
+    /// <summary>Returns the value at a path, unless there is none or it is a section.</summary>
+    public static HoconLeaf? LeafAt(Config config, string[] path, HoconOrigin origin) =>
+        Find(config, path) is { } value && !value.IsObject() ? new HoconLeaf(path, ToNode(value, origin, depth: 0)) : null;
+
+    /// <summary>Lists the values that are no sections. It does not follow a section into itself.</summary>
+    public static IEnumerable<HoconLeaf> Leaves(Config config, HoconOrigin origin)
+    {
+        return config.IsEmpty ? [] : Walk([], config.Root, []);
+
+        IEnumerable<HoconLeaf> Walk(string[] path, HoconValue value, HoconValue[] outer) =>
+            !value.IsObject() ? [new HoconLeaf(path, ToNode(value, origin, depth: 0))]
+            : outer.Contains(value, ReferenceEqualityComparer.Instance) || path.Length > MaxDepth ? []
+            : value.GetObject().Items.SelectMany(item => Walk([.. path, item.Key], item.Value, [.. outer, value]));
+    }
+
+    /// <summary>Whether a value is a list. <c>IsArray</c> on the value itself returns false for an empty one.</summary>
+    public static bool IsList(HoconValue value) => value.Values.Any(part => part.IsArray());
+
     private static HoconSection ToSection(HoconObject from, HoconOrigin origin, int depth) =>
         HoconSection.Empty(origin) with
         {
@@ -39,8 +61,7 @@ internal static class AkkaConfigConversion
             return ToSection(from.GetObject(), origin, depth + 1);
         }
 
-        // IsArray on the value itself returns false for an empty list.
-        return from.Values.Any(part => part.IsArray()) ? new HoconList([.. from.GetArray().Select(item => ToNode(item, origin, depth + 1))], origin)
+        return IsList(from) ? new HoconList([.. from.GetArray().Select(item => ToNode(item, origin, depth + 1))], origin)
             : from.GetString() is { } text ? new HoconScalar(text, origin)
             : new HoconNull(origin);
     }

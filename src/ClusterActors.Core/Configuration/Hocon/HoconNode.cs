@@ -102,6 +102,26 @@ internal sealed record HoconSection(ImmutableSortedDictionary<string, HoconNode>
     public static HoconSection Empty(HoconOrigin origin) =>
         new(ImmutableSortedDictionary.Create<string, HoconNode>(StringComparer.Ordinal), origin);
 
+    /// <summary>Builds a section from its values.</summary>
+    public static HoconSection Of(IEnumerable<HoconLeaf> leaves) =>
+        leaves.Aggregate(Empty(new HoconOrigin("configuration", 0)), (section, leaf) => section.With(leaf.Path, leaf.Value));
+
+    /// <summary>Lists the values at any depth that are no sections.</summary>
+    public IEnumerable<HoconLeaf> Leaves() => Members.SelectMany(member => member.Value is HoconSection below
+        ? below.Leaves().Select(leaf => leaf with { Path = [member.Key, .. leaf.Path] })
+        : [new HoconLeaf([member.Key], member.Value)]);
+
+    /// <summary>Returns the value of a key whose names have no dots, or <see langword="null"/> if there is none.</summary>
+    public HoconNode? Find(string key) => Find(key.Split('.'));
+
+    /// <summary>Removes the value of a key whose names have no dots.</summary>
+    public HoconSection Without(string key) => Without(key.Split('.'));
+
+    /// <summary>Removes the value at a path.</summary>
+    public HoconSection Without(ReadOnlySpan<string> path) => path.Length == 1 ? this with { Members = Members.Remove(path[0]) }
+        : Members.GetValueOrDefault(path[0]) is HoconSection below ? this with { Members = Members.SetItem(path[0], below.Without(path[1..])) }
+        : this;
+
     /// <summary>Returns the value at a path, or <see langword="null"/> if there is none.</summary>
     public HoconNode? Find(ReadOnlySpan<string> path)
     {
@@ -147,6 +167,15 @@ internal sealed record HoconSection(ImmutableSortedDictionary<string, HoconNode>
 
         return merged;
     }
+}
+
+/// <summary>A value that is no section, with the names that lead to it.</summary>
+internal sealed record HoconLeaf(string[] Path, HoconNode Value)
+{
+    public string Key => string.Join('.', Path);
+
+    /// <summary>Whether this is a key or is below it.</summary>
+    public bool IsIn(string key) => Path.AsSpan().StartsWith(key.Split('.'));
 }
 
 /// <summary>The source location of a value, for error messages.</summary>
