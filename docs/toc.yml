@@ -123,6 +123,8 @@
   items:
     - name: Architecture
       href: concepts/architecture.md
+    - name: Actors and supervision
+      href: concepts/actors.md
     - name: The lifecycle of a room
       href: concepts/room-lifecycle.md
     - name: Failures and guarantees
@@ -133,6 +135,8 @@
       href: concepts/glossary.md
     - name: CshBBrain
       href: start/duties.md
+    - name: CshBBrain（中文）
+      href: start/duties.zh.md
 - name: Reference
   items:
     - name: Settings

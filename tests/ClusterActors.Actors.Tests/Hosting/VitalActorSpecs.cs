@@ -57,9 +57,9 @@ public sealed class VitalActorSpecs
         await using var node = await TestNode.StartAsync("akkaMember = on", feature: systems);
         var membership = await systems.First.Task.WaitAsync(Eventually.Limit);
 
-        await StopAsync(membership, "/user/membership");
+        await StopAsync(membership, "/user/fleet-membership");
 
-        await EndsAsync(node, "/user/membership");
+        await EndsAsync(node, "/user/fleet-membership");
         ((ExtendedActorSystem)membership).Abort();
         await membership.WhenTerminated.WaitAsync(Eventually.Limit);
     }
