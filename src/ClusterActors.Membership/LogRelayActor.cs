@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
 
 namespace ClusterActors.Membership;
 
@@ -38,6 +39,9 @@ internal sealed class LogRelayActor : UntypedActor
 
     protected override void OnReceive(object message)
     {
+        var dropped = message is LogEvent logged && logged.LogSource.Contains(Endpoints, StringComparison.Ordinal) ? AkkaWording.OfDrop(logged) : null;
+        if (dropped is not null)
+            NodeMetrics.Of(_node).AkkaDrops.Add(1);
         switch (message)
         {
             // The code that stopped this system logs the reason. Akka's line would read as if the node had stopped.
@@ -48,7 +52,7 @@ internal sealed class LogRelayActor : UntypedActor
             case LogEvent line when _remoting.IsDebugEnabled:
                 _node.EventStream.Publish(line);
                 break;
-            case LogEvent line when line.LogSource.Contains(Endpoints, StringComparison.Ordinal) && AkkaWording.OfDrop(line) is var (cause, drop):
+            case LogEvent when dropped is var (cause, drop):
                 LogThrottle.Of(_node).Log(_remoting, LogLevel.WarningLevel, cause, "{Text}", drop);
                 break;
             case LogEvent line when line.LogSource.Contains(Endpoints, StringComparison.Ordinal) || AkkaWording.IsRedundant(line):

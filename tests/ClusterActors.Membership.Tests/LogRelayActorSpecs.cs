@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.TestHarness;
@@ -45,9 +46,19 @@ public sealed class LogRelayActorSpecs : IDisposable
             await HearsAsync("INFO", Unreachable("a"), Trace, Unreachable("a"), Unreachable("b"), Trace, Unreachable("a")));
 
     [Fact]
-    public async Task A_dropped_message_is_logged_with_its_cause_once_for_each_type()
+    public async Task A_dropped_message_is_counted_and_is_logged_with_its_cause_once_for_each_type()
     {
         const string Live = "Transient association error (association remains live)";
+        var counted = 0L;
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Name == "clusteractors.akka.dropped")
+                listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<long>(
+            (instrument, count, _, _) => counted += _nodes.Exists(node => node.Sys == instrument.Meter.Scope) ? count : 0);
+        listener.Start();
 
         var heard = await HearsAsync("INFO", Oversized("Photo", 1), Oversized("Photo", 2), Trace, Oversized("Film", 3), Refused(), Refused());
 
@@ -59,6 +70,7 @@ public sealed class LogRelayActorSpecs : IDisposable
                 "the end",
             ],
             heard);
+        Assert.Equal(5, counted);
 
         static Error Oversized(string type, int n) =>
             new(new InvalidOperationException($"Sent to akka.tcp://a@b:1/temp/{n}: {type} was {200_000 + n} bytes"), Trace.LogSource, typeof(string), Live);

@@ -31,6 +31,7 @@ internal sealed class NodeMetrics : IDisposable
         _repairs = Counter("clusteractors.data.repairs", "{repair}", "Repairs of stored data, by their cause.");
         Reloads = Counter("clusteractors.settings.reloads", "{reload}", "Reloads of the configuration or of changed secret files, by their result.");
         TokenKeyLoads = Counter("clusteractors.token_keys.loads", "{load}", "Attempts to load the keys that verify tokens, by their result.");
+        AkkaDrops = Counter("clusteractors.akka.dropped", "{message}", "Messages of actors that Akka.Remote could not send or read.");
         Hubs = new HubMetrics(Meter);
         ListenerFailures.AddTo(Meter);
     }
@@ -48,6 +49,8 @@ internal sealed class NodeMetrics : IDisposable
     public GuardedHistogram SyncDuration { get; }
 
     public GuardedCounter TokenKeyLoads { get; }
+
+    public GuardedCounter AkkaDrops { get; }
 
     /// <summary>Reloads of the configuration or of secret files.</summary>
     public GuardedCounter Reloads { get; }

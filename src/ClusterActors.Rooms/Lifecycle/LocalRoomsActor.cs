@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Core;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.Primitives;
@@ -42,7 +43,7 @@ internal sealed class LocalRoomsActor(RoomFeatures features) : UntypedActor
     public static Props Props(RoomFeatures features) => Akka.Actor.Props.Create(() => new LocalRoomsActor(features));
 
     /// <summary>A room's actor fails only through a bug. Its callers retry, which starts a new one.</summary>
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Stop);
 
     protected override void OnReceive(object message)
     {

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Core;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
@@ -81,7 +82,7 @@ internal sealed class GuestRoomsActor(GuestRoomsActor.Worker worker) : UntypedAc
     public static Props Props(Worker worker) => Akka.Actor.Props.Create(() => new GuestRoomsActor(worker));
 
     /// <summary>A room's actor fails only through a bug. Its callers retry, which starts a new one.</summary>
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Stop);
 
     protected override void PostStop() => _stopped?.TrySetResult();
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Akka.Actor;
 using Akka.Cluster;
+using ClusterActors.Core;
 using ClusterActors.Membership;
 using ClusterActors.Protocol.Activity;
 using ClusterActors.Protocol.Messages;
@@ -116,7 +117,7 @@ internal sealed class RoomSurveysActor : UntypedActor
 
     public static Props Props() => Akka.Actor.Props.Create(() => new RoomSurveysActor());
 
-    protected override SupervisorStrategy SupervisorStrategy() => Akka.Actor.SupervisorStrategy.StoppingStrategy;
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Stop);
 
     protected override void OnReceive(object message)
     {
