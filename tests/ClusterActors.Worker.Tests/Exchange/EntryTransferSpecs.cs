@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Worker;
@@ -25,7 +26,7 @@ public sealed class EntryTransferSpecs : IAsyncLifetime
         {
             var send = (ExchangeCommands.Send)message;
             Assert.Equal(("w-2", ExchangeUse.Entries), (send.To, send.Use));
-            send.Waiter.OnReply(_fails(++_pages) ?? _adoption.Adopt(send.Message.Payload));
+            send.Waiter.OnReply(_fails(++_pages) ?? _adoption.Adopt("w-1", send.Message.Payload));
         }
     }
 
@@ -46,7 +47,7 @@ public sealed class EntryTransferSpecs : IAsyncLifetime
 
     private CommandOutcome Send(EntrySelection which, string position, Func<int, ExchangeReply?> fails)
     {
-        var way = _system.ActorOf(Props.Create(() => new Way(new EntryPageImporter(_to), fails)));
+        var way = _system.ActorOf(Props.Create(() => new Way(new EntryPageImporter(_to, NoLogger.Instance), fails)));
         return new EntryTransfer(_from, new FakeTimeProvider(), way).Send(new ServerCommand.SendEntries("w-2", which, position));
     }
 
