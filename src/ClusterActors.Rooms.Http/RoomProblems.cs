@@ -7,9 +7,12 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.Http.Json;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace ClusterActors.Rooms.Http;
 
@@ -49,6 +52,16 @@ internal sealed class RoomProblems(IServiceProvider services) : IStartupFilter, 
     public Task HandleExceptionAsync(ErrorContext errorContext, Func<ErrorContext, Task> next) =>
         ReasonOf(errorContext.Exception) is { } reason ? EndAsync(errorContext.HttpContext, reason) : next(errorContext);
 
+    // The application's options may know only its own types.
+    private static Task WriteAsync(HttpContext http, ProblemHttpResult problem)
+    {
+        var options = http.RequestServices.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions;
+        if (new[] { problem.ProblemDetails.GetType(), typeof(string), typeof(bool) }.All(type => options.TryGetTypeInfo(type, out _)))
+            return problem.ExecuteAsync(http);
+        http.Response.StatusCode = problem.StatusCode;
+        return http.Response.WriteAsJsonAsync(problem.ProblemDetails, JsonSerializerOptions.Web, problem.ContentType);
+    }
+
     private RoomException? ReasonOf(Exception failure) => failure switch
     {
         _ when _rooms.Length == 0 => null,
@@ -85,7 +98,7 @@ internal sealed class RoomProblems(IServiceProvider services) : IStartupFilter, 
             if (reason.Code is not null)
                 extensions["code"] = reason.Code;
             extensions["mayHaveHappened"] = reason.Error != RoomError.Refused || CommandScope.Current?.ProvesNoEffect(reason) != true;
-            await Results.Problem(reason.Message, statusCode: StatusOf(reason), extensions: extensions).ExecuteAsync(http).ConfigureAwait(false);
+            await WriteAsync(http, TypedResults.Problem(reason.Message, statusCode: StatusOf(reason), extensions: extensions)).ConfigureAwait(false);
         }
         else if (http.Response.ContentType?.StartsWith("text/event-stream", StringComparison.OrdinalIgnoreCase) != true
             || http.Response.Headers.ContentEncoding is not ([] or ["identity"]))

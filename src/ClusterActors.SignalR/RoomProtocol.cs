@@ -79,6 +79,8 @@ internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Factory shar
         var isParsed = inner.TryParseMessage(ref input, binder, out message);
         if (!IsInUse)
             Reader.Value = this;
+        if (message is not null)
+            RoomRefusals.OnParsed(message);
         if (message is StreamInvocationMessage { InvocationId: { } id })
             RefusableStream.Current = new RefusableStream(id, _streams ??= new StreamLimit(shared.MaxStreams));
         else if (message is InvocationBindingFailureMessage { Target: CommandUsers.Method } question)

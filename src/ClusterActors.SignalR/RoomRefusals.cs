@@ -24,12 +24,26 @@ internal sealed class RoomRefusals : IHubFilter
         CompletionMessage { HasResult: false, Error: null, InvocationId: { } id }
             when RefusableStream.Current is { Refusal: { } refusal } stream && stream.InvocationId == id =>
             CompletionMessage.WithError(id, ClientRefusal.TextOf(refusal)),
+
+        // Clients take these words of SignalR for a proof, but an authorization policy can have called a room.
+        CompletionMessage { Error: { } error, InvocationId: { } id }
+            when error.StartsWith("Failed to invoke '", StringComparison.Ordinal) && CommandScope.Current is { MayHaveEffects: true } =>
+            CompletionMessage.WithError(id, CommandReplies.Refusal(error, code: null, isProven: false)),
         _ => null,
     };
 
+    /// <summary>Begins to count the calls of a command when it is parsed, because policies and the hub's constructor run before any filter.</summary>
+    public static void OnParsed(HubMessage message)
+    {
+        if (message is InvocationMessage invocation && CommandKeyOf(invocation.Arguments) is not null)
+            CommandScope.Enter();
+        else
+            CommandScope.Leave();
+    }
+
     public ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next) =>
         ObservedStream.WrapperOf(invocationContext.HubMethod) is { } wrap ? StreamAsync(wrap, invocationContext, next)
-        : CommandKeyOf(invocationContext) is { } key ? CommandAsync(key, invocationContext, next)
+        : CommandKeyOf(invocationContext.HubMethodArguments) is { } key ? CommandAsync(key, invocationContext, next)
         : CallAsync(invocationContext, next);
 
     private static async ValueTask<object?> CallAsync(HubInvocationContext call, Func<HubInvocationContext, ValueTask<object?>> next)
@@ -46,7 +60,7 @@ internal sealed class RoomRefusals : IHubFilter
 
     private static async ValueTask<object?> CommandAsync(string key, HubInvocationContext call, Func<HubInvocationContext, ValueTask<object?>> next)
     {
-        var calls = CommandScope.Enter();
+        var calls = CommandScope.Current ?? CommandScope.Enter();
         try
         {
             CommandUsers.Check(key, call.Context.UserIdentifier);
@@ -98,11 +112,11 @@ internal sealed class RoomRefusals : IHubFilter
     }
 
     // SignalR fills in services and tokens, which can follow the key.
-    private static string? CommandKeyOf(HubInvocationContext invocation)
+    private static string? CommandKeyOf(IReadOnlyList<object?> arguments)
     {
-        for (var index = invocation.HubMethodArguments.Count - 1; index >= 0; index--)
+        for (var index = arguments.Count - 1; index >= 0; index--)
         {
-            if (invocation.HubMethodArguments[index] is string key)
+            if (arguments[index] is string key)
                 return KeyHashes.IsCommand(key) ? key : null;
         }
 

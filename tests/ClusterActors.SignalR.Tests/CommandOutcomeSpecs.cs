@@ -9,6 +9,7 @@ using ClusterActors.Rooms;
 using ClusterActors.SignalR.Client;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Connections;
@@ -83,6 +84,9 @@ public sealed class CommandOutcomeSpecs(CommandOutcomeSpecs.Shop shop) : IClassF
 
         public Task Refuse(string id, string reason, string key) => rooms.Get<PurseRoom>(id).CallOnceAsync(new Add(-1, reason), key);
 
+        [Authorize("quota")]
+        public Task Metered(string id, bool isAllowed, string key) => Refuse(id, "No.", key);
+
         public string? Echo(object value, string key) => Context.ConnectionId;
 
         public string? WhoAmI() => Context.UserIdentifier;
@@ -111,6 +115,13 @@ public sealed class CommandOutcomeSpecs(CommandOutcomeSpecs.Shop shop) : IClassF
             var builder = WebFleet.CreateBuilder($"dataDirectory={_data.Root}");
             builder.Services.AddSingleton(new ConcurrentDictionary<string, int>()).AddSingleton<IUserIdProvider, UserFromHeader>();
             builder.Services.AddRoom<PurseRoom>().AddSignalR().AddMessagePackProtocol().AddClusterActors();
+            builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolver = Contract.CardContext.Default);
+            builder.Services.AddAuthorizationBuilder().AddPolicy("quota", policy => policy.RequireAssertion(async check =>
+            {
+                var call = (HubInvocationContext)check.Resource!;
+                await call.ServiceProvider.GetRequiredService<IRooms>().Get<PurseRoom>("quota").CallAsync(new Add(1));
+                return (bool)call.HubMethodArguments[1]!;
+            }));
             builder.Services.Configure<RoomOptions>(rooms => rooms.MaxCallBytes = 20_000);
             App = builder.Build();
             App.MapHub<PurseHub>("/purse");
@@ -214,6 +225,20 @@ public sealed class CommandOutcomeSpecs(CommandOutcomeSpecs.Shop shop) : IClassF
 
         Assert.Matches(@"^An unexpected error occurred invoking '[^']*' on the server\. HubException: No\. \(no\)$", refusal.Message);
         Assert.EndsWith("HubException: No. (no; may have happened)", own.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, "No.")]
+    [InlineData(false, "Failed to invoke 'Metered' because user is unauthorized")]
+    public async Task A_command_whose_policy_has_changed_a_room_may_have_happened(bool isAllowed, string reason)
+    {
+        await using var connection = Create();
+        await connection.StartAsync();
+
+        var refusal = await Assert.ThrowsAsync<CommandException>(() => connection.CommandAsync("Metered", [_id, isAllowed]));
+        var next = await Assert.ThrowsAsync<CommandException>(() => connection.CommandAsync("Missing", []));
+
+        Assert.Equal((reason, true, false), (refusal.Message, refusal.MayHaveHappened, next.MayHaveHappened));
     }
 
     [Theory]

@@ -18,7 +18,7 @@ public class ConnectFailureSpecs
         public override Task OnConnectedAsync() => (string?)Context.GetHttpContext()!.Request.Query["fault"] switch
         {
             "ban" => throw new HubException("You are banned."),
-            _ => throw new TimeoutException("The secret database does not reply."),
+            _ => throw new AggregateException(new FormatException(), new TimeoutException("The secret database does not reply.")),
         };
 
         public void Enter() => calls.Enqueue("enter");

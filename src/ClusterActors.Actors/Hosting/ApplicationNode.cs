@@ -5,6 +5,7 @@ using ClusterActors.Actors.Worker;
 using ClusterActors.Core;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Store.Files;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -36,6 +37,7 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
     private static readonly TimeSpan LockTimeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan LockInterval = TimeSpan.FromMilliseconds(100);
 
+    private readonly GuardedLogger _log = new(log);
     private DirectoryInfo? _temporary;
 
     /// <summary>Whether the application has set options, which only this node would read.</summary>
@@ -61,22 +63,22 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
         var settings = node.Settings;
         if (_temporary is not null && settings.ClustersSwitch)
         {
-            log.LogWarning(
+            _log.LogWarning(
                 "This instance of a fleet keeps its data and votes in a temporary directory, because the application has loaded TestHost. "
                     + "Set dataDirectory to keep them");
         }
 
         if (ConfigurationSummary.UnreachableAddress(settings) is { } unreachable)
-            log.LogWarning("{Warning}", unreachable);
+            _log.LogWarning("{Warning}", unreachable);
         if (settings is { ClustersSwitch: true, PostgreSql.IsOn: true, IsLoopbackHost: true })
-            log.LogInformation(
+            _log.LogInformation(
                 "ClusterActors forms a fleet with the instances on this machine. "
                     + "To include other machines, set security.secretFile, and do not set host to a loopback address");
         else if (settings is { ClustersSwitch: false, PostgreSql.IsOn: false })
-            log.LogInformation(
+            _log.LogInformation(
                 "ClusterActors runs as a single instance, with its data in {Directory}. To form a fleet, set clustersServer", settings.DataDirectory);
         else if (settings.Node != ApplicationSettings.SingleNode && NodeFolder.Exists(settings.DataDirectory, ApplicationSettings.SingleNode))
-            log.LogWarning(
+            _log.LogWarning(
                 "The fleet does not use the data that this application stored as a single instance, in {Directory}",
                 Path.Combine(settings.DataDirectory, ApplicationSettings.SingleNode));
         if (Path.GetFileName(settings.DataDirectory) == DefaultFolder)
@@ -84,7 +86,7 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
         if (!RuntimeFeature.LocksAtStartup(node) || RuntimeFeature.TryLockFolder(node) is not { } obstacle)
             return;
 
-        log.LogInformation("ClusterActors waits for up to {Seconds} s, because {Reason}", LockTimeout.TotalSeconds, obstacle);
+        _log.LogInformation("ClusterActors waits for up to {Seconds} s, because {Reason}", LockTimeout.TotalSeconds, obstacle);
         for (var begun = Stopwatch.GetTimestamp(); RuntimeFeature.TryLockFolder(node) is not null;)
         {
             if (Stopwatch.GetElapsedTime(begun) > LockTimeout)
@@ -101,7 +103,7 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            log.LogWarning("The temporary data in {Directory} could not be deleted: {Problem}", _temporary!.FullName, failure.Message);
+            _log.LogWarning("The temporary data in {Directory} could not be deleted: {Problem}", _temporary!.FullName, failure.Message);
         }
 
         _temporary = null;
@@ -127,7 +129,7 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             // An application that stores nothing can run in a read-only directory.
-            log.LogDebug("{File} could not be created: {Problem}", file, failure.Message);
+            _log.LogDebug("{File} could not be created: {Problem}", file, failure.Message);
         }
     }
 

@@ -21,6 +21,9 @@ internal sealed class CommandScope
     /// <summary>Begins a scope for the rest of the calling asynchronous method.</summary>
     public static CommandScope Enter() => Ambient.Value = new CommandScope();
 
+    /// <summary>Ends the scope for the rest of the calling asynchronous method.</summary>
+    public static void Leave() => Ambient.Value = null;
+
     /// <summary>Whether a refusal proves that this attempt has changed no room.</summary>
     /// <remarks>One from another scope has come through a queue, whose reader may have made more calls.</remarks>
     public bool ProvesNoEffect(RoomException refusal) => !refusal.MayHaveHappened && !MayHaveEffects && (refusal.Scope ?? this) == this;

@@ -253,5 +253,5 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
     private void Report(string problem) => Context.Monitor?.Failed(_type, Room.Id, "entry", problem);
 
     private RoomException Deleted() =>
-        Refusal($"The history of {Room} was deleted after the reader has seen entry {_given}. It now begins at entry {Log.First}.");
+        Refusal($"The history of {Room} was deleted, or the reader has entry {_given} from another one. It now begins at entry {Log.First}.");
 }

@@ -62,6 +62,7 @@ internal sealed class ConnectFailures : IHubFilter
         HttpRequestException { StatusCode: var status } =>
             status is null or >= HttpStatusCode.InternalServerError or HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests,
         TimeoutException or OperationCanceledException or IOException or SocketException or DbException or RoomException or FleetStoreException => true,
+        AggregateException several => several.InnerExceptions.Any(IsOutage),
         _ => IsOutage(failure.InnerException),
     };
 

@@ -75,6 +75,7 @@ internal sealed class Connection(World world, Instance instance, string user) : 
             // As on a real connection, the protocol reads first, which tells the filter that it can write a refusal.
             var nothing = ReadOnlySequence<byte>.Empty;
             new RoomProtocol(Json, shared: null!).TryParseMessage(ref nothing, binder: null!, out _);
+            RoomRefusals.OnParsed(new InvocationMessage("1", Method, args));
             var invocation = new HubInvocationContext(this, instance.Services, hub, PlanHub.Method, args);
             var result = await new RoomRefusals().InvokeMethodAsync(invocation, async _ => await hub.Do((int)args[0]!, (string)args[1]!));
             var reply = CompletionMessage.WithResult("1", result);

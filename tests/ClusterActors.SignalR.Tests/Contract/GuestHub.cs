@@ -140,5 +140,7 @@ public sealed class GuestHub(Journal journal, UnitOfWork work, IHttpContextAcces
         await Clients.All.SendAsync("on", HubClient.End);
     }
 
+    public Task SendInvalid() => Clients.Group("empty").SendAsync("on", new Action(() => { }));
+
     public Task SendBytes(int length) => Clients.Group("empty").SendAsync("on", new string('x', length));
 }

@@ -166,6 +166,7 @@ public sealed class HubContractSpecs
 
         await transcript.RecordAsync("result of a client", async () => await ann.CallAsync<int>("Ask", bo.Id));
         await transcript.RecordAsync("send of 2 MiB", async () => await ann.CallAsync<object>("SendBytes", 2 << 20));
+        await transcript.RecordAsync("send of a delegate", async () => await ann.CallAsync<object>("SendInvalid"));
         await transcript.RecordAsync("middleware", async () => await ann.CallAsync<string>("Request"));
         await transcript.RecordAsync("connection id", async () => await ann.CallAsync<string>("Id") switch
         {
