@@ -40,7 +40,8 @@ internal static class VoterChanges
     public static VoterChangeStep.Refuse Unknown(VoterChangeRequest request, LeadershipSnapshot newest) => new(
         FailureCode.UnknownNode,
         request.Adds
-            ? $"no server {Wording.Quote(request.Node)} is connected to the leader; start it with the present voters in clustersServer"
+            ? $"no server {Wording.Quote(request.Node)} is connected to the leader; if it has just started, repeat the command in a few seconds, "
+                + "otherwise start it with the present voters in clustersServer"
             : $"{Wording.Quote(request.Node)} is not a voter; "
                 + $"the voters are {string.Join(", ", newest.State.Voters.Voters.Select(name => Describe(name, newest)))}");
 

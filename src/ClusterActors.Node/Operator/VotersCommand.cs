@@ -30,7 +30,8 @@ internal static class VotersCommand
             else
             {
                 console.WriteLine($"The voters are {string.Join(", ", voters)}. {(voters.Count - 1) / 2} of them may fail.");
-                console.WriteLine("Write them into clustersServer and clustersWitness on every node before its next start.");
+                console.WriteLine("If this change is permanent, write them into clustersServer and clustersWitness on every node before its next start.");
+                console.WriteLine("A voter that is to lead belongs in clustersServer, and needs clustersRole 2 or 3.");
             }
 
             return ExitCodes.Success;

@@ -155,7 +155,9 @@ public class InventoryCommandsSpecs
         Assert.Null(Why("m-1", Healthy));
         Assert.Null(Why("w-2", With(Lost)));
         Assert.Equal("quorum: 1 of 3 voters would remain, but a leader needs 2", Why("m-1", Healthy, View with { Voters = [Voter("m-1"), Voter("m-2"), Voter("m-3") with { Linked = false }] }));
-        Assert.Equal("the leader knows no worker or voter with this name", Why("w-7", Healthy));
+        Assert.Equal(
+            "the leader knows no worker or voter with this name; a manager (clustersRole 2) that neither votes nor leads can stop without this check",
+            Why("w-7", Healthy));
         Assert.Equal("w-9: the primary w-9 is gone, leaving or not ready, and the replica on w-1 is needed", Why("w-1", With(Lost)));
         Assert.Equal("w-1: w-1 has the only copy", Why("w-1", With(Store("w-1", "w-1"))));
         Assert.StartsWith("w-1: only w-1 is sure", Why("w-1", With(Store("w-1", "w-1", "w-2") with { Needed = 0 })), StringComparison.Ordinal);

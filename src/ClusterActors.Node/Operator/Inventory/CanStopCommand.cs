@@ -30,6 +30,10 @@ internal static class CanStopCommand
 /// <param name="Notes">Effects that cost neither the quorum nor a write.</param>
 internal sealed record StopVerdict(string Node, IReadOnlyList<string> Reasons, IReadOnlyList<string> Notes)
 {
+    // The leader's view omits dedicated managers that do not vote, so their names look like mistyped ones.
+    private const string Unknown =
+        "the leader knows no worker or voter with this name; a manager (clustersRole 2) that neither votes nor leads can stop without this check";
+
     public bool IsSafe => Reasons.Count == 0;
 
     public IEnumerable<string> Lines => Reasons.Concat(Notes).Select(line => "  " + line).Prepend(IsSafe ? $"{Node} can stop." : $"{Node} cannot stop safely.");
@@ -58,7 +62,7 @@ internal sealed record StopVerdict(string Node, IReadOnlyList<string> Reasons, I
     public static StopVerdict Of(string node, ViewReply view, DataView data)
     {
         if (!view.Voters.Any(voter => voter.Node == node) && !data.Workers.Any(worker => worker.Node == node))
-            return new StopVerdict(node, ["the leader knows no worker or voter with this name"], []);
+            return new StopVerdict(node, [Unknown], []);
         var others = data.Workers.Where(worker => worker is { IsLive: true, IsLeaving: false } && worker.Node != node)
             .Select(worker => worker.Node)
             .ToHashSet();

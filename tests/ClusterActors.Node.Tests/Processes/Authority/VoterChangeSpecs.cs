@@ -21,12 +21,12 @@ public sealed class VoterChangeSpecs(ITestOutputHelper output)
         await using var store = new FleetClient(managers).OpenStore(TestSupport.Eventually.Limit);
         await store.PutAsync("a", "1");
         Assert.Contains("add another manager first", await RunAsync(fleet, 1, "voters", "remove", old.Node), StringComparison.Ordinal);
-        Assert.Contains("no server 'nope' is connected", await RunAsync(fleet, 1, "voters", "add", "nope"), StringComparison.Ordinal);
+        Assert.Matches("no server 'nope' is connected.*if it has just started, repeat the command", await RunAsync(fleet, 1, "voters", "add", "nope"));
 
         using var done = new CancellationTokenSource();
         var longest = LongestAllocationAsync(fleet, done.Token);
         Assert.Contains("0 of them may fail", await RunAsync(fleet, 0, "voters", "add", next.Node), StringComparison.Ordinal);
-        await RunAsync(fleet, 0, "voters", "add", next.Node);
+        Assert.Matches("(?s)If this change is permanent, write.*needs clustersRole 2 or 3", await RunAsync(fleet, 0, "voters", "add", next.Node));
         Assert.Contains("is the leader; hand over", await RunAsync(fleet, 1, "voters", "remove", old.Node), StringComparison.Ordinal);
         await Fleet.SeesAsync(next.Address, worker.Node, ServerState.Up);
         await RunAsync(fleet, 0, "handover", next.Node);
