@@ -1,7 +1,9 @@
+using System.Globalization;
 using System.Net;
 using ClusterActors.Core;
 using ClusterActors.Core.Certificates;
 using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Configuration.Hocon;
 
 namespace ClusterActors.Actors.Configuration;
 
@@ -194,8 +196,14 @@ public static class ConfigurationSummary
         { AkkaMember: true, IsAdvertisedButLoopbackOnly: true } =>
             ["It does not join the Akka.Cluster, because other members could not reach it (see the warning)."],
         { AkkaMember: false } => ["It does not join the Akka.Cluster (akkaMember off) and is monitored through its links only."],
-        _ => [$"It opens {Ports([settings.AkkaPort])} on {Where(settings.ClustersBindAddress)} for the other members of the Akka.Cluster."],
+        _ => [$"It opens {Ports([AkkaPortOf(settings)])} on {Where(settings.ClustersBindAddress)} for the other members of the Akka.Cluster."],
     };
+
+    private static int AkkaPortOf(NodeSettings settings) =>
+        settings.AkkaSection?.Find("akka.remote.dot-netty.tcp.port") is HoconScalar port
+        && int.TryParse(port.Text, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : settings.AkkaPort;
 
     private static string Http(HttpSettings http) => http.Enabled
         ? $"It opens {Ports([http.Port])} on {HostOf(http)} for the dashboard and monitoring ({(http.Tls is null ? "http" : "https")})."

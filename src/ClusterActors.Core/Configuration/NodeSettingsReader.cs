@@ -108,7 +108,9 @@ internal static class NodeSettingsReader
             if (mentioned.Contains(name) && near is not (KnownKeys.Root or KnownKeys.Akka))
                 continue;
             var hint = near is null ? string.Empty : keys.HintFor(name, KnownKeys.Root);
-            if (value is HoconSection)
+            if (value is HoconSection section && IsDispatcherOrMailbox(name, section))
+                journal.Refuse(name, value, "a dispatcher or mailbox belongs in the section akka", $"akka.{name} {{ ... }}, with the id akka.{name}");
+            else if (value is HoconSection)
                 journal.Refuse(name, value, "this section is unknown" + hint, allowed);
             else if (near is not null || journal.IsFull)
                 journal.Refuse(name, value, "this key is unknown" + hint, allowed);
@@ -116,6 +118,11 @@ internal static class NodeSettingsReader
                 journal.LeaveUnused(name, value);
         }
     }
+
+    private static bool IsDispatcherOrMailbox(string name, HoconSection section) =>
+        name.Contains("dispatcher", StringComparison.OrdinalIgnoreCase) || name.Contains("mailbox", StringComparison.OrdinalIgnoreCase)
+        || section.Members.Keys.Any(key => key is "executor" or "throughput" or "mailbox-type")
+        || (section.Members.GetValueOrDefault("type") is HoconScalar type && type.Text.Contains("Dispatcher", StringComparison.Ordinal));
 
     private static bool IsNodeOrEmpty(string text) => text.Length == 0 || NodeFolder.IsNode(text);
 

@@ -26,6 +26,8 @@ internal static partial class AkkaValues
 
     private static readonly string[] OfTypes = ["akka.loggers", "akka.scheduler.implementation", "akka.actor.guardian-supervisor-strategy"];
 
+    private static readonly Type[] Modules = [typeof(ActorSystem), typeof(RemoteSettings), typeof(ClusterSettings)];
+
     private static readonly string[] Detectors =
         ["akka.cluster.failure-detector", "akka.remote.watch-failure-detector", "akka.remote.transport-failure-detector"];
 
@@ -71,7 +73,10 @@ internal static partial class AkkaValues
     /// <param name="journal">Receives the errors.</param>
     public static void TryOut(HoconSection written, Config code, SettingsJournal journal)
     {
-        Blame(new Reader(OfActorSystem, Start), written, code, journal);
+        // A value may name a section that the user has added, such as a dispatcher.
+        var ofAkka = ConfigurationFactory.Default();
+        var added = written.Leaves().Where(leaf => !OfActorSystem.Any(leaf.IsIn) && AkkaConfigConversion.Find(ofAkka, leaf.Path[..^1]) is null);
+        Blame(new Reader(OfActorSystem, Start), written, AkkaConfigConversion.ToConfig(HoconSection.Of(added)).WithFallback(code), journal);
 
         static void Start(Config config)
         {
@@ -102,7 +107,16 @@ internal static partial class AkkaValues
     }
 
     /// <summary>Whether Akka finds a type by this name.</summary>
-    public static bool IsType(string name) => Failure(() => Type.GetType(name, throwOnError: true)) is null;
+    public static bool IsType(string name) => FindType(name) is not null;
+
+    // Akka finds a name without an assembly in the module that reads it.
+    private static Type? FindType(string name)
+    {
+        Type? found = null;
+        _ = Failure(() => found = Type.GetType(name)
+            ?? Modules.Select(module => module.Assembly.GetType(name.Trim())).FirstOrDefault(type => type is not null));
+        return found;
+    }
 
     private static void Blame(Reader reader, HoconSection written, Config defaults, SettingsJournal journal)
     {
@@ -175,7 +189,7 @@ internal static partial class AkkaValues
 
     private static void CreateDetector(Config section)
     {
-        var type = Type.GetType(section.GetString("implementation-class"));
+        var type = FindType(section.GetString("implementation-class"));
         if (type == typeof(PhiAccrualFailureDetector))
             _ = new PhiAccrualFailureDetector(section, null);
         else if (type == typeof(DeadlineFailureDetector))

@@ -1,11 +1,16 @@
 using System.Text.RegularExpressions;
 using Akka.Actor;
+using Akka.Actor.Dsl;
 using Akka.Configuration;
+using Akka.Dispatch;
 using Akka.Hosting;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Configuration.Hocon;
 using ClusterActors.Membership;
 using ClusterActors.Membership.Configuration;
 using ClusterActors.TestHarness;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Actors.Tests.Membership;
@@ -34,6 +39,7 @@ public sealed partial class AkkaSectionSpecs : IDisposable
     [InlineData("akka.loglevel = LOUD", "Akka.NET refuses it")]
     [InlineData("akka.loglevel = LOUD", "Akka.NET refuses it", "clustersSwitch=0")]
     [InlineData("akka.loggers = [\"Shop.Logger, Shop\"]", "the type Shop.Logger, Shop was not found")]
+    [InlineData("akka.loggers = [\"Akka.Event.Missing\"]", "the type Akka.Event.Missing was not found")]
     [InlineData("akka.logger-formatter = \"Shop.Formatter, Shop\"", "Could not load type")]
     [InlineData("akka.cluster.gossip-interval = \"00:00:01\"", "a duration in Akka's form")]
     [InlineData("akka.cluster.gossip-interval = 0s", "cannot be turned off")]
@@ -70,7 +76,93 @@ public sealed partial class AkkaSectionSpecs : IDisposable
     [InlineData("akka.cluster.sharding { passivate-idle-entity-after = off, coordinator-state.write-majority-plus = all }")]
     [InlineData("akka.actor { internal-dispatcher = akka.actor.default-dispatcher, default-dispatcher.throughput = 5 }")]
     [InlineData("akka.cluster.gossip-interval = unread", "clustersSwitch=0")]
+    [InlineData("akka.loggers = [\"Akka.Event.DefaultLogger\"]")]
+    [InlineData("akka.cluster.failure-detector.implementation-class = Akka.Remote.DeadlineFailureDetector")]
+    [InlineData("akka { my-dispatcher.type = Dispatcher, actor.internal-dispatcher = akka.my-dispatcher }")]
     public void A_valid_value_has_no_warning(string line, params string[] sets) => Assert.Empty(Check(line, sets));
+
+    [Fact]
+    public void All_defaults_of_Akka_and_its_cluster_modules_pass_the_check()
+    {
+        var written = HoconSection.Of(AkkaConfigConversion.Leaves(AkkaDefaults.All, new HoconOrigin("defaults", 0)));
+        var journal = new SettingsJournal();
+        Assert.All(
+            ["akka.scheduler.implementation", $"{Tcp}.transport-class", "akka.cluster.gossip-interval"], key => Assert.NotNull(written.Find(key)));
+
+        AkkaValues.Check(written, journal);
+        AkkaValues.CheckDispatchers(written, Config.Empty, journal);
+        AkkaValues.TryOut(written, Config.Empty, journal);
+
+        Assert.Null(Record.Exception(journal.ThrowIfRefused));
+    }
+
+    [Theory]
+    [InlineData("actor:serialization-bindings:System.Object", "actor.serialization-bindings")]
+    [InlineData("Actor:Serialization-Bindings:\"System.Object\"", "actor.serialization-bindings")]
+    [InlineData("actor.serialization-bindings.System.Object", "actor.serialization-bindings")]
+    [InlineData("actor.serialization-identifiers:System.Object", "actor.serialization-identifiers")]
+    [InlineData("actor:mailbox:requirements:System.Object", "actor.mailbox.requirements")]
+    [InlineData("persistence:journal:sql:event-adapter-bindings:System.Object", "persistence.journal.sql.event-adapter-bindings")]
+    public void The_name_of_a_type_is_one_key_in_the_configuration_of_a_host(string key, string section)
+    {
+        var host = new ConfigurationBuilder().AddInMemoryCollection([new($"ClusterActors:akka:{key}", "mine")]).Build();
+
+        var (name, value) = Assert.Single(ConfigurationLoader.Load(host).Akka.GetConfig($"akka.{section}").AsEnumerable());
+
+        Assert.Equal(("System.Object", "mine"), (name, value.GetString()));
+    }
+
+    [Theory]
+    [InlineData("my-dispatcher", "throughput = 7")]
+    [InlineData("blocking", "type = PinnedDispatcher")]
+    [InlineData("urgent", "mailbox-type = \"Shop.Urgent, Shop\"")]
+    public void The_error_for_a_dispatcher_or_mailbox_at_the_top_level_says_where_it_belongs(string name, string body) => Assert.EndsWith(
+        $"expected akka.{name} {{ ... }}, with the id akka.{name}.",
+        Assert.Single(Loading.Errors(() => Load($"{name} {{ {body} }}"))).Sentence,
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void The_error_for_a_substitution_of_an_Akka_default_says_that_it_is_not_available() => Assert.Contains(
+        "cannot refer to Akka.NET's defaults",
+        Assert.Single(Loading.Errors(() => Load("akka.my-dispatcher = ${akka.actor.default-dispatcher}"))).Sentence,
+        StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_dispatcher_and_a_mailbox_below_akka_reach_both_systems()
+    {
+        const string Section = """
+            akka.my-dispatcher { type = Dispatcher, throughput = 7 }
+            akka.my-mailbox.mailbox-type = "Akka.Dispatch.UnboundedDequeBasedMailbox"
+            akka.actor.deployment."/orders" { dispatcher = akka.my-dispatcher, mailbox = akka.my-mailbox }
+            """;
+        var (node, section) = Load(Section);
+        var local = ConfigurationFactory.ParseString("akka { actor.provider = local, stdout-loglevel = OFF, loglevel = OFF }");
+        Assert.Empty(Check(Section, []));
+
+        foreach (var config in (Config[])[MemberSettings.OfNode(node, section), Merge(Section, code: "")])
+        {
+            using var system = ActorSystem.Create("shop", local.WithFallback(config));
+            var found = new TaskCompletionSource<(int, string)>(TaskCreationOptions.RunContinuationsAsynchronously);
+            system.ActorOf(dsl => dsl.OnPreStart = context => found.SetResult((context.Dispatcher.Throughput, context.Props.Mailbox)), "orders");
+            Assert.Equal((7, "akka.my-mailbox"), await found.Task.WaitAsync(TimeSpan.FromSeconds(30)));
+            Assert.IsType<UnboundedDequeBasedMailbox>(system.Mailboxes.Lookup("akka.my-mailbox"));
+            await system.Terminate();
+        }
+    }
+
+    [Fact]
+    public void A_member_without_users_actors_finds_a_dispatcher_below_the_cluster_section()
+    {
+        const string Section = "akka.cluster { my-dispatcher.throughput = 7, use-dispatcher = akka.cluster.my-dispatcher }";
+
+        Assert.Empty(Check(Section, []));
+        Assert.Equal(7, Merge(Section, code: null).GetInt("akka.cluster.my-dispatcher.throughput"));
+    }
+
+    [Fact]
+    public void The_summary_names_the_port_of_the_section() => Assert.Contains(
+        "It opens port 8081 on loopback only (127.0.0.1) for the other members of the Akka.Cluster.",
+        ConfigurationSummary.Describe(Load("clusterActors {}", "akkaPort=9394", $"{Tcp}.port=8081").Settings));
 
     [Theory]
     [InlineData("akka.cluster.seed-nodes = [\"akka.tcp://shop@10.0.0.1:1\"]", "Use clustersServer")]

@@ -113,8 +113,13 @@ internal sealed class HoconResolver
 
         if (EnvironmentValue.Read(_environment(reference.Name) ?? "") is { Length: > 0 } value)
             return new HoconScalar(value, reference.Origin);
-        return reference.IsOptional ? null : throw new HoconSyntaxException(
-            reference.Origin, isCircular ? $"{reference.Name} refers to itself" : $"{reference.Name} is neither configured nor an environment variable");
+        if (reference.IsOptional)
+            return null;
+        var hint = reference.Name.StartsWith("akka.", StringComparison.Ordinal)
+            ? ". A ${...} cannot refer to Akka.NET's defaults, and a dispatcher or mailbox inherits them without one"
+            : "";
+        throw new HoconSyntaxException(
+            reference.Origin, isCircular ? $"{reference.Name} refers to itself" : $"{reference.Name} is neither configured nor an environment variable{hint}");
     }
 
     private HoconNode? Find(ImmutableArray<string> path, ref bool isCircular)
