@@ -8,7 +8,7 @@ namespace ClusterActors.Actors.Tests.Leadership;
 public sealed class PromotedWorkerSpecs
 {
     [Fact]
-    public async Task It_becomes_the_only_voter_without_losing_leadership_and_the_old_manager_can_stop()
+    public async Task A_promoted_worker_becomes_the_only_voter_without_losing_leadership_and_the_old_manager_can_stop()
     {
         const string Lease = "authority.lease = 10s";
         await using var manager = await TestNode.StartManagerAsync($"node = m, clustersPort = {FreePort.Next()}, {Lease}");

@@ -61,7 +61,7 @@ public class HandoverCommandSpecs
         [InlineData("m worker-2 down", "needs the vote of m.", "start or readmit down.\n")]
         [InlineData("m n worker-2", "", "")]
         [InlineData("worker-2", "", "")]
-        public async Task It_warns_if_the_new_leader_needs_the_vote_of_another_server_and_names_the_steps(string voters, string warning, string steps)
+        public async Task A_handover_warns_if_the_new_leader_needs_the_vote_of_another_server(string voters, string warning, string steps)
         {
             var view = new ViewReply(0, "worker-2", 8, "m", [])
             {
