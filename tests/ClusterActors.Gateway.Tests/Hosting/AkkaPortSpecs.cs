@@ -37,12 +37,12 @@ public sealed class AkkaPortSpecs : IDisposable
     }
 
     [Fact]
-    public void An_Akka_failure_is_explained_by_its_innermost_cause()
+    public void An_Akka_failure_is_blamed_on_the_port_only_if_it_contains_a_socket_error()
     {
         var deep = new AggregateException(new InvalidOperationException("x", new AggregateException(new SocketException((int)SocketError.AddressAlreadyInUse))));
 
         Assert.Contains("cannot listen on 127.0.0.1:9393 (akkaPort): the port is in use", AkkaPort.Explain(deep, On(9393)), StringComparison.Ordinal);
-        Assert.Equal("x", AkkaPort.Explain(new AggregateException(new InvalidOperationException("x")), On(9393)));
+        Assert.Null(AkkaPort.Explain(new AggregateException(new InvalidOperationException("x")), On(9393)));
     }
 
     private static IPEndPoint On(int port) => new(IPAddress.Loopback, port);

@@ -12,7 +12,7 @@ const maxDashboards = 8;
  * @param isChecked Whether all sources have replied. Until then, the lack of problems means nothing.
  * @param scope What the status covers.
  */
-export function Summary({ found, elsewhere, isChecked, scope }) {
+export function Summary({ found, elsewhere = [], isChecked, scope }) {
   const [showsAll, setShowsAll] = useState(false);
   const level = found[0]?.level ?? Level.fact;
   const isWell = level === Level.fact;
