@@ -27,6 +27,6 @@ public sealed class RecipeSpecs : IDisposable
 
         Assert.NotEmpty(tests);
         foreach (var test in tests)
-            await (Task)test.Invoke(Activator.CreateInstance(test.DeclaringType!), [])!;
+            await (test.Invoke(Activator.CreateInstance(test.DeclaringType!), []) as Task ?? Task.CompletedTask);
     }
 }
