@@ -8,7 +8,8 @@ namespace ClusterActors.Core.Hosting;
 /// </remarks>
 /// <param name="time">A monotonic clock.</param>
 /// <param name="interval">Returns the least time between two batches.</param>
-internal sealed class Beat(TimeProvider time, Func<TimeSpan> interval)
+/// <param name="tick">The resolution of the timers. A shorter hold is skipped, because it would last a whole tick.</param>
+internal sealed class Beat(TimeProvider time, Func<TimeSpan> interval, TimeSpan tick = default)
 {
     // A caller that waits for each result gains nothing from a hold, however busy other processes keep the machine.
     private const int MaxLoneItems = 6;
@@ -21,7 +22,7 @@ internal sealed class Beat(TimeProvider time, Func<TimeSpan> interval)
 
     /// <summary>Creates a beat that follows the <see cref="CpuShortage"/> of this process.</summary>
     public Beat()
-        : this(TimeProvider.System, CpuShortage.OfProcess.BatchInterval)
+        : this(TimeProvider.System, CpuShortage.OfProcess.BatchInterval, TimerTick.OfSystem)
     {
     }
 
@@ -32,9 +33,11 @@ internal sealed class Beat(TimeProvider time, Func<TimeSpan> interval)
             return TimeSpan.Zero;
 
         // Timers count whole milliseconds.
-        var milliseconds = (int)(interval() - time.GetElapsedTime(last)).TotalMilliseconds;
-        _isHeld |= milliseconds > 0;
-        return TimeSpan.FromMilliseconds(Math.Max(milliseconds, 0));
+        var hold = TimeSpan.FromMilliseconds((int)(interval() - time.GetElapsedTime(last)).TotalMilliseconds);
+        if (hold <= TimeSpan.Zero || hold < tick)
+            return TimeSpan.Zero;
+        _isHeld = true;
+        return hold;
     }
 
     /// <summary>Notes that a batch leaves now.</summary>

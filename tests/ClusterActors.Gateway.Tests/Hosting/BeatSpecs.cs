@@ -26,6 +26,36 @@ public class BeatSpecs
     }
 
     [Theory]
+    [InlineData(1, 7, 1)]
+    [InlineData(4, 4, 4)]
+    [InlineData(4, 5, 0)]
+    [InlineData(15.625, 0, 0)]
+    public void A_hold_that_is_shorter_than_the_tick_of_the_timers_is_skipped(double tick, int elapsed, int expected)
+    {
+        var beat = new Beat(_time, () => Interval, TimeSpan.FromMilliseconds(tick));
+        beat.Note(items: 4);
+
+        _time.Advance(TimeSpan.FromMilliseconds(elapsed));
+
+        Assert.Equal(TimeSpan.FromMilliseconds(expected), beat.Hold());
+    }
+
+    [Fact]
+    public void The_tick_is_the_step_of_the_clock_that_timers_follow()
+    {
+        // A busy machine makes some steps seem longer, and never shorter.
+        Assert.True(SpinWait.SpinUntil(() => Math.Abs(Step() - TimerTick.OfSystem.TotalMilliseconds) < 1, TestSupport.Eventually.Limit));
+
+        long Step()
+        {
+            var last = Environment.TickCount64;
+            while (Environment.TickCount64 == last)
+                Thread.SpinWait(10);
+            return Environment.TickCount64 - last;
+        }
+    }
+
+    [Theory]
     [InlineData(1, 21)]
     [InlineData(2, 1000)]
     public void Holds_become_rare_only_if_none_gathers_anything(int mostItems, int expectedHolds)
