@@ -38,7 +38,8 @@ internal sealed partial class SchemaScript
     {
         var part = Text[Text.IndexOf(from, StringComparison.Ordinal)..];
         await using var transaction = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted).ConfigureAwait(false);
-        await ExecuteAsync(connection, $"{TimedLock}; SET LOCAL search_path = {schema}; {part}").ConfigureAwait(false);
+        await ExecuteAsync(connection, TimedLock).ConfigureAwait(false);
+        await ExecuteAsync(connection, $"SET LOCAL search_path = {schema}; {part}").ConfigureAwait(false);
         await transaction.CommitAsync().ConfigureAwait(false);
     }
 
@@ -67,10 +68,18 @@ internal sealed partial class SchemaScript
         await transaction.CommitAsync().ConfigureAwait(false);
     }
 
-    private static async Task ExecuteAsync(NpgsqlConnection connection, string sql)
+    // The server splits the statements, because Npgsql does not if the application has turned off Npgsql.EnableSqlRewriting.
+    private static async Task ExecuteAsync(NpgsqlConnection connection, string statements)
     {
-        await using var command = new NpgsqlCommand(sql, connection);
-        await command.ExecuteNonQueryAsync().ConfigureAwait(false);
+        await using var batch = new NpgsqlBatch(connection)
+        {
+            BatchCommands =
+            {
+                new("SELECT set_config('clusteractors.script', $1, true)") { Parameters = { new() { Value = statements } } },
+                new("DO $$ BEGIN EXECUTE current_setting('clusteractors.script'); END $$"),
+            },
+        };
+        await batch.ExecuteNonQueryAsync().ConfigureAwait(false);
     }
 
     private async Task<(bool HasSchema, string? Missing)> FindMissingAsync(NpgsqlConnection connection, string schema)

@@ -16,10 +16,14 @@ internal sealed class VersionsAhead(FleetDatabase database, TimeProvider time, I
 
     private readonly UpkeepTask _removal = new("remove old changes", log);
 
-    // The change with the version itself stays, because it may be the last one (P5).
+    // The change with the version itself stays, because it may be the last one (P5). Locking the rows would need the privilege UPDATE (M5).
+    // Instead, batches remove only past changes and this only future ones, and an advisory lock admits one instance. Its key is "ClAc" in ASCII.
     private readonly string _remove = $"""
         DELETE FROM {database.Schema}.clusteractors_store_changes WHERE version = ANY (ARRAY(
-            SELECT version FROM {database.Schema}.clusteractors_store_changes WHERE version < $1 ORDER BY version LIMIT {MaxChanges} FOR UPDATE SKIP LOCKED))
+            SELECT version FROM {database.Schema}.clusteractors_store_changes
+            WHERE version > (extract(epoch FROM now()) * 1000000)::bigint AND version < $1
+                AND (SELECT pg_try_advisory_xact_lock(1131168099, to_regnamespace($2)::oid::integer))
+            ORDER BY version LIMIT {MaxChanges}))
         """;
 
     private (long Version, long At)? _seen;
@@ -45,6 +49,7 @@ internal sealed class VersionsAhead(FleetDatabase database, TimeProvider time, I
         {
             await using var command = database.Data.CreateCommand(_remove);
             command.Parameters.Add(Value(old));
+            command.Parameters.Add(Value(database.Schema));
             await command.ExecuteScalarAsync().ConfigureAwait(false);
         });
     }

@@ -14,10 +14,14 @@ namespace ClusterActors.Rooms.Tests;
 public sealed class VersionsAheadSpecs(PostgreSqlServer server) : IClassFixture<PostgreSqlServer>
 {
     [SkippableFact]
-    public async Task The_log_of_changes_stays_short_after_the_clock_of_the_server_was_ahead()
+    public async Task The_log_of_changes_stays_short_after_the_clock_of_the_server_was_ahead_with_only_the_required_grants()
     {
         var schema = await server.CreateSchemaAsync();
-        using var database = new FleetDatabase(new PostgreSqlSettings(schema, new NpgsqlConnectionStringBuilder(schema).SearchPath!, 10));
+        var name = new NpgsqlConnectionStringBuilder(schema).SearchPath!;
+        await ExecuteAsync(schema, $"{PostgreSqlServices.SchemaSql}; CREATE ROLE {name} LOGIN");
+        using var database = new FleetDatabase(new PostgreSqlSettings($"{schema};Username={name}", name, 10));
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => database.OpenAsync(default));
+        await ExecuteAsync(schema, refusal.Message[refusal.Message.IndexOf("GRANT", StringComparison.Ordinal)..]);
         await database.OpenAsync(default);
         var time = new FakeTimeProvider();
         var ahead = new VersionsAhead(database, time, NoLogger.Instance);
