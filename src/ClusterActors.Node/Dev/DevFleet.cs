@@ -194,6 +194,9 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, DevOpt
         }
     }
 
+    private static bool Serves(ServerView node) =>
+        node.State == ServerState.Up && node.Report?.Origins.Any(store => store.State is OriginState.Restoring or OriginState.Waiting) != true;
+
     private void ReportView(ViewReply? view)
     {
         ReportDatabase(view);
@@ -208,7 +211,7 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, DevOpt
         if (leader != _leader)
             console.WriteLine($"{leader} is the leader.");
         _leader = leader;
-        if (_isReady || _starting.Count > 0 || view.Nodes.Count(node => node.State == ServerState.Up) < layout.Nodes.Count(node => node.Settings.RunsWorker))
+        if (_isReady || _starting.Count > 0 || view.Nodes.Count(Serves) < layout.Nodes.Count(node => node.Settings.RunsWorker))
             return;
         _isReady = true;
         if (options.Tours)

@@ -29,6 +29,8 @@ public sealed class DevFleetSpecs : IDisposable
         }
 
         await SeesAsync(dev, "\nready: 3 nodes, handler chat");
+        await TypeAsync("try 'op=put&key=a&value=b' --origin worker-2 --timeout 60", "\n< ");
+        await SeesAsync(dev, "\n< ok=1");
         var managers = Find(dev, " status (-m .*)").Single().Split(' ');
         async Task<string> TryAsync()
         {
