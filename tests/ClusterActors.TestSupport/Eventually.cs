@@ -18,12 +18,15 @@ public static class Eventually
     /// <param name="condition">Asked again and again; must not change anything.</param>
     /// <param name="expectation">Describes the failure when it happens, so it can include a log.</param>
     /// <exception cref="TimeoutException">It never held.</exception>
-    public static async Task HoldsAsync(Func<bool> condition, Func<string> expectation)
+    public static Task HoldsAsync(Func<bool> condition, Func<string> expectation) => HoldsAsync(() => Task.FromResult(condition()), expectation);
+
+    /// <inheritdoc cref="HoldsAsync(Func{bool}, Func{string})"/>
+    public static async Task HoldsAsync(Func<Task<bool>> condition, Func<string> expectation)
     {
         ArgumentNullException.ThrowIfNull(condition);
         ArgumentNullException.ThrowIfNull(expectation);
         var watch = Stopwatch.StartNew();
-        while (!condition())
+        while (!await condition().ConfigureAwait(false))
         {
             if (watch.Elapsed > Limit)
                 throw new TimeoutException($"not within {Limit.TotalSeconds} s: {expectation()}");

@@ -38,12 +38,7 @@ public sealed class DutyLogSpecs
 
     private static async Task AskUntilAsync(int port, string request, string name, string value)
     {
-        using var limit = new CancellationTokenSource(Eventually.Limit);
         using var peer = await FramePeer.OpenAsync(port);
-        while (await peer.AskAsync(request) is var reply && reply.Find(name) != value)
-        {
-            Assert.False(limit.IsCancellationRequested, reply.Text);
-            await Task.Delay(50);
-        }
+        await Eventually.HoldsAsync(async () => (await peer.AskAsync(request)).Find(name) == value, () => $"the reply to {request} has {name}={value}");
     }
 }

@@ -55,12 +55,16 @@ public sealed class PromotedWorkerSpecs
 
     private static async Task SucceedsAsync(TestNode node, string request)
     {
-        using var limit = new CancellationTokenSource(Eventually.Limit);
         using var peer = await FramePeer.OpenAsync(node.ClusterPort);
-        while (await peer.AskAsync(request) is var reply && reply["action"] != "1000")
-        {
-            Assert.False(limit.IsCancellationRequested || reply["code"] == "bad-request", reply.Text);
-            await Task.Delay(50);
-        }
+        var text = "";
+        await Eventually.HoldsAsync(
+            async () =>
+            {
+                var reply = await peer.AskAsync(request);
+                text = reply.Text;
+                Assert.False(reply.Find("code") == "bad-request", text);
+                return reply["action"] == "1000";
+            },
+            () => text);
     }
 }

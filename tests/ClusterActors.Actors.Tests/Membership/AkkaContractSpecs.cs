@@ -343,12 +343,7 @@ public sealed class AkkaContractSpecs(AkkaContractSpecs.Clusters clusters) : ICl
         return string.Join(", ", events.Order());
     });
 
-    private static async Task UntilAsync(Func<Task<bool>> holds)
-    {
-        using var limit = new CancellationTokenSource(Eventually.Limit);
-        while (!await holds())
-            await Task.Delay(20, limit.Token);
-    }
+    private static Task UntilAsync(Func<Task<bool>> holds) => Eventually.HoldsAsync(holds, () => "the actors show the expected state");
 
     private async Task CompareAsync<T>(T expected, Func<Pair, Task<T>> observe)
     {

@@ -102,9 +102,9 @@ public sealed class Deployment<THub>(Hosting hosting) : IAsyncDisposable
         if (Instances > 1)
         {
             await using var manager = new ManagerClient([new ServerAddress("127.0.0.1", managerPort)]);
-            using var limit = new CancellationTokenSource(Eventually.Limit);
-            while (await manager.ViewAsync(limit.Token) is var view && (view.Epoch == 0 || view.Nodes.Count(node => node.State == ServerState.Up) < Instances))
-                await Task.Delay(10, limit.Token);
+            await Eventually.HoldsAsync(
+                async () => await manager.ViewAsync(default) is { Epoch: > 0 } view && view.Nodes.Count(node => node.State == ServerState.Up) >= Instances,
+                () => "all instances are up");
         }
 
         return this;

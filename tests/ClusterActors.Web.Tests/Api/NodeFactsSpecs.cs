@@ -43,15 +43,14 @@ public sealed class NodeFactsSpecs
 
     private static async Task ShowsAsync(WebNode node, string path, Func<JsonNode, bool> condition)
     {
-        using var limit = new CancellationTokenSource(Eventually.Limit);
-        while (true)
-        {
-            using var response = await node.SendAsync("GET", path);
-            var text = await response.Content.ReadAsStringAsync();
-            if (condition(JsonNode.Parse(text)!))
-                return;
-            Assert.False(limit.IsCancellationRequested, text);
-            await Task.Delay(50);
-        }
+        var text = "";
+        await Eventually.HoldsAsync(
+            async () =>
+            {
+                using var response = await node.SendAsync("GET", path);
+                text = await response.Content.ReadAsStringAsync();
+                return condition(JsonNode.Parse(text)!);
+            },
+            () => text);
     }
 }
