@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ClusterActors.Manager.Leadership.Database;
 using ClusterActors.Manager.Leadership.Rules;
+using ClusterActors.Rooms.PostgreSql;
 using Npgsql;
 
 namespace ClusterActors.PostgreSql;
@@ -17,7 +18,7 @@ internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database, string sch
 
     // Only the node that has written the lease removes the rows of others, so two statements never wait for each other.
     private readonly string _exchange = $"""
-        WITH server AS (SELECT extract(epoch FROM pg_postmaster_start_time())::text AS id, {CommitLeaseToDisk}),
+        WITH server AS (SELECT {DatabaseHosts.StartTime} AS id, {CommitLeaseToDisk}),
         heartbeat AS (
             INSERT INTO {database.Schema}.clusteractors_nodes AS listed (address, run, node, is_manager, epoch, started_at, expires_at)
             SELECT $1, $2, $3, $4, $5, now(), now() + $6 WHERE NOT $7

@@ -22,8 +22,10 @@ internal sealed class DatabaseHosts : IDisposable
 {
     public const string ReadOnly = "The server is read-only";
 
-    private const string Identify =
-        "SELECT CASE current_setting('transaction_read_only') WHEN 'off' THEN extract(epoch FROM pg_postmaster_start_time())::text END";
+    /// <summary>The SQL expression for <see cref="Primary.StartedAt"/>.</summary>
+    public const string StartTime = "extract(epoch FROM pg_postmaster_start_time())::text";
+
+    private const string Identify = $"SELECT CASE current_setting('transaction_read_only') WHEN 'off' THEN {StartTime} END";
 
     public static readonly TimeSpan SlowAfter = TimeSpan.FromSeconds(2);
 
@@ -38,9 +40,10 @@ internal sealed class DatabaseHosts : IDisposable
     private readonly TimeSpan _openLimit;
     private volatile bool _lacksUnicode;
 
-    // Guards the fields below. Only the current primary may be read without it.
+    // Guards the fields below. Only the volatile ones may be read without it.
     private readonly Lock _lock = new();
     private volatile Primary? _current;
+    private volatile int _generation;
     private Lazy<Task<Primary>>? _search;
     private bool _hasFailed;
     private long _foundAt;
@@ -69,6 +72,9 @@ internal sealed class DatabaseHosts : IDisposable
 
     /// <summary>The primary that was found last; null before the first.</summary>
     public Primary? Current => _current;
+
+    /// <summary>How often the connections were replaced, because one has failed or the primary has changed.</summary>
+    public int Generation => _generation;
 
     /// <summary>Whether the database has an encoding such as LATIN1, which rejects most characters. False before the first connection.</summary>
     public bool LacksUnicode => _lacksUnicode;
@@ -256,7 +262,11 @@ internal sealed class DatabaseHosts : IDisposable
         // The application's idle connections may lead to the previous server. They must be gone before a caller sees the new one.
         _borrowed?.Clear();
         lock (_lock)
-            return _current = found;
+        {
+            _current = found;
+            _generation++;
+            return found;
+        }
     }
 
     private async Task<(Primary? Found, Exception? Failure)> ProbeAsync(NpgsqlDataSource source, TimeSpan delay, CancellationToken ended)

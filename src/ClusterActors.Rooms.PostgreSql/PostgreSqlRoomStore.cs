@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Storage;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using NpgsqlTypes;
@@ -9,7 +10,7 @@ using NpgsqlTypes;
 namespace ClusterActors.Rooms.PostgreSql;
 
 /// <summary>Stores each room in a row, with a random version that every write replaces. It uses at most five connections.</summary>
-internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? schema, ILogger log) : IRoomStore, IDisposable
+internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? schema, ILogger log) : IFailoverRoomStore, IDisposable
 {
     public const int MaxConnections = 5;
 
@@ -43,6 +44,20 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
         var read = new Statement(tables.Read, () => [Value(room.Type), Value(room.Id)], RoomIn);
         return (StoredRoom?)(await RunAsync(_reads, read, room, cancellation).ConfigureAwait(false)).FirstOrDefault();
     }
+
+    public async Task<string?> ReadVersionAsync(RoomKey room, CancellationToken cancellation)
+    {
+        var tables = await OpenAsync(cancellation).ConfigureAwait(false);
+        var read = new Statement(tables.ReadVersion, () => [Value(room.Type), Value(room.Id)], row => row.GetString(0));
+        return (string?)(await RunAsync(_reads, read, room, cancellation).ConfigureAwait(false)).FirstOrDefault();
+    }
+
+    /// <remarks>
+    /// A pooler keeps its connections open while the server changes. A server that recovers from the crash of one of its processes keeps its
+    /// start time, and ends all connections. The value therefore covers both.
+    /// </remarks>
+    public async Task<string> ReadContinuityAsync(CancellationToken cancellation) =>
+        $"{await ReadServerStartAsync(cancellation).ConfigureAwait(false)}/{pool.Hosts.Generation}";
 
     public async Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation)
     {
@@ -188,6 +203,13 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
 
             await Task.Delay(pause, cancellation).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Returns the <see cref="DatabaseHosts.StartTime"/> of the server that runs the statements now.</summary>
+    protected virtual async Task<string?> ReadServerStartAsync(CancellationToken cancellation)
+    {
+        var read = new Statement($"SELECT {DatabaseHosts.StartTime}", () => [], row => row.GetString(0));
+        return (string)(await RunAsync(_reads, read, null, cancellation).ConfigureAwait(false))[0];
     }
 
     /// <summary>Waits for the tables. After a failure, the next operation tries again.</summary>

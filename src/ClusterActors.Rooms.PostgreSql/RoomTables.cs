@@ -30,6 +30,8 @@ internal sealed class RoomTables(string schema)
 
     public string Read { get; } = $"SELECT record, version FROM {schema}.clusteractors_rooms WHERE type = $1 AND id = $2 AND {IsCurrent}";
 
+    public string ReadVersion { get; } = $"SELECT version::text FROM {schema}.clusteractors_rooms WHERE type = $1 AND id = $2 AND {IsCurrent}";
+
     // The prefix is tested outside, so that the scan of the index ends after one page on every version of PostgreSQL.
     public string List { get; } = $"""
         SELECT record, version, id FROM

@@ -30,6 +30,8 @@ internal static class ProjectionsCommand
             yield return $"  existing rooms: {HumanUnits.Count(rebuild.Delivered)} delivered, {HumanUnits.Count(rebuild.Failed)} failed, {progress}";
             if (rebuild.Removal is { } removal)
                 yield return $"  rows of missing rooms: {DescribeRemoval(removal)}";
+            if (rebuild.NeedsRebuild)
+                yield return $"  A release without this projection has run, and may have deleted rooms. Run 'projections rebuild {status.Name}'.";
             if (rebuild.AwaitsRollout)
                 yield return "  A worker lacks this projection. What changes there is delivered when no such worker is left.";
         }

@@ -37,6 +37,8 @@ internal sealed class DatabaseRoomStore(FleetDatabase database, StorePoller poll
             : null;
     }
 
+    protected override Task<string?> ReadServerStartAsync(CancellationToken cancellation) => Task.FromResult(poller.ServerStart);
+
     protected override Task<RoomTables> OpenAsync(CancellationToken cancellation) =>
         database.OpenAsync(cancellation) is { IsCompletedSuccessfully: false } opening ? TablesAfterAsync(opening) : _tables;
 

@@ -32,8 +32,9 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     /// <param name="Changes">The first changes after the position.</param>
     /// <param name="Nodes">The number of nodes in the fleet.</param>
     /// <param name="LastBackup">When the last export was completed.</param>
+    /// <param name="Server">When the server has started.</param>
     private sealed record Polled(
-        long Version, bool IsLogged, bool HasGarbage, long Oldest, long[] Alarms, List<Change> Changes, long Nodes, DateTimeOffset? LastBackup);
+        long Version, bool IsLogged, bool HasGarbage, long Oldest, long[] Alarms, List<Change> Changes, long Nodes, DateTimeOffset? LastBackup, string Server);
 
     /// <summary>How long the function keeps changes (P4), in microseconds.</summary>
     public const long Retention = 60_000_000;
@@ -78,7 +79,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
             ARRAY(SELECT coalesce((SELECT min(due) FROM {database.Schema}.clusteractors_room_alarms WHERE shard = number), {long.MaxValue})
                 FROM generate_series(0, {AlarmIndex.Shards - 1}) AS number),
             current_setting('transaction_read_only')::boolean, changes.*, (SELECT count(*) FROM {database.Schema}.clusteractors_nodes), backed_up_at,
-            least(expiry, aging, micros), current_setting('default_transaction_isolation') = 'read committed'
+            least(expiry, aging, micros), current_setting('default_transaction_isolation') = 'read committed', {DatabaseHosts.StartTime}
         FROM {database.Schema}.clusteractors_store_clock AS clock,
             LATERAL (SELECT {LastVersion(database.Schema)} AS latest, (extract(epoch FROM now()) * 1000000)::bigint AS micros,
                 (SELECT (extract(epoch FROM min(expires_at)) * 1000000)::bigint FROM {database.Schema}.clusteractors_store
@@ -118,6 +119,9 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
             : null;
 
     public DateTimeOffset? LastBackup => _last?.LastBackup;
+
+    /// <summary>The <see cref="DatabaseHosts.StartTime"/> of the server that has answered the last poll; null before the first.</summary>
+    public string? ServerStart => _last?.Server;
 
     /// <summary>Carries notices of writes between the instances; null until the worker has started, and without one.</summary>
     public IStoreNotices? Notices
@@ -322,7 +326,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
         var changes = versions.Select((version, index) => new Change(version, previous[index], keys[index], bytes[index]));
         return new Polled(
             row.GetInt64(0), row.GetBoolean(1), row.GetBoolean(2), row.GetInt64(11), Column<long>(3), [.. changes], row.GetInt64(9),
-            row.GetFieldValue<DateTimeOffset?>(10));
+            row.GetFieldValue<DateTimeOffset?>(10), row.GetString(13));
 
         T[] Column<T>(int ordinal) => row.IsDBNull(ordinal) ? [] : row.GetFieldValue<T[]>(ordinal);
     }

@@ -67,7 +67,8 @@ internal sealed record ProjectionRebuild(
     [Description("The id of the last room that it has passed.")] string? After = null,
     [Description("When it has ended; missing while it lasts.")] long? EndedAt = null,
     [Description("The removal of the rows of missing rooms: waiting, done, skipped or empty-store. Missing if the projection removes none.")]
-    string? Removal = null)
+    string? Removal = null,
+    [Description("Whether a release without the projection may have deleted rooms, whose rows only a rebuild removes.")] bool NeedsRebuild = false)
 {
     public const string RemovalWaits = "waiting";
     public const string RemovalIsDone = "done";

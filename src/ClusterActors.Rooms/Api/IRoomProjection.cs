@@ -24,8 +24,8 @@ public interface IRoomProjection<TState>
 
     /// <summary>Removes the rows of rooms that have vanished without a deletion, as in a restore. By default it does nothing.</summary>
     /// <remarks>
-    /// It is called when all existing rooms have been delivered after a rebuild, an import or a release without the projection. It is not called
-    /// when a fleet first runs the projection, or has no rooms. If it throws, it is called again.
+    /// It is called when all existing rooms have been delivered after an operator's rebuild or import, unless the fleet has no rooms.
+    /// If it throws, it is called again.
     /// </remarks>
     /// <param name="version">Every room that exists has been delivered with this version or a higher one.</param>
     /// <param name="cancel">Is cancelled after <see cref="RoomOptions.CallTimeout"/>, and when the worker stops.</param>

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Calls;
@@ -17,6 +18,9 @@ internal interface IRoomRouter
 
     /// <summary>Returns which workers have a projection.</summary>
     ProjectionPeers PeersOf(ProjectionClass projection) => ProjectionPeers.Alone;
+
+    /// <summary>Returns whether a worker has the room type of a witness without its projection. This worker may have neither.</summary>
+    bool HasOutsiders(IndexEntry.Witness witness) => false;
 
     /// <summary>
     /// Delivers a request at most once, and each reply at most once. Either may be lost, because the caller sends the request

@@ -24,8 +24,7 @@ internal sealed class RoomContext
         Clock = services.GetService<RoomClock>() ?? RoomClock.System;
         Timeouts = new SharedTimeouts(Clock);
         _startNode = services.GetService<StartNode>();
-        IsDevelopment = services.GetService<IHostEnvironment>()?.IsDevelopment() ?? false;
-        ReportsUnsavedChanges = IsDevelopment;
+        ReportsUnsavedChanges = services.GetService<IHostEnvironment>()?.IsDevelopment() ?? false;
         Options = options;
         if (string.Join(' ', options.Problems()) is { Length: > 0 } problems)
             throw new InvalidOperationException(problems);
@@ -40,9 +39,6 @@ internal sealed class RoomContext
     public SharedTimeouts Timeouts { get; }
 
     public IServiceProvider Services { get; }
-
-    /// <summary>Whether the application runs in the environment Development.</summary>
-    public bool IsDevelopment { get; }
 
     /// <summary>Whether a turn that changes its state without a save is reported. That serializes the state twice for each turn.</summary>
     public bool ReportsUnsavedChanges { get; set; }

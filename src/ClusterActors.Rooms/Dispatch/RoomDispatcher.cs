@@ -113,7 +113,7 @@ internal sealed class RoomDispatcher : IDisposable
             case RoomBatch batch when batch == Outbox.Writing:
                 EndWrite();
                 break;
-            case ImportedRooms.Recheck check when _mailbox.Closed is null:
+            case StaleRooms.Recheck check when _mailbox.Closed is null:
                 Recheck(check);
                 break;
             case WorkGate.Opened:
@@ -312,12 +312,19 @@ internal sealed class RoomDispatcher : IDisposable
     }
 
     /// <summary>Closes if another writer has replaced the record. If the room has written too, only its next write can tell.</summary>
-    private void Recheck(ImportedRooms.Recheck check)
+    private void Recheck(StaleRooms.Recheck check)
     {
         if (Outbox.Writing is null && _live.Storage!.Version == check.Version)
-            Discard(ImportedRooms.Problem);
+        {
+            if (check.IsLoss)
+                Features.Context.Monitor!.Failed(Instance.Type, Instance.Key.Id, "recheck", StaleRooms.Loss);
+            Discard(check.Problem);
+        }
         else
+        {
             Outbox.RequestWrite();
+        }
+
         check.Begun.SetResult(Outbox.Durable);
     }
 

@@ -1,6 +1,8 @@
+using ClusterActors.Rooms.Dispatch;
 using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Time;
 
@@ -24,6 +26,8 @@ internal static class PeriodicWork
         var gate = runtime.Node.Gate;
         if (probe is not null)
             yield return new("probe the store", probe.Interval, probe.RunAsync);
+        if (runtime.Node.Store is IFailoverRoomStore store)
+            yield return FindLostWrites(runtime, store);
         yield return new("recover jobs", Second, runtime.Recovery.RunAsync) { OnlyIf = () => gate.IsOpen };
         foreach (var step in runtime.Projections.All.SelectMany(projection => projection.Keeper.StepsEvery(Second)))
             yield return step with { OnlyIf = () => gate.IsOpen };
@@ -46,6 +50,16 @@ internal static class PeriodicWork
 
     /// <summary>Returns a task whose first pass starts after one interval.</summary>
     private static PeriodicTask Delayed(string name, TimeSpan interval, Func<Task> run) => new(name, interval, _ => run()) { FirstDelay = interval };
+
+    // The probe reports an outage, and the check follows when that has ended.
+    private static PeriodicTask FindLostWrites(RoomRuntime runtime, IFailoverRoomStore store)
+    {
+        var rooms = new StaleRooms(runtime.Context);
+        return new("check the rooms for lost writes", Second, stopping => rooms.StopLostAsync(store, stopping))
+        {
+            OnlyIf = () => runtime.Hosting.State.Outage is null && runtime.Types.All.Any(type => !type.Live.IsEmpty),
+        };
+    }
 
     private static Task KeepScannersAlive(RoomRuntime runtime)
     {

@@ -141,7 +141,7 @@ internal sealed class RoomsFeature : INodeFeature
         if (runtime.Node.Store is IBuiltInRoomStore)
         {
             runtime.Hosting.Change(state => state.Reached(RoomHosting.FleetStore, isAlone));
-            StoreCaches.Of(node.System).Add("the records of its rooms", cancellation => ImportedRooms.StopAsync(runtime.Context, cancellation));
+            StoreCaches.Of(node.System).Add("the records of its rooms", new StaleRooms(runtime.Context).StopImportedAsync);
         }
 
         // The fleet store of a single node is a part of that very node.

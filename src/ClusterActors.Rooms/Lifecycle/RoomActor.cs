@@ -79,7 +79,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     public static Func<string, Props> EntityProps(RoomFeatures features, IRoomParent parent)
     {
         var room = Props(features, parent);
-        var scanner = AlarmScannerActor.Props(features.Context, parent, features.Overdue, features.Projections.IsWitness);
+        var scanner = AlarmScannerActor.Props(features.Context, parent, features.Overdue, features.Projections.KeepsWitness);
         return entity => entity.StartsWith(AlarmIndex.ScannerType, StringComparison.Ordinal) ? scanner : room;
     }
 
@@ -110,9 +110,6 @@ internal sealed class RoomActor : UntypedActor, IDisposable
                 if (stop.IsEviction)
                     _context.Monitor!.Evicted(_type!);
                 _mailbox.Close(RoomStatus.Retry, "The room is stopping because it was idle.");
-                break;
-            case ImportedRooms.Recheck when _room is null:
-                _mailbox.Close(RoomStatus.Retry, ImportedRooms.Problem);
                 break;
             case StopRoom when !IsStopping:
                 BeginStop();

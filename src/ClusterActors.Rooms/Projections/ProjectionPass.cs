@@ -33,6 +33,9 @@ internal sealed record ProjectionPass(long Version, long StartedAt)
 
     public RowRemoval Removal { get; init; }
 
+    /// <summary>Whether a release without the projection has run after one with it, and since the last order. It may have deleted rooms unseen.</summary>
+    public bool FollowsRollback { get; init; }
+
     /// <summary>Whether only its failed rooms keep it from removing rows.</summary>
     [JsonIgnore]
     public bool AwaitsFailedRooms => Removal == RowRemoval.Waiting && !HasOutsiders;
@@ -57,19 +60,23 @@ internal sealed record ProjectionPass(long Version, long StartedAt)
         return new(version, now) { HasOutsiders = last?.HasOutsiders ?? false };
     }
 
-    /// <summary>Returns the pass that the fleet needs.</summary>
+    /// <summary>Returns the pass that the fleet needs. It removes rows only to complete an operator's order.</summary>
     /// <param name="last">The stored one.</param>
     /// <param name="hasOutsiders">Whether a worker lacks the projection now.</param>
     /// <param name="hasWitness">Whether the <see cref="ProjectionIndex.Witness"/> is stored.</param>
-    /// <param name="isDevelopment">Whether the store may be a developer's own, on which releases with and without the projection alternate.</param>
     /// <param name="highest">The <see cref="HighestVersion"/>.</param>
     /// <param name="now">The time in Unix milliseconds.</param>
-    public static ProjectionPass Needed(ProjectionPass? last, bool hasOutsiders, bool hasWitness, bool isDevelopment, long highest, long now)
+    public static ProjectionPass Needed(ProjectionPass? last, bool hasOutsiders, bool hasWitness, long highest, long now)
     {
         if (last is not null && (hasOutsiders || (!last.HasOutsiders && hasWitness)))
             return last with { HasOutsiders = hasOutsiders };
-        var mayRemove = last is not null && (last.OwesRemoval || (last.Removal != RowRemoval.Forbidden && !isDevelopment));
-        return Restarted(last, highest, now) with { HasOutsiders = hasOutsiders, Removal = mayRemove ? RowRemoval.Due : RowRemoval.Forbidden };
+        var next = Restarted(last, highest, now) with { HasOutsiders = hasOutsiders };
+        if (last is { OwesRemoval: true })
+            return next;
+
+        // A pass that is still forbidden has not ended with the projection on all workers, so its rollout goes on.
+        var isRollback = last is not null && (last.FollowsRollback || last.Removal != RowRemoval.Forbidden);
+        return next with { Removal = RowRemoval.Forbidden, FollowsRollback = isRollback };
     }
 
     public static async Task<ProjectionPass?> ReadAsync(IRoomStore store, string name, CancellationToken cancellation) =>

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Records;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Projections;
@@ -28,8 +29,17 @@ internal sealed class RoomProjections : IDisposable
     public ProjectedRoom? Connect(RoomKey room) =>
         _byType.TryGetValue(room.Type, out var projections) ? new ProjectedRoom(room.Id, projections, _context.Clock) : null;
 
-    /// <summary>Whether an entry of the alarm index is the <see cref="ProjectionIndex.Witness"/> of one of them.</summary>
-    public bool IsWitness(AlarmEntry entry) => All.Count > 0 && All.Any(projection => projection.Index.Witness == entry);
+    /// <summary>Whether an entry of the alarm index is a <see cref="IndexEntry.Witness"/> that this worker's scanners must leave alone (R17).</summary>
+    public bool KeepsWitness(AlarmEntry entry)
+    {
+        if (IndexEntry.Of(entry) is not IndexEntry.Witness witness)
+            return false;
+        if (_context.Types.Find(witness.ProjectedType) is not null)
+            return All.Any(projection => projection.Index.Witness == entry);
+
+        // This worker cannot change the projected rooms, but it scans for those that can.
+        return _context.Caller.Router?.HasOutsiders(witness) != true;
+    }
 
     /// <inheritdoc cref="ProjectionKeeper.FlushAsync"/>
     public async Task FlushAsync()

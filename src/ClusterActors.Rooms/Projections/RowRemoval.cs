@@ -4,8 +4,8 @@ namespace ClusterActors.Rooms.Projections;
 
 /// <summary>Whether a <see cref="ProjectionPass"/> removes the rows of missing rooms. The names are part of the stored format.</summary>
 /// <remarks>
-/// A store cannot tell whether the target belongs to another fleet. A pass therefore removes rows only if rooms can have vanished from this
-/// store: an operator or an import has ordered it, or a release without the projection has run after one with it.
+/// A store cannot tell whether the target belongs to another fleet. A pass therefore removes rows only if an operator has ordered a rebuild
+/// or an import.
 /// </remarks>
 [JsonConverter(typeof(JsonStringEnumConverter<RowRemoval>))]
 internal enum RowRemoval

@@ -129,8 +129,8 @@ internal abstract record IndexEntry
     }
 
     /// <summary>
-    /// Is always due, and only the scanners of workers with a projection leave it alone. If it is missing, a worker without that projection has
-    /// run since it was added, and may have changed rooms.
+    /// Is always due, and a scanner removes it while a worker has the room type without the projection. If it is missing, such a worker may have
+    /// changed rooms since it was added.
     /// </summary>
     /// <param name="Projection">The projection's name, which takes the place of a room's id.</param>
     /// <param name="Hash">The projection's hash, which takes the place of the token.</param>
@@ -142,6 +142,9 @@ internal abstract record IndexEntry
         public override long Due => AlwaysDue;
 
         public override IndexOwner Owner => IndexOwner.Projection;
+
+        /// <summary>The type of the projected rooms, with which the projection's name begins.</summary>
+        public string ProjectedType => Projection.Split('/')[0];
 
         /// <summary>Its stored form, which is the same on all workers.</summary>
         public AlarmEntry Stored => AlarmIndex.EntryOf(new RoomKey(RoomType, Projection), NewPosition());

@@ -13,6 +13,7 @@ using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
@@ -85,6 +86,10 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
         Volatile.Read(ref _running) is { Lease.IsHeld: true, Cluster: var cluster } && _context.Hosting.State.IsAccepted
             ? ProjectionRoles.PeersOf([.. cluster.State.Members.Where(member => member.HasRole(Role))], cluster.SelfUniqueAddress, projection)
             : ProjectionPeers.Unknown;
+
+    /// <inheritdoc/>
+    public bool HasOutsiders(IndexEntry.Witness witness) => Volatile.Read(ref _running) is { } running
+        && ProjectionRoles.HasOutsiders(running.Cluster.State.Members.Where(member => member.HasRole(Role)), witness.ProjectedType, witness.Hash);
 
     /// <inheritdoc/>
     public void Send(RoomRequest request)

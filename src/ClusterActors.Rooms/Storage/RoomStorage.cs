@@ -32,7 +32,7 @@ internal sealed class RoomStorage
     private readonly IRoomStore _store;
     private volatile Written _written;
     private volatile Task _writing = Task.CompletedTask;
-    private bool _expires;
+    private volatile bool _expires;
 
     private RoomStorage(IRoomStore store, RoomKey room, string version, bool expires)
     {
@@ -46,6 +46,9 @@ internal sealed class RoomStorage
 
     /// <summary>The version of the record that this instance has written last. Any thread may read it.</summary>
     public string Version => _written.Version;
+
+    /// <summary>Whether that record is empty, and can expire. Any thread may read it.</summary>
+    public bool Expires => _expires;
 
     /// <summary>Reads a record and writes it back unchanged. A save that an earlier instance still has in flight then fails.</summary>
     public static async Task<LoadedRoom> LoadAsync(

@@ -129,10 +129,13 @@ internal sealed class ProjectionRig : IAsyncDisposable
 
     public Task RebuildAsync() => Projection.RebuildAsync(default);
 
+    /// <summary>Returns the last pass as the operator's list shows it.</summary>
+    public async Task<ProjectionRebuild?> ListAsync() =>
+        (await ProjectionOperations.RunAsync(Rooms.Runtime.Context, Rooms.Runtime.Projections, new ProjectionsRequest())).Projections[0].Rebuild;
+
     /// <summary>Waits until the operator's list shows that the pass has ended with this removal.</summary>
-    public Task ShowsRemovalAsync(string removal) => JobRig.UntilAsync(async () =>
-        (await ProjectionOperations.RunAsync(Rooms.Runtime.Context, Rooms.Runtime.Projections, new ProjectionsRequest())).Projections[0].Rebuild is { EndedAt: not null } rebuild
-        && rebuild.Removal == removal);
+    public Task ShowsRemovalAsync(string removal) =>
+        JobRig.UntilAsync(async () => await ListAsync() is { EndedAt: not null } rebuild && rebuild.Removal == removal);
 
     /// <summary>Lets the record of a room vanish, as that of a deleted room does after 30 minutes.</summary>
     public async Task ExpireAsync(string id)

@@ -1,4 +1,5 @@
 using System.Text;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
@@ -123,6 +124,34 @@ public sealed class DatabaseFailoverSpecs(IncidentDatabase database) : IClassFix
         await pooler.RestartAsync();
 
         await IncidentDatabase.WorksAsync(node, 2);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_room_that_is_only_read_leaves_the_state_that_a_failover_has_lost(bool usesPooler)
+    {
+        using var name = new BlackHole(Server.Port);
+        var direct = new NpgsqlConnectionStringBuilder($"{_schema};Port={name.Port}");
+        await using var pooler = usesPooler ? await PgBouncerServer.StartAsync(direct) : null;
+        await using var node = await DatabaseNode.StartAsync(pooler?.ConnectionString ?? direct.ConnectionString, $"postgreSql.schema={direct.SearchPath}");
+        var roomsOnly = (IFailoverRoomStore)OpenRooms($"{direct.ConnectionString};{Patient}");
+        var lot = node.Rooms.Get<AuctionRoom>("lot");
+        await lot.CallAsync(new Bid("ann", 4));
+        await _standby.FollowAsync();
+        await _standby.PromoteAsync();
+        await lot.CallAsync(new Bid("bob", 100));
+        var before = await roomsOnly.ReadContinuityAsync(default);
+        Assert.Equal(before, await roomsOnly.ReadContinuityAsync(default));
+
+        name.Target = _standby.Port;
+        await ExecuteAsync(_schema, "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE client_port > 0 AND pid <> pg_backend_pid()");
+
+        // A bid that is too low saves nothing.
+        await JobRig.UntilAsync(() => lot.CallAsync(new Bid("cy", 5)));
+        Assert.Contains(node.Log, line => line.Contains("auction/lot: recheck failed", StringComparison.Ordinal));
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => roomsOnly.ReadContinuityAsync(default));
+        Assert.NotEqual(before, await roomsOnly.ReadContinuityAsync(default));
     }
 
     [Fact]

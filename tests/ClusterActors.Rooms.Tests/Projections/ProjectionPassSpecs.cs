@@ -1,6 +1,10 @@
+using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Projections;
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Time;
 using ClusterActors.TestSupport;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Tests;
 
@@ -164,6 +168,27 @@ public class ProjectionPassSpecs
         await rig.Table.ShowsAsync("a=2");
     }
 
+    [Fact]
+    public async Task A_worker_without_the_room_type_removes_the_witness_only_while_another_has_that_type_without_the_projection()
+    {
+        await using var rig = await new ProjectionRig().StartAsync();
+        var witness = rig.Projection.Index.Witness;
+        await Eventually.HoldsAsync(() => rig.Store.Alarms.Contains(witness), "the witness is stored");
+        await rig.CrashAsync();
+        var later = witness with { Due = witness.Due + 1, Room = new RoomKey("auction", "lot") };
+        await rig.Store.AddAlarmAsync(later, default);
+        var fleet = new FleetView();
+        await using var service = new RoomHarness(rig.Store, route: fleet.Over, services: services => services.AddRoom<AuctionRoom>()).WithKeeper();
+
+        await Eventually.HoldsAsync(() => !rig.Store.Alarms.Contains(later), "the scanner has passed the witness");
+        await service.FinishMessagesAsync();
+        Assert.Contains(witness, rig.Store.Alarms);
+        Assert.True(service.Runtime.Projections.KeepsWitness(witness));
+
+        fleet.TypeOfOutsider = "script";
+        Assert.False(service.Runtime.Projections.KeepsWitness(witness));
+    }
+
     [Theory]
     [InlineData(false, false, true, false)] // nothing has happened
     [InlineData(false, false, false, true)] // a release without the projection has run
@@ -174,7 +199,7 @@ public class ProjectionPassSpecs
     {
         var last = new ProjectionPass(Version: 5_000_000, StartedAt: 1) { EndedAt = 2, HasOutsiders = hadOutsiders };
 
-        var next = ProjectionPass.Needed(last, hasOutsiders, hasWitness, isDevelopment: false, highest: 0, now: 3);
+        var next = ProjectionPass.Needed(last, hasOutsiders, hasWitness, highest: 0, now: 3);
 
         Assert.Equal((begins, begins, hasOutsiders), (next.Version > last.Version, next.EndedAt is null, next.HasOutsiders));
     }
@@ -185,5 +210,22 @@ public class ProjectionPassSpecs
         for (var id = 0; id < Many; id++)
             await rig.PutAsync($"{id:0000}", id);
         return rig;
+    }
+
+    private sealed class FleetView : IRoomRouter
+    {
+        private IRoomRouter? _local;
+
+        public string? TypeOfOutsider { get; set; }
+
+        public FleetView Over(IRoomRouter local)
+        {
+            _local = local;
+            return this;
+        }
+
+        public bool HasOutsiders(IndexEntry.Witness witness) => witness.ProjectedType == TypeOfOutsider;
+
+        public void Send(RoomRequest request) => _local!.Send(request);
     }
 }

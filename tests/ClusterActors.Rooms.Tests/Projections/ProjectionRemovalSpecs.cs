@@ -39,7 +39,7 @@ public class ProjectionRemovalSpecs
     }
 
     [Fact]
-    public async Task The_first_rollout_of_a_projection_removes_no_row_and_a_rollback_does()
+    public async Task Neither_a_rollout_nor_a_rollback_removes_a_row_and_the_list_advises_a_rebuild_after_a_rollback()
     {
         await using var rig = WithForeignRow();
         await rig.PutAsync("a", count: 1);
@@ -48,12 +48,18 @@ public class ProjectionRemovalSpecs
 
         rig.HasOutsiders = false;
         await JobRig.UntilAsync(async () => await rig.ReadPassAsync() is { Removal: RowRemoval.Skipped });
-        Assert.Equal("a=1 other=0", rig.Table.Content);
+        Assert.Equal(("a=1 other=0", false), (rig.Table.Content, (await rig.ListAsync())!.NeedsRebuild));
 
         rig.HasOutsiders = true;
         await JobRig.UntilAsync(async () => await rig.ReadPassAsync() is { HasOutsiders: true });
+        await rig.PutAsync("a", count: 2);
         rig.HasOutsiders = false;
-        await rig.Table.ShowsAsync("a=1 other=deleted");
+        await JobRig.UntilAsync(async () => await rig.ListAsync() is { AwaitsRollout: false, EndedAt: not null });
+        Assert.Equal(("a=2 other=0", true), (rig.Table.Content, (await rig.ListAsync())!.NeedsRebuild));
+
+        await rig.RebuildAsync();
+        await rig.ShowsRemovalAsync("done");
+        Assert.Equal(("a=2 other=deleted", false), (rig.Table.Content, (await rig.ListAsync())!.NeedsRebuild));
     }
 
     [Theory]
@@ -85,18 +91,25 @@ public class ProjectionRemovalSpecs
     }
 
     [Theory]
-    [InlineData("Forbidden", false, false, false)] // a crash in the first pass
-    [InlineData("Skipped", true, false, true)] // a rollback
-    [InlineData("Done", true, true, false)] // a developer has switched branches
-    [InlineData("Due", false, true, true)] // an order is not forgotten
-    [InlineData("Waiting", true, true, true)]
-    public void A_pass_that_no_operator_has_ordered_removes_rows_only_if_rooms_can_have_vanished(string last, bool hasEnded, bool isDevelopment, bool removes)
+    [InlineData("Forbidden", false, false, false, false)] // a crash in the first pass
+    [InlineData("Forbidden", false, true, false, true)] // a crash in the pass after a rollback
+    [InlineData("Skipped", true, false, false, true)] // a rollback
+    [InlineData("Done", true, false, false, true)]
+    [InlineData("Due", true, false, false, true)] // the last pass was one of version 0.10
+    [InlineData("Due", false, false, true, false)] // an order is not forgotten
+    [InlineData("Waiting", true, false, true, false)]
+    public void A_pass_that_no_operator_has_ordered_removes_rows_only_for_an_earlier_order(string last, bool hasEnded, bool advised, bool removes, bool advises)
     {
-        var pass = new ProjectionPass(Version: 1, StartedAt: 1) { Removal = Enum.Parse<RowRemoval>(last), EndedAt = hasEnded ? 2 : null };
+        var pass = new ProjectionPass(Version: 1, StartedAt: 1)
+        {
+            Removal = Enum.Parse<RowRemoval>(last),
+            EndedAt = hasEnded ? 2 : null,
+            FollowsRollback = advised,
+        };
 
-        var next = ProjectionPass.Needed(pass, hasOutsiders: false, hasWitness: false, isDevelopment, highest: 0, now: 3);
+        var next = ProjectionPass.Needed(pass, hasOutsiders: false, hasWitness: false, highest: 0, now: 3);
 
-        Assert.Equal(removes, next.OwesRemoval);
+        Assert.Equal((removes, advises), (next.OwesRemoval, next.FollowsRollback));
     }
 
     private static ProjectionRig WithForeignRow()

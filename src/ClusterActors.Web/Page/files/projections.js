@@ -55,7 +55,8 @@ function Projection({ projection, details = {}, onRebuild, onRoom }) {
 }
 
 const removalNotes = { waiting: ". The removal of missing rooms waits", "empty-store": ". No row was removed" };
+const rollbackNote = ". After a rollback, rebuild it to remove the rows of deleted rooms";
 
-const describeRebuild = ({ endedAt, delivered, removal }) => endedAt
-  ? `Rebuilt ${since(endedAt)} ago with ${count(delivered, "room")}${removalNotes[removal] ?? ""}`
+const describeRebuild = ({ endedAt, delivered, removal, needsRebuild }) => endedAt
+  ? `Rebuilt ${since(endedAt)} ago with ${count(delivered, "room")}${needsRebuild ? rollbackNote : removalNotes[removal] ?? ""}`
   : `Rebuilding, ${count(delivered, "room")} delivered`;
