@@ -11,7 +11,7 @@ using Npgsql;
 
 namespace ClusterActors.Rooms.Tests;
 
-/// <summary>A standalone node with the handler <c>store</c> and the auction and club rooms, whose data is in the schema of a connection string.</summary>
+/// <summary>A standalone node with the handler <c>store</c> and the tests' rooms, whose data is in the schema of a connection string.</summary>
 internal sealed class DatabaseNode : IAsyncDisposable
 {
     private readonly WorkerLog _log = new();
@@ -22,6 +22,7 @@ internal sealed class DatabaseNode : IAsyncDisposable
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddRoom<AuctionRoom>().Configure<RoomOptions>(rooms => rooms.CallTimeout = configuration.Settings.FleetStore.Timeout);
         ClubRoom.AddTo(builder.Services);
+        new Script().AddTo(builder.Services);
         builder.Services.AddClusterActorsServices().AddAkka("test", akka => akka
             .WithActors((system, _) => _log.Subscribe(system))
             .AddClusterActors(configuration)

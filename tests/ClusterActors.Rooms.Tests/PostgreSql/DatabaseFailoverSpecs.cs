@@ -136,20 +136,19 @@ public sealed class DatabaseFailoverSpecs(IncidentDatabase database) : IClassFix
         await using var pooler = usesPooler ? await PgBouncerServer.StartAsync(direct) : null;
         await using var node = await DatabaseNode.StartAsync(pooler?.ConnectionString ?? direct.ConnectionString, $"postgreSql.schema={direct.SearchPath}");
         var roomsOnly = (IFailoverRoomStore)OpenRooms($"{direct.ConnectionString};{Patient}");
-        var lot = node.Rooms.Get<AuctionRoom>("lot");
-        await lot.CallAsync(new Bid("ann", 4));
+        var room = node.Rooms.Get<ScriptRoom>("a");
+        await room.CallAsync(new Increment());
         await _standby.FollowAsync();
         await _standby.PromoteAsync();
-        await lot.CallAsync(new Bid("bob", 100));
+        Assert.Equal(2, await room.CallAsync(new Increment()));
         var before = await roomsOnly.ReadContinuityAsync(default);
         Assert.Equal(before, await roomsOnly.ReadContinuityAsync(default));
 
         name.Target = _standby.Port;
         await ExecuteAsync(_schema, "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE client_port > 0 AND pid <> pg_backend_pid()");
 
-        // A bid that is too low saves nothing.
-        await JobRig.UntilAsync(() => lot.CallAsync(new Bid("cy", 5)));
-        Assert.Contains(node.Log, line => line.Contains("auction/lot: recheck failed", StringComparison.Ordinal));
+        await Eventually.HoldsAsync(async () => await room.CallAsync(new Count()) == 1, () => "the room has the stored count");
+        await Eventually.HoldsAsync(() => node.Log.Any(line => line.Contains("script/a: recheck failed", StringComparison.Ordinal)), "the loss is logged");
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => roomsOnly.ReadContinuityAsync(default));
         Assert.NotEqual(before, await roomsOnly.ReadContinuityAsync(default));
     }
