@@ -323,6 +323,12 @@ public sealed class ManagerClient : IAsyncDisposable
         answer => answer.Reply.IsDone ? answer.Reply : throw Replies.Refusal(answer),
         cancellation);
 
+    /// <summary>Makes the first server in the list hold its rooms for an import, or end that hold.</summary>
+    internal Task<Protocol.Partitions.HoldStatus> HoldAsync(Protocol.Partitions.HoldRequest request, CancellationToken cancellation) => AskAsync(
+        new ManagerCall(request, _settings.Timeout) { IsFirstManagerOnly = true },
+        answer => answer.Reply.IsDone ? Protocol.Partitions.HoldStatus.Read(answer.Reply) : throw Replies.Refusal(answer),
+        cancellation);
+
     /// <summary>Makes the first server in the list read its configuration again.</summary>
     internal Task<Protocol.Reloading.ReloadResult> ReloadAsync(Protocol.Reloading.ReloadRequest request, CancellationToken cancellation) => AskAsync(
         new ManagerCall(request, _settings.CommandTimeout) { IsFirstManagerOnly = true },

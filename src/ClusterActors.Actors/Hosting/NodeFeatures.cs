@@ -40,6 +40,7 @@ internal static class NodeFeatures
             new WorkerFeature(),
             new MembershipFeature(),
             new RoomsFeature(),
+            new ImportHoldFeature(),
             new LeaveFeature(),
         ];
         return builtIn.Concat(Added.GetOrCreateValue(builder));

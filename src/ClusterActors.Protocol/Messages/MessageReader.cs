@@ -110,6 +110,9 @@ public static class MessageReader
             BackupStreamRequest.Action => BackupStreamRequest.Read(ref given),
             Partitions.PlacementRequest.Action => Partitions.PlacementRequest.Read(ref given),
             Partitions.RefreshRequest.Action => new Partitions.RefreshRequest(given.Name("by")),
+            Partitions.HoldRequest.Action => given.Name("import") is { } import
+                ? new Partitions.HoldRequest(import, given.Name("by"), given.Flag("end") ?? false)
+                : given.Refuse("action 85 needs import (the id of the import)"),
             Reloading.ReloadRequest.Action => new Reloading.ReloadRequest { IsDryRun = given.Flag("dryRun") ?? false, By = given.Name("by") },
             Rooms.RoomsRequest.Action => Rooms.RoomsRequest.Read(ref given),
             Rooms.JobsRequest.Action => Rooms.JobsRequest.Read(ref given),

@@ -65,6 +65,12 @@ public static class MessageWriter
             case Partitions.RefreshRequest refresh:
                 Begin(writer, Partitions.RefreshRequest.Action, refresh.Seq).AddIfAny("by"u8, refresh.By);
                 break;
+            case Partitions.HoldRequest hold:
+                var parameters = Begin(writer, Partitions.HoldRequest.Action, hold.Seq);
+                parameters.Add("import"u8, hold.Import);
+                parameters.AddIfAny("by"u8, hold.By);
+                parameters.AddIfAny("end"u8, hold.Ends ? "1" : null);
+                break;
             case Reloading.ReloadRequest reload:
                 reload.Write(Begin(writer, Reloading.ReloadRequest.Action, reload.Seq));
                 break;

@@ -151,6 +151,9 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
             _timer.Change(SweepInterval, Timeout.InfiniteTimeSpan);
     }
 
+    /// <summary>Returns the calls that are in flight. It reads all slots.</summary>
+    public IEnumerable<PendingCall> ListInFlight() => _slots.OfType<PendingCall>();
+
     /// <summary>Frees the slot of a call that has ended.</summary>
     public void Release(PendingCall call) => Interlocked.CompareExchange(ref _slots[call.Slot], null, call);
 
@@ -167,11 +170,8 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
         _isStopped = true;
         _timer.Dispose();
         _heldTimer.Dispose();
-        foreach (var call in _slots)
-        {
-            if (call is not null)
-                Abandon(call);
-        }
+        foreach (var call in ListInFlight())
+            Abandon(call);
     }
 
     private static void Abandon(PendingCall call) => call.Fail(RoomError.Unavailable, "This node has stopped.");

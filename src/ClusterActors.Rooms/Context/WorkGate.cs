@@ -6,20 +6,33 @@ using Microsoft.Extensions.Hosting;
 
 namespace ClusterActors.Rooms.Context;
 
-/// <summary>Decides whether a worker may begin stored work: jobs, schedules and alarms. It opens at most once, and never closes. Thread-safe.</summary>
+/// <summary>Decides whether a worker may begin stored work: jobs, schedules and alarms. Once open, it closes only for an import. Thread-safe.</summary>
 /// <remarks>
 /// Held work stays in its room's record and in the alarm index, and this worker's scanners do not read the index. It therefore costs nothing,
 /// and the first pass of the scanners finds it afterwards. Calls are served meanwhile, and so are the timers and one-way calls that they start.
+/// An import holds more: no room runs at all, because a restored room must not meet one that is not restored yet.
 /// </remarks>
 internal sealed class WorkGate
 {
     /// <summary>Tells a room's actor that the gate has opened.</summary>
     public sealed record Opened : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    /// <summary>Tells a room's actor to stop for an import.</summary>
+    public sealed record ImportBegun : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    public const string ImportProblem = "No room runs while a backup is being imported.";
+
+    private const string Setting = "worker.holdBackgroundWork is on";
+
     private static readonly TimeSpan WarnAfter = TimeSpan.FromMinutes(1);
 
     private readonly string? _reason;
     private readonly CancellationToken _opened;
+
+    // Guards the two fields below.
+    private readonly Lock _lock = new();
+    private volatile string? _importer;
+    private int _rooms;
 
     private WorkGate(string? reason, CancellationToken opened)
     {
@@ -28,15 +41,17 @@ internal sealed class WorkGate
     }
 
     /// <summary>The gate of rooms that have no host to wait for.</summary>
-    public static WorkGate Open { get; } = new(null, new CancellationToken(canceled: true));
+    public static WorkGate Open => new(null, new CancellationToken(canceled: true));
 
     /// <summary>The gate of <c>worker.holdBackgroundWork</c>, which never opens.</summary>
-    public static WorkGate HeldBySetting { get; } = new("worker.holdBackgroundWork is on", CancellationToken.None);
+    public static WorkGate HeldBySetting => new(Setting, CancellationToken.None);
 
-    public bool IsOpen => _opened.IsCancellationRequested;
+    public bool IsOpen => _opened.IsCancellationRequested && !IsImporting;
+
+    public bool IsImporting => _importer is not null;
 
     /// <summary>Why the work is held, for an operator; <see langword="null"/> if the gate is open.</summary>
-    public string? WhyHeld => IsOpen ? null : _reason;
+    public string? WhyHeld => _importer is { } by ? $"{by} is importing a backup" : _opened.IsCancellationRequested ? null : _reason;
 
     /// <summary>Returns a gate that opens at <see cref="IHostApplicationLifetime.ApplicationStarted"/>, because hosted services migrate databases.</summary>
     public static WorkGate UntilStarted(CancellationToken applicationStarted) =>
@@ -46,12 +61,47 @@ internal sealed class WorkGate
     public CancellationTokenRegistration NotifyWhenOpen(IActorRef actor) =>
         _opened.UnsafeRegister(static actor => ((IActorRef)actor!).Tell(new Opened(), ActorRefs.NoSender), actor);
 
+    /// <summary>Counts a room as running until <see cref="LeaveRoom"/>. Returns false instead during an import.</summary>
+    public bool TryEnterRoom()
+    {
+        lock (_lock)
+        {
+            if (IsImporting)
+                return false;
+            _rooms++;
+            return true;
+        }
+    }
+
+    public void LeaveRoom()
+    {
+        lock (_lock)
+            _rooms--;
+    }
+
+    /// <summary>Lets no further room start until <see cref="EndImport"/>, and returns how many are still running.</summary>
+    public int HoldForImport(string by)
+    {
+        lock (_lock)
+        {
+            _importer = by;
+            return _rooms;
+        }
+    }
+
+    /// <summary>Ends the hold of an import. Any other reason to hold work stays.</summary>
+    public void EndImport()
+    {
+        lock (_lock)
+            _importer = null;
+    }
+
     /// <summary>Makes held work visible in a metric, and in the log unless it is just an ordinary start.</summary>
     public void Report(ILoggingAdapter log, Meter meter, RoomClock clock, CancellationToken stopping)
     {
         meter.CreateObservableGauge(
             "clusteractors.rooms.work.held", () => IsOpen ? 0 : 1, unit: null, "1 while this worker holds jobs, schedules and alarms.");
-        if (this == HeldBySetting)
+        if (_reason == Setting)
             log.Warning("Jobs, schedules and alarms are held, because {Reason}. Turn it off and restart to run them", _reason);
         else if (!IsOpen)
             _ = ReportSlowStartAsync(log, clock, stopping);
@@ -68,7 +118,7 @@ internal sealed class WorkGate
                 + "Start the host, and do not wait for them in the StartAsync of a hosted service",
             WarnAfter.TotalSeconds);
         await clock.DelayAsync(Timeout.InfiniteTimeSpan, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (IsOpen)
+        if (_opened.IsCancellationRequested)
             log.Info("The application has started, so jobs, schedules and alarms run now");
     }
 }

@@ -65,6 +65,7 @@ internal sealed class RoomDispatcher : IDisposable
         }
 
         WatchNextDue(force: true);
+        mailbox.Enter();
     }
 
     public RoomFeatures Features { get; }
@@ -115,6 +116,10 @@ internal sealed class RoomDispatcher : IDisposable
                 break;
             case ImportedRooms.Recheck check when _mailbox.Closed is null:
                 Recheck(check);
+                break;
+            case WorkGate.ImportBegun when _mailbox.MayAct():
+                PrepareMove();
+                _mailbox.Close(RoomStatus.Retry, WorkGate.ImportProblem);
                 break;
             case WorkGate.Opened:
                 Instance.Release();
@@ -249,6 +254,7 @@ internal sealed class RoomDispatcher : IDisposable
 
     public void Dispose()
     {
+        _mailbox.Leave();
         _waitForGate.Unregister();
         _due.Dispose();
         _chores?.Dispose();

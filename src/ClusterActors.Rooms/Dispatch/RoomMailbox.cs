@@ -16,6 +16,7 @@ internal sealed class RoomMailbox(RoomContext context, IRoomParent parent, Actio
     public const string NotRegistered = "The room type is not registered on the room's worker. Start a worker that calls AddRoom for it.";
 
     private readonly Queue<RoomRequest> _queue = new(1);
+    private bool _hasEntered;
 
     public RecentCalls Recent { get; } = new(context.Clock);
 
@@ -28,11 +29,28 @@ internal sealed class RoomMailbox(RoomContext context, IRoomParent parent, Actio
     public RoomRequest? Next => _queue.TryPeek(out var request) ? request : null;
 
     /// <summary>Returns whether the room may work. It closes the mailbox if this worker is no longer entitled to the room.</summary>
+    /// <remarks>During an import, no room loads. One that has entered is stopped by a message instead, so that it can prepare its next start.</remarks>
     public bool MayAct()
     {
         if (Closed is null && !parent.MayAct)
             Close(RoomStatus.Retry, parent.InactiveReason);
+        else if (!_hasEntered && context.Node.Gate.IsImporting)
+            Close(RoomStatus.Retry, WorkGate.ImportProblem);
         return Closed is null;
+    }
+
+    /// <summary>Counts the loaded room as running until <see cref="Leave"/>. It closes the mailbox instead if an import has begun.</summary>
+    public void Enter()
+    {
+        _hasEntered = context.Node.Gate.TryEnterRoom();
+        if (!_hasEntered)
+            Close(RoomStatus.Retry, WorkGate.ImportProblem);
+    }
+
+    public void Leave()
+    {
+        if (_hasEntered)
+            context.Node.Gate.LeaveRoom();
     }
 
     /// <summary>Returns whether a request is new and the room can handle it. Otherwise it replies.</summary>

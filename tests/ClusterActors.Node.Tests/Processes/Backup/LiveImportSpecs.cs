@@ -41,7 +41,7 @@ public sealed class LiveImportSpecs(PostgreSqlServer server) : IClassFixture<Pos
     [SkippableTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Calls_watchers_and_logins_see_the_imported_data_and_other_rooms_keep_running(bool usesPostgreSql)
+    public async Task Calls_watchers_and_logins_see_the_imported_data_and_only_overwrite_stops_other_rooms(bool usesPostgreSql)
     {
         using var folder = new ScratchFolder();
         var (first, second) = (Path.Combine(folder.Path, "first"), Path.Combine(folder.Path, "second"));
@@ -61,9 +61,10 @@ public sealed class LiveImportSpecs(PostgreSqlServer server) : IClassFixture<Pos
         Assert.True(await watcher.MoveNextAsync());
 
         await ImportAsync(first);
+        Assert.Equal(["restored 1", "new 2", "new 2"], await ReadAllAsync());
         await ImportAsync(second, "--overwrite");
 
-        Assert.Equal(["restored 1", "restored 1", "new 2"], await ReadAllAsync());
+        Assert.Equal(["restored 1", "restored 1", "new 1"], await ReadAllAsync());
         while (watcher.Current.Text != "restored")
             Assert.True(await watcher.MoveNextAsync().AsTask().WaitAsync(Eventually.Limit));
 

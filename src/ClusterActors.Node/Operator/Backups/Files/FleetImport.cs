@@ -2,6 +2,7 @@ using ClusterActors.Client;
 using ClusterActors.Node.Run;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
 using ClusterActors.Protocol.Rooms;
 
 namespace ClusterActors.Node.Operator.Backups.Files;
@@ -9,6 +10,8 @@ namespace ClusterActors.Node.Operator.Backups.Files;
 /// <summary>Runs an <see cref="ImportPlan"/> in two passes. The first reports all collisions, and the second writes.</summary>
 internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPlan plan, bool json)
 {
+    private const int MaxWritePasses = 3;
+
     private readonly ImportOutput _output = new(fleet.Console, file.Path, json);
     private readonly EntryImport[] _imports = [.. plan.Steps.Select(step => new EntryImport(file, step.Sources, fleet.Console.Time))];
 
@@ -40,8 +43,9 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
             return isRefused ? ExitCodes.Failed : ExitCodes.Success;
         }
 
-        if (await PassAsync(
-            "import", (import, _, target, progress) => import.WriteAsync(target, overwrite, progress, cancellation), cancellation) is { } failure)
+        // Without --overwrite, no write replaces a room. One that runs before it is restored is reported as a collision.
+        var replacesRooms = overwrite == true && plan.Steps.Zip(_imports).Any(each => each.First.Target is null && each.Second.HasRooms);
+        if (await (replacesRooms ? ReplaceRoomsAsync(collisions > 0, cancellation) : WriteAsync(overwrite, cancellation)) is { } failure)
             throw new TransferException($"{failure} The import is incomplete. You can safely run it again.");
         foreach (var (step, import) in plan.Steps.Zip(_imports))
             _output.Written(step, import.Counts);
@@ -60,6 +64,61 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
             : throw new TransferException(
                 $"The data is written, but some workers may still serve what they had before. {stale} "
                     + "Restart those workers, or run the import again with --missing-only.");
+    }
+
+    private Task<string?> WriteAsync(bool? overwrite, CancellationToken cancellation) =>
+        PassAsync("import", (import, _, target, progress) => import.WriteAsync(target, overwrite, progress, cancellation), cancellation);
+
+    /// <summary>Writes while no room runs, so that the rooms of the file continue from one moment. Returns the failure, or null.</summary>
+    /// <exception cref="TransferException">The rooms cannot be stopped. Nothing was written.</exception>
+    private async Task<string?> ReplaceRoomsAsync(bool hasCollisions, CancellationToken cancellation)
+    {
+        var console = fleet.Console;
+        var hold = new FleetHold(fleet);
+        try
+        {
+            console.WriteError("Stopping all rooms until the import has ended.");
+            if (await hold.ConfirmAsync(cancellation) is { } problem)
+                throw new TransferException($"Cannot stop the rooms. {problem} Nothing was written.");
+            if (hasCollisions && hold.OldWorkers is [_, ..])
+            {
+                throw new TransferException(
+                    $"{CannotHold(hold)} Nothing was written. Finish the upgrade first, or import into a new fleet without --overwrite.");
+            }
+
+            var failure = await WriteWhileHeldAsync(hold, cancellation);
+            if (hold.OldWorkers is [_, ..])
+                console.WriteError($"{CannotHold(hold)} Rooms that have run there during the import may disagree with the others.");
+            return failure is null ? null : $"{failure} Rooms run again, and may disagree with each other.";
+        }
+        finally
+        {
+            if (await hold.EndAsync() is [_, ..] silent)
+                console.WriteError($"No reply from {string.Join(", ", silent)}. Rooms run there again within {HumanUnits.Duration(HoldRequest.Lease)}.");
+            if (hold.FailedCalls > 0)
+                console.WriteError($"{CommandLines.Counted(hold.FailedCalls, "call")} to rooms failed with Unavailable, because no room ran during the import.");
+        }
+
+        static string CannotHold(FleetHold hold) => $"Version 0.11 and older cannot stop their rooms for an import: {string.Join(", ", hold.OldWorkers)}.";
+    }
+
+    /// <summary>Writes all entries, and again if a worker was not held for the whole time. Returns the failure, or null.</summary>
+    private async Task<string?> WriteWhileHeldAsync(FleetHold hold, CancellationToken cancellation)
+    {
+        _ = hold.TakeNewlyHeld();
+        for (var pass = 1; ; pass++)
+        {
+            if (await hold.KeepDuringAsync(() => WriteAsync(overwrite: true, cancellation)) is { } failure)
+                return failure;
+            if (await hold.ConfirmAsync(cancellation) is { } problem)
+                return $"Cannot confirm that no room has run during the import. {problem}";
+            if (hold.TakeNewlyHeld() is not [_, ..] late)
+                return null;
+            var cause = $"Rooms may have run on {string.Join(", ", late)}, which started or lost contact during the import.";
+            if (pass == MaxWritePasses)
+                return cause;
+            fleet.Console.WriteError($"{cause} Writing all entries again.");
+        }
     }
 
     /// <summary>Returns why some workers have not confirmed that they serve the imported data, or null.</summary>

@@ -60,6 +60,12 @@ internal sealed class MockFleet : IAsyncDisposable
     /// <summary>Returns a worker's reply at the end of an import.</summary>
     public Func<string, Reply> Refresh { get; set; } = _ => Reply.Done();
 
+    /// <summary>Returns a worker's reply to a request to hold its rooms.</summary>
+    public Func<string, HoldRequest, Reply> Hold { get; set; } = (_, _) => Reply.Done();
+
+    /// <summary>Returns whether all workers have had time to report to the leader.</summary>
+    public Func<bool> IsSettled { get; set; } = () => true;
+
     /// <summary>The fleet store.</summary>
     public ConcurrentDictionary<string, (string Value, long LifetimeMs)> Entries { get; } = new();
 
@@ -148,9 +154,10 @@ internal sealed class MockFleet : IAsyncDisposable
             BackupStreamRequest when NeedsSecret => Reply.Failed(FailureCode.NotAuthorized, "use --secret-file"),
             BackupStreamRequest when !OldWorkers.Contains(node) => Reply.Done(new Parameter("pause", "1")),
             RefreshRequest => OldWorkers.Contains(node) ? Reply.Failed(FailureCode.UnknownAction, "unknown action") : Refresh(node),
+            HoldRequest hold => OldWorkers.Contains(node) ? Reply.Failed(FailureCode.UnknownAction, "unknown action") : Hold(node, hold),
             InventoryRequest.View => new DataView("manager")
             {
-                IsSettled = true,
+                IsSettled = IsSettled(),
                 Partitions = Partitions,
                 LocalStores = LocalStores,
                 Workers = [.. _workers.Select(worker => new DataWorkerView(worker.Node) { Address = worker.Address.ToString(), IsLive = true })],

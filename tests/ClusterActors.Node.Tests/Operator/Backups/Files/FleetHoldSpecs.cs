@@ -1,0 +1,143 @@
+using System.Collections.Concurrent;
+using ClusterActors.Node.Tests.Processes;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
+using static ClusterActors.Node.Tests.Operator.Backups.Files.ExportFiles;
+
+namespace ClusterActors.Node.Tests.Operator.Backups.Files;
+
+/// <summary>How an import that replaces rooms keeps the workers from running them.</summary>
+public sealed class FleetHoldSpecs : IAsyncLifetime, IDisposable
+{
+    private const string Key = "$rooms/state/account/a";
+    private const string InFile = """{"format":1,"state":1}""";
+    private const string InFleet = """{"format":1,"state":2}""";
+
+    private readonly ScratchFolder _folder = new();
+    private readonly MockFleet _fleet = new();
+
+    // The workers on which no room runs, and those of them at each write.
+    private readonly ConcurrentDictionary<string, string> _held = new();
+    private readonly List<string> _writes = [];
+    private Action _onWrite = () => { };
+
+    private string FilePath => Path.Combine(_folder.Path, "fleet.backup");
+
+    public Task InitializeAsync()
+    {
+        _fleet.AddWorker("x");
+        _fleet.AddWorker("y");
+        _fleet.Entries[Key] = (InFleet, 0);
+        _fleet.Hold = Hold;
+        _fleet.Intercept = (_, request, execute) =>
+        {
+            if (request.Operation == StoreOperation.Put)
+            {
+                _writes.Add(string.Concat(_held.Keys.Order(StringComparer.Ordinal)));
+                _onWrite();
+            }
+
+            return execute();
+        };
+        return WriteFleetAsync(FilePath, ("fleet/0", [(Key, InFile, 0)]));
+    }
+
+    public async Task DisposeAsync() => await _fleet.DisposeAsync();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task The_import_writes_when_the_rooms_of_all_workers_have_stopped_and_reports_the_failed_calls()
+    {
+        var requests = 0;
+        _fleet.Hold = (node, request) => (node, node == "y" ? ++requests : 0) switch
+        {
+            (_, 1) => Reply.Failed(FailureCode.Conflict, "bob is importing another backup"),
+            (_, 2) => new HoldStatus("stopping", Running: 5).ToReply(),
+            _ => Hold(node, request),
+        };
+
+        var (code, _, errors) = await ImportAsync("--overwrite");
+
+        Assert.Equal((0, "xy", 0), (code, string.Join(' ', _writes), _held.Count));
+        Assert.Contains("6 calls to rooms failed with Unavailable", errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_import_waits_until_a_new_leader_knows_all_workers()
+    {
+        var views = 0;
+        _fleet.IsSettled = () => views >= 3;
+        _fleet.Hold = (node, request) =>
+        {
+            if (node == "x" && ++views == 3)
+                _fleet.AddWorker("z");
+            return Hold(node, request);
+        };
+
+        Assert.Equal((0, "xyz"), ((await ImportAsync("--overwrite")).Code, string.Join(' ', _writes)));
+    }
+
+    [Theory]
+    [InlineData("z", "xy xyz")]
+    [InlineData("y", "xy xy")]
+    public async Task The_import_writes_again_after_a_worker_has_joined_or_restarted(string node, string writes)
+    {
+        _onWrite = () =>
+        {
+            _onWrite = () => { };
+            if (!_held.TryRemove(node, out _))
+                _fleet.AddWorker(node);
+        };
+
+        var (code, _, errors) = await ImportAsync("--overwrite");
+
+        Assert.Equal((0, writes, 0), (code, string.Join(' ', _writes), _held.Count));
+        Assert.Contains($"Rooms may have run on {node}, which started or lost contact during the import. Writing", errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_import_fails_if_a_worker_keeps_restarting_and_ends_the_holds()
+    {
+        _onWrite = () => _held.TryRemove("y", out _);
+
+        var (code, _, errors) = await ImportAsync("--overwrite");
+
+        Assert.Equal((1, 3, 0), (code, _writes.Count, _held.Count));
+        Assert.Contains("Rooms run again, and may disagree with each other. The import is incomplete.", errors, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(InFleet, 1, "", "import: y. Nothing was written. Finish the upgrade")]
+    [InlineData(InFile, 0, "x", "import: y. Rooms that have run there")]
+    public async Task An_old_worker_makes_the_import_refuse_if_it_would_change_a_value(string stored, int exitCode, string writes, string error)
+    {
+        _fleet.OldWorkers.Add("y");
+        _fleet.Entries[Key] = (stored, 0);
+
+        var (code, _, errors) = await ImportAsync("--overwrite");
+
+        Assert.Equal((exitCode, writes, 0), (code, string.Join(' ', _writes), _held.Count));
+        Assert.Contains(error, errors, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--missing-only")]
+    [InlineData("--overwrite --dry-run")]
+    public async Task An_import_that_replaces_nothing_stops_no_room(string options)
+    {
+        var requests = 0;
+        _fleet.Hold = (_, _) =>
+        {
+            Interlocked.Increment(ref requests);
+            return Reply.Done();
+        };
+
+        Assert.Equal((0, 0), ((await ImportAsync(options.Split(' '))).Code, requests));
+    }
+
+    private Reply Hold(string node, HoldRequest request) => new HoldStatus(
+        request.Ends ? _held.TryRemove(node, out var ended) ? ended : null : _held.GetOrAdd(node, _ => Guid.NewGuid().ToString()), FailedCalls: 3).ToReply();
+
+    private Task<(int Code, string Output, string Errors)> ImportAsync(params string[] options) => _fleet.RunAsync(["backup", "import", FilePath, .. options]);
+}
