@@ -16,6 +16,9 @@ public sealed class OriginReader : IAsyncDisposable
 
     private OriginReader(BackupStream stream, TimeSpan timeout) => (_stream, _timeout) = (stream, timeout);
 
+    /// <summary>How much longer than other replies a page may take.</summary>
+    internal TimeSpan ExtraPageTime { get; set; }
+
     /// <inheritdoc cref="BackupStream.CanPause"/>
     internal bool CanPause => _stream.CanPause;
 
@@ -44,7 +47,7 @@ public sealed class OriginReader : IAsyncDisposable
     public async Task<BackupMessage.Fetched> ReadAsync(ReadOnlyMemory<byte> after, CancellationToken cancellation = default)
     {
         await _stream.SendAsync(new BackupMessage.FetchEntries(after, MaxPageBytes), _timeout, cancellation);
-        return await _stream.ReceiveAsync<BackupMessage.Fetched>(_timeout, cancellation);
+        return await _stream.ReceiveAsync<BackupMessage.Fetched>(_timeout + ExtraPageTime, cancellation);
     }
 
     /// <summary>Closes the stream.</summary>

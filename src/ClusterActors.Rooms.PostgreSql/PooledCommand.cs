@@ -11,7 +11,7 @@ internal sealed class PooledCommand : IAsyncDisposable
 {
     // The database's default may be stricter, and then concurrent writers fail. The setting ends with the transaction. SET TRANSACTION would
     // log a warning without BEGIN.
-    private const string ReadCommitted = "SET transaction_isolation = 'read committed'";
+    public const string ReadCommitted = "SET transaction_isolation = 'read committed'";
 
     private readonly NpgsqlBatch _batch = new();
     private ConnectionPool _pool;

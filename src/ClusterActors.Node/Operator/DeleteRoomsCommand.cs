@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ClusterActors.Client;
+using ClusterActors.Node.Operator.Backups.Files;
 using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Rooms;
 
@@ -35,7 +36,9 @@ internal static class DeleteRoomsCommand
             }
 
             await using var client = options.Client(parsed, console);
-            return Report(console, request, await DeleteAsync(client, request, cancellation), parsed.GetValue(options.Json));
+            var json = parsed.GetValue(options.Json);
+            var deleted = await TransferProgress.FollowAsync(console, json, "deletion", progress => DeleteAsync(client, request, progress, cancellation));
+            return Report(console, request, deleted, json);
         });
         return command;
     }
@@ -48,7 +51,7 @@ internal static class DeleteRoomsCommand
     }
 
     /// <summary>Has one worker delete page after page. If it does not reply or is too old, the next worker continues.</summary>
-    private static async Task<DeletedRooms> DeleteAsync(ManagerClient client, RoomsRequest request, CancellationToken cancellation)
+    private static async Task<DeletedRooms> DeleteAsync(ManagerClient client, RoomsRequest request, TransferProgress progress, CancellationToken cancellation)
     {
         var fleet = await client.RoomsAsync(new RoomsRequest(), cancellation);
         var count = 0;
@@ -59,6 +62,7 @@ internal static class DeleteRoomsCommand
                 count += page.Count;
                 if (page.Next is null)
                     return page with { Count = count };
+                progress.ShowAmount(() => $"{CommandLines.Counted(count, "room")} done");
                 request = request with { After = page.Next };
             }
         }

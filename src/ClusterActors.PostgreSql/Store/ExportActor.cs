@@ -1,41 +1,60 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Rooms.PostgreSql;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Store.Log;
+using Npgsql;
 using static ClusterActors.PostgreSql.Store.StoreRows;
 
 namespace ClusterActors.PostgreSql.Store;
 
 /// <summary>
 /// Serves <c>backup export</c> (PROTOCOL.md section 4.10). One statement reads the entries, rooms and alarms, so they are one snapshot.
-/// It holds a connection, so the actor serves one link at a time. It has no children and one behavior.
+/// It holds a connection for long, so it has one outside the pool of the rooms, and the actor serves one link at a time. The end of the link
+/// cancels the statement. The actor has no children and one behavior.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The source of a link is disposed of when its statement has ended.")]
 internal sealed class ExportActor(FleetDatabase database, string node) : UntypedActor
 {
     private sealed record Page(IActorRef Link, BackupMessage.Fetched? Entries, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private const int PageBytes = 1 << 20;
+    private const int SortSeconds = 600;
 
-    // The role's limits are meant for the application's statements. The second one exists since PostgreSQL 17.
-    private const string LiftTimeouts = "SELECT set_config(name, '0', true) FROM pg_settings WHERE name IN ('statement_timeout', 'transaction_timeout')";
-
-    // Rooms and alarms get the keys that they have in an embedded store. See FleetRoomStore.
-    private readonly string _select = $$"""
-        SELECT key, coalesce(value, convert_to(record::text, 'UTF8')), {{Expiry}},
-            (SELECT {{LastVersion(database.Schema)}} FROM {{database.Schema}}.clusteractors_store_clock AS clock) FROM (
-            SELECT key, value, NULL::json AS record, expires_at FROM {{database.Schema}}.clusteractors_store
-            UNION ALL SELECT convert_to('$rooms/state/' || type || '/'
-                || CASE type WHEN '{{SegmentRecords.Type}}' THEN id ELSE replace(replace(id, '%', '%25'), '{', '%7B') END, 'UTF8'), NULL, record, expires_at
-                FROM {{database.Schema}}.clusteractors_rooms
-            UNION ALL SELECT convert_to('$rooms/alarms/{' || shard || '}/' || lpad(to_hex(due), 12, '0') || '/' || lpad(to_hex(token), 16, '0'), 'UTF8'),
-                convert_to(type || '/' || id, 'UTF8'), NULL, NULL FROM {{database.Schema}}.clusteractors_room_alarms) AS everything
-        WHERE {{IsCurrent}} ORDER BY key
+    // The role's limits are meant for the application's statements. The second one exists since PostgreSQL 17. Compiling would only delay the first row.
+    private const string Prepare = """
+        SELECT set_config(name, '0', true) FROM pg_settings WHERE name IN ('statement_timeout', 'transaction_timeout', 'jit')
         """;
 
+    // Rooms and alarms get the keys that they have in an embedded store. See FleetRoomStore. No index has the order of those keys, so the server
+    // sorts them, and then looks up each value as it sends the row. OFFSET keeps it from joining first, which would sort the values too.
+    private readonly string _select = $$"""
+        SELECT sorted.key, found.value, {{Expiry}},
+            (SELECT {{LastVersion(database.Schema)}} FROM {{database.Schema}}.clusteractors_store_clock AS clock)
+        FROM (
+            SELECT key, NULL::text COLLATE "C" AS type, NULL::text COLLATE "C" AS id, false AS is_alarm FROM {{database.Schema}}.clusteractors_store
+            UNION ALL SELECT convert_to('$rooms/state/' || type || '/'
+                || CASE type WHEN '{{SegmentRecords.Type}}' THEN id ELSE replace(replace(id, '%', '%25'), '{', '%7B') END, 'UTF8'), type, id, false
+                FROM {{database.Schema}}.clusteractors_rooms
+            UNION ALL SELECT convert_to('$rooms/alarms/{' || shard || '}/' || lpad(to_hex(due), 12, '0') || '/' || lpad(to_hex(token), 16, '0'), 'UTF8'),
+                type, id, true FROM {{database.Schema}}.clusteractors_room_alarms
+            ORDER BY key OFFSET 0) AS sorted,
+        LATERAL (
+            SELECT value, expires_at FROM {{database.Schema}}.clusteractors_store WHERE sorted.type IS NULL AND key = sorted.key
+            UNION ALL SELECT convert_to(record::text, 'UTF8'), expires_at FROM {{database.Schema}}.clusteractors_rooms
+                WHERE NOT sorted.is_alarm AND type = sorted.type AND id = sorted.id
+            UNION ALL SELECT convert_to(sorted.type || '/' || sorted.id, 'UTF8'), NULL WHERE sorted.is_alarm
+            OFFSET 0) AS found
+        WHERE {{IsCurrent}} ORDER BY sorted.key
+        """;
+
+    private CancellationTokenSource? _ended;
     private IActorRef? _link;
     private IAsyncEnumerator<BackupMessage.Fetched>? _pages;
     private Task<Page>? _reading;
@@ -52,7 +71,8 @@ internal sealed class ExportActor(FleetDatabase database, string node) : Untyped
                 offered.Link.Tell(new PeerLinkCommands.Refuse(FailureCode.NoCapacity, $"{node} is serving another export"));
                 break;
             case PeerLinkEvents.Offered offered:
-                (_link, _pages) = (Context.Watch(offered.Link), ReadAsync().GetAsyncEnumerator());
+                _ended = new CancellationTokenSource();
+                (_link, _pages) = (Context.Watch(offered.Link), ReadAsync(_ended.Token).GetAsyncEnumerator());
                 _link.Tell(new PeerLinkCommands.Accept(Self, node));
                 break;
             case PeerLinkEvents.Came received:
@@ -90,33 +110,40 @@ internal sealed class ExportActor(FleetDatabase database, string node) : Untyped
         }
     }
 
-    private static async Task CloseAsync(Task reading, IAsyncEnumerator<BackupMessage.Fetched> pages)
+    private static async Task CloseAsync(CancellationTokenSource ended, Task reading, IAsyncEnumerator<BackupMessage.Fetched> pages)
     {
+        await ended.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await reading.ConfigureAwait(false);
         await pages.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        ended.Dispose();
     }
 
     private void End()
     {
         if (_pages is not null)
-            _ = CloseAsync(_reading ?? Task.CompletedTask, _pages);
-        (_link, _pages, _reading) = (null, null, null);
+            _ = CloseAsync(_ended!, _reading ?? Task.CompletedTask, _pages);
+        (_link, _pages, _reading, _ended) = (null, null, null, null);
     }
 
-    private async IAsyncEnumerable<BackupMessage.Fetched> ReadAsync()
+    private async IAsyncEnumerable<BackupMessage.Fetched> ReadAsync([EnumeratorCancellation] CancellationToken ended)
     {
-        await database.OpenAsync(CancellationToken.None).ConfigureAwait(false);
-        await using var command = database.Data.CreateCommand(LiftTimeouts);
-        command.Add(_select);
+        await database.OpenAsync(ended).ConfigureAwait(false);
+        await using var connection = await database.Data.OpenConnectionAsync().ConfigureAwait(false);
+        await using var batch = new NpgsqlBatch(connection)
+        {
+            BatchCommands = { new(PooledCommand.ReadCommitted), new(Prepare), new(_select) },
+            Timeout = SortSeconds,
+        };
+        database.Data.Hosts.LeaveTraces();
+        await using var rows = await batch.ExecuteReaderAsync(ended).ConfigureAwait(false);
 
-        // The server sorts the rooms before it sends the first row.
-        command.CommandTimeout = 600;
-        await using var rows = await command.ExecuteReaderAsync().ConfigureAwait(false);
-        await rows.NextResultAsync().ConfigureAwait(false);
-        for (var hasRow = await rows.ReadAsync().ConfigureAwait(false); hasRow;)
+        // Between two pages, no read is there to be cancelled. Closing the reader would then receive all remaining rows.
+        await using var cancelling = ended.Register(batch.Cancel);
+        await rows.NextResultAsync(ended).ConfigureAwait(false);
+        for (var hasRow = await rows.ReadAsync(CancellationToken.None).ConfigureAwait(false); hasRow;)
         {
             var (page, point) = (new ArrayBufferWriter<byte>(), ToVersion(rows.GetInt64(3)));
-            for (; hasRow && page.WrittenCount < PageBytes; hasRow = await rows.ReadAsync().ConfigureAwait(false))
+            for (; hasRow && page.WrittenCount < PageBytes; hasRow = await rows.ReadAsync(CancellationToken.None).ConfigureAwait(false))
                 Write(page, rows.GetFieldValue<byte[]>(0), rows.GetFieldValue<byte[]>(1), rows.GetInt64(2));
             yield return new BackupMessage.Fetched(FetchKind.Entries, point, hasRow, page.WrittenMemory);
         }

@@ -1,7 +1,9 @@
+using ClusterActors.Client;
 using ClusterActors.Node.Tests.Operator;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Rooms.Tests;
 using ClusterActors.TestRooms;
+using ClusterActors.TestSupport;
 using static ClusterActors.Node.Tests.Operator.Backups.Files.ExportFiles;
 
 namespace ClusterActors.Node.Tests.Processes.PostgreSql;
@@ -101,6 +103,44 @@ public sealed class DatabaseBackupSpecs(PostgreSqlServer server) : IClassFixture
         await RunAsync(instance, 0, "backup", "export", file);
 
         Assert.Contains(await EntriesOfAsync(file), entry => entry.Key.StartsWith("$rooms/state/counter/", StringComparison.Ordinal));
+    }
+
+    [SkippableFact]
+    public async Task An_export_streams_and_its_statement_ends_with_its_link()
+    {
+        const string Exports = "SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query LIKE '%$rooms/alarms/%' AND pid <> pg_backend_pid()";
+        var database = await server.CreateSchemaAsync();
+        await using var instance = await NodeProcess.RunAsync([$"postgreSql.connectionString=\"{database}\"", "postgreSql.schema=large", .. Counters]);
+        Assert.Equal("1 ok 5", await AddAsync(instance, 5));
+
+        // Two pages of rooms, and a last one whose record takes an hour to read.
+        await PostgreSqlServer.ExecuteAsync(database, """
+            INSERT INTO large.clusteractors_rooms SELECT 'large', n, 1, to_json(repeat('x', 300000)) FROM generate_series(1, 9) AS n;
+            CREATE FUNCTION large.slowly(id text, record json) RETURNS json STABLE LANGUAGE plpgsql
+                AS 'BEGIN PERFORM pg_sleep(3600) WHERE id = current_setting(''large.slow_id''); RETURN record; END';
+            ALTER FUNCTION large.slowly SET large.slow_id = '9';
+            ALTER TABLE large.clusteractors_rooms RENAME TO rooms;
+            CREATE VIEW large.clusteractors_rooms AS SELECT type, id, version, large.slowly(id, record) AS record, expires_at FROM large.rooms
+            """);
+
+        // The link ends between two pages, and then while the server has not sent the first.
+        await using (var reader = await OpenAsync())
+            Assert.False((await reader.ReadAsync(default)).Records.IsEmpty);
+        await PostgreSqlServer.HoldsAsync(database, $"({Exports}) = 0");
+
+        await PostgreSqlServer.ExecuteAsync(database, "ALTER FUNCTION large.slowly SET large.slow_id = '1'");
+        await using (var reader = await OpenAsync())
+        {
+            using var abandoned = new CancellationTokenSource();
+            var reading = reader.ReadAsync(default, abandoned.Token);
+            await PostgreSqlServer.HoldsAsync(database, $"({Exports} AND wait_event = 'PgSleep') = 1");
+            await abandoned.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
+        }
+
+        await PostgreSqlServer.HoldsAsync(database, $"({Exports}) = 0");
+
+        Task<OriginReader> OpenAsync() => OriginReader.OpenAsync(instance.Manager, "fleet/0", "test", new ClientSettings { Timeout = Eventually.Limit });
     }
 
     private static async Task<string> AddAsync(NodeProcess node, int amount)

@@ -25,6 +25,9 @@ internal sealed class EntryFileWriter : IAsyncDisposable
     /// <summary>The number of entries written for the current store.</summary>
     public long Count { get; private set; }
 
+    /// <summary>The number of bytes in the file.</summary>
+    public long Length => _file.Position;
+
     /// <summary>The key of the last entry. Empty before the first.</summary>
     public ReadOnlyMemory<byte> LastKey { get; private set; }
 

@@ -15,6 +15,9 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
     private static readonly Comparer<(FileEntry Entry, int Source)> KeyOrder = Comparer<(FileEntry Entry, int Source)>.Create((one, other) =>
         one.Entry.Utf8Key.Span.SequenceCompareTo(other.Entry.Utf8Key.Span) is not 0 and var order ? order : one.Source.CompareTo(other.Source));
 
+    // The stages that the file is known to have.
+    private readonly HashSet<ImportStage> _stages = [];
+
     /// <summary>The counts of the current or last pass.</summary>
     public ImportCounts Counts { get; private set; } = new();
 
@@ -96,6 +99,7 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
         await foreach (var (entry, store) in entries.WithCancellation(cancellation))
         {
             HasRooms |= ReservedEntries.IsRecord(entry.Utf8Key.Span);
+            _stages.Add(StageOf(entry));
 
             // The requests of a batch run concurrently, so each stage has batches of its own.
             if (batch is [.., var previous] && StageOf(previous.Entry) != StageOf(entry))
@@ -135,15 +139,16 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
             yield return batch;
     }
 
-    /// <summary>Reads the file for the first stage, and again for each other one that it has.</summary>
+    /// <summary>Reads the file once for each stage that it has. Without an earlier pass, reading for the first stage finds the others.</summary>
     private async IAsyncEnumerable<(FileEntry Entry, string Store)> ReadInStagesAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        HashSet<ImportStage> present = [ImportStage.Segments];
-        foreach (var stage in Enum.GetValues<ImportStage>().Where(present.Contains))
+        if (_stages.Count == 0)
+            _stages.Add(ImportStage.Segments);
+        foreach (var stage in Enum.GetValues<ImportStage>().Where(_stages.Contains))
         {
             await foreach (var item in ReadAllAsync(cancellation))
             {
-                present.Add(StageOf(item.Entry));
+                _stages.Add(StageOf(item.Entry));
                 if (StageOf(item.Entry) == stage)
                     yield return item;
             }

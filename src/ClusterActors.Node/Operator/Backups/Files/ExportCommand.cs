@@ -60,7 +60,8 @@ internal static class ExportCommand
         var done = await TransferProgress.FollowAsync(console, json, $"export of {name}", async progress =>
         {
             await using var file = EntryFileWriter.Create(path);
-            var header = await FleetExport.CopyAsync(reader, file, name, console.Time.GetUtcNow(), () => progress.Show(file.Count), cancellation);
+            var header = await FleetExport.CopyAsync(
+                reader, file, name, console.Time.GetUtcNow(), () => progress.ShowAmount(() => $"{HumanUnits.Bytes(file.Length)} written"), cancellation);
             await file.EndStoreAsync(cancellation);
             await file.CompleteAsync(cancellation);
             return new FileTransfer(path, name, primary.Node, file.Count) { Point = header.Point };
@@ -86,7 +87,7 @@ internal static class ExportCommand
     {
         var console = fleet.Console;
         var backup = await TransferProgress.FollowAsync(
-            console, json, "export of the fleet", progress => new FleetExport(fleet, path, skip, progress.ShowStores).RunAsync(cancellation));
+            console, json, "export of the fleet", progress => new FleetExport(fleet, path, skip, progress.ShowAmount).RunAsync(cancellation));
         var warning = await RecordAsync(fleet, backup, cancellation);
         foreach (var line in json ? [ToJson(backup, isRecorded: warning is null)] : Describe(backup))
             console.WriteLine(line);

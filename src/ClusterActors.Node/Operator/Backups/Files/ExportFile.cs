@@ -10,15 +10,18 @@ namespace ClusterActors.Node.Operator.Backups.Files;
 /// <param name="Skipped">The stores that the export left out.</param>
 internal sealed record ExportFile(string Path, FleetFileHeader? Fleet, IReadOnlyList<ExportedStore> Stores, IReadOnlyList<string> Skipped)
 {
-    /// <summary>Reads a whole file and verifies its checksums.</summary>
+    private const int ProgressBytes = 16 * 1024 * 1024;
+
+    /// <summary>Reads a whole file and verifies its checksums. Now and then, it calls <paramref name="progress"/> with the bytes that are done.</summary>
     /// <exception cref="EntryFileException">The file is invalid.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    public static async Task<ExportFile> VerifyAsync(string path, CancellationToken cancellation)
+    public static async Task<ExportFile> VerifyAsync(string path, Action<long>? progress = null, CancellationToken cancellation = default)
     {
         await using var reader = EntryFileReader.Open(path);
         var first = await reader.ReadHeaderAsync(cancellation);
         var fleet = first as FleetFileHeader;
         var (stores, skipped) = (new List<ExportedStore>(), new List<string>());
+        var reported = 0L;
         for (var i = 0; i < (fleet?.Sections ?? 1); i++)
         {
             var (offset, header) = fleet is null ? (0, first) : (reader.Offset, await reader.ReadHeaderAsync(cancellation));
@@ -30,6 +33,8 @@ internal sealed record ExportFile(string Path, FleetFileHeader? Fleet, IReadOnly
 
             while (await reader.ReadAsync(cancellation) is not null)
             {
+                if (reader.Offset - reported >= ProgressBytes)
+                    progress?.Invoke(reported = reader.Offset);
             }
 
             stores.Add(new ExportedStore((EntryFileHeader)header, reader.Count, offset));

@@ -12,8 +12,8 @@ namespace ClusterActors.Node.Operator.Backups.Files;
 /// <param name="fleet">The fleet.</param>
 /// <param name="path">The file.</param>
 /// <param name="skip">The partitions and local stores to leave out.</param>
-/// <param name="progress">Called with the number of stores that are done, and their total.</param>
-internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCollection<string> skip, Action<long, long> progress)
+/// <param name="progress">Called after each page, with a function that says how much is done.</param>
+internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCollection<string> skip, Action<Func<string>> progress)
 {
     /// <summary>The snapshots of the partitions, with the view that named their primaries, and the time when they were taken.</summary>
     private sealed record Moment(PartitionSnapshots Readers, DataView View, DateTimeOffset Date);
@@ -30,6 +30,7 @@ internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCol
     private FleetFileHeader _header = null!;
     private bool _isFromOldManager;
     private long _pagesRead;
+    private int _storesDone;
 
     private TimeProvider Time => fleet.Console.Time;
 
@@ -137,6 +138,7 @@ internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCol
         await file.BeginAsync(_header, cancellation);
         foreach (var (index, name) in _names.Index())
         {
+            _storesDone = index;
             if (skip.Contains(name))
             {
                 await file.BeginAsync(new SkippedHeader(name), cancellation);
@@ -150,8 +152,6 @@ internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCol
             {
                 stores.Add(await RetryAsync(name, () => StoreReadException.WrapAsync(name, AppendAsync(file, name, cancellation)), cancellation));
             }
-
-            progress(index + 1, _names.Length);
         }
 
         await file.CompleteAsync(cancellation);
@@ -162,13 +162,17 @@ internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCol
     private async Task<FileTransfer> AppendAsync(EntryFileWriter file, string name, CancellationToken cancellation)
     {
         await using var reader = await OpenAsync(name, cancellation);
+
+        // A database sorts all keys before its first page. Asking again would only repeat that.
+        if (_view.Database is not null)
+            reader.ExtraPageTime = fleet.Wait;
         return await AppendAsync(file, name, reader, PrimaryOf(_view, name).Node, Time.GetUtcNow(), cancellation);
     }
 
     private async Task<FileTransfer> AppendAsync(
         EntryFileWriter file, string name, OriginReader reader, string primary, DateTimeOffset date, CancellationToken cancellation)
     {
-        var header = await CopyAsync(reader, file, name, date, () => _pagesRead++, cancellation);
+        var header = await CopyAsync(reader, file, name, date, NotePage, cancellation);
 
         // A former primary also answers reads, but may lack acknowledged writes.
         _view = await fleet.DataAsync(cancellation);
@@ -176,6 +180,12 @@ internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCol
             throw new StoreReadException(name, $"{primary} stopped serving it during the export");
         await file.EndStoreAsync(cancellation);
         return new FileTransfer(path, name, primary, file.Count) { Point = header.Point };
+
+        void NotePage()
+        {
+            _pagesRead++;
+            progress(() => $"{HumanUnits.Bytes(file.Length)} written{(_names.Length > 1 ? $", {_storesDone} of {_names.Length} stores done" : "")}");
+        }
     }
 
     private Task<OriginReader> OpenAsync(string name, CancellationToken cancellation) =>
@@ -206,7 +216,9 @@ internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCol
                 {
                     throw new TransferException(
                         $"Cannot read {failure.Store}: {failure.Message}. No file was written. "
-                            + $"Fix the problem, or use --skip {failure.Store} for a backup without it.",
+                            + (_view.Database is null
+                                ? $"Fix the problem, or use --skip {failure.Store} for a backup without it."
+                                : "Fix the problem, or pass a longer --wait if PostgreSQL needs more time to sort the keys."),
                         failure);
                 }
             }

@@ -135,7 +135,8 @@ internal sealed class ImportCommand
     private async Task<int> RunAsync(OperatorCall call, CancellationToken cancellation)
     {
         // Verify the whole file before writing anything.
-        var file = await ExportFile.VerifyAsync(call.Get(_file)!, cancellation);
+        var file = await TransferProgress.FollowAsync(call.Console, call.IsJson, "verify", progress =>
+            ExportFile.VerifyAsync(call.Get(_file)!, bytes => progress.ShowAmount(() => $"{HumanUnits.Bytes(bytes)} read"), cancellation));
         var (origin, json, isDryRun) = (call.Get(_origin), call.IsJson, call.Get(_dryRun));
         var choices = new ImportOptions(call.Get(_into) is not null, call.Get(_map) ?? [], call.Get(_skip) ?? []);
         bool? overwrite = call.Get(_overwrite) ? true : call.Get(_missing) ? false : null;

@@ -128,32 +128,40 @@ internal static class TransferErrors
     }
 }
 
-/// <summary>Shows the progress of a transfer: in place on a terminal, otherwise a line per 10 % if the total is known.</summary>
-internal sealed class TransferProgress(string title, Capabilities terminal, Action<string> show)
+/// <summary>Shows the progress of long work: in place on a terminal, otherwise a line per 10 %, or every 10 seconds if the total is unknown.</summary>
+internal sealed class TransferProgress(string title, Capabilities terminal, TimeProvider time, Action<string> show)
 {
+    private static readonly TimeSpan LineInterval = TimeSpan.FromSeconds(10);
+
     private string? _shown;
+    private long _shownAt = time.GetTimestamp();
 
     /// <summary>Runs the work and shows its progress, unless the output is JSON.</summary>
     public static Task<T> FollowAsync<T>(OperatorConsole console, bool json, string title, Func<TransferProgress, Task<T>> work) =>
-        console.FollowAsync(json, show => work(new TransferProgress(title, console.Out.Profile.Capabilities, json ? _ => { } : show)));
+        console.FollowAsync(json, show => work(new TransferProgress(title, console.Out.Profile.Capabilities, console.Time, json ? _ => { } : show)));
 
     /// <summary>Shows how many entries are done.</summary>
-    public void Show(long done, long? all = null) => Show(done, all, () => BackupNotes.Progress(done, all, terminal.Unicode));
-
-    /// <summary>Shows how many partitions and local stores are done.</summary>
-    public void ShowStores(long done, long all) => Show(done, all, () => $"{HumanUnits.Count(done)} of {HumanUnits.Count(all)} stores");
-
-    private void Show(long done, long? all, Func<string> live)
+    public void Show(long done, long all)
     {
-        var words = (terminal.Ansi, all) switch
-        {
-            (true, _) => live(),
-            (false, > 0) when BackupNotes.Percent(done, all.Value) / 10 * 10 is > 0 and < 100 and var tenth => $"{tenth} %",
-            _ => null,
-        };
-        if (words is null || words == _shown)
+        if (terminal.Ansi)
+            Show(BackupNotes.Progress(done, all, terminal.Unicode));
+        else if (all > 0 && BackupNotes.Percent(done, all) / 10 * 10 is > 0 and < 100 and var tenth)
+            Show($"{tenth} %");
+    }
+
+    /// <summary>Shows how much is done of work whose total is unknown.</summary>
+    public void ShowAmount(Func<string> words)
+    {
+        if (terminal.Ansi || time.GetElapsedTime(_shownAt) >= LineInterval)
+            Show(words());
+    }
+
+    private void Show(string words)
+    {
+        if (words == _shown)
             return;
         _shown = words;
+        _shownAt = time.GetTimestamp();
         show($"{title}: {words}");
     }
 }
