@@ -96,7 +96,7 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
             if (await hold.EndAsync() is [_, ..] silent)
                 console.WriteError($"No reply from {string.Join(", ", silent)}. Rooms run there again within {HumanUnits.Duration(HoldRequest.Lease)}.");
             if (hold.FailedCalls > 0)
-                console.WriteError($"{CommandLines.Counted(hold.FailedCalls, "call")} to rooms failed with Unavailable, because no room ran during the import.");
+                console.WriteError($"{CommandLines.Counted(hold.FailedCalls, "call")} to rooms failed with Unavailable during the import.");
         }
 
         static string CannotHold(FleetHold hold) => $"Version 0.11 and older cannot stop their rooms for an import: {string.Join(", ", hold.OldWorkers)}.";
