@@ -58,10 +58,7 @@ internal sealed class CgroupV1(SystemFiles files) : ICgroup
         .Where(quota => quota is not null)
         .MinBy(quota => quota!.Value.Cores);
 
-    public MemoryReading? ReadMemory() => CgroupPath.Walk(files, MountOf("memory"), "memory")
-        .Select(Memory)
-        .Where(memory => memory is not null)
-        .MinBy(memory => memory!.Value.Total);
+    public IEnumerable<MemoryReading> ReadMemoryLimits() => CgroupPath.Walk(files, MountOf("memory"), "memory").Select(Memory).OfType<MemoryReading>();
 
     // cpu and cpuacct are mounted separately, or together in either order.
     private string MountOf(string controller) => Base + (controller switch
@@ -84,12 +81,15 @@ internal sealed class CgroupV1(SystemFiles files) : ICgroup
 
     private MemoryReading? Memory(string group)
     {
-        if (files.Number(group + "/memory.limit_in_bytes") is not (> 0 and < NoLimit and var limit))
+        // A container cannot see its parents, such as an ECS task, but the statistics have their lowest limit.
+        var stat = files.Text(group + "/memory.stat");
+        var inherited = SystemFiles.NumberAfter("hierarchical_memory_limit", stat) ?? NoLimit;
+        var limit = Math.Min(files.Number(group + "/memory.limit_in_bytes") ?? NoLimit, inherited);
+        if (limit is <= 0 or >= NoLimit)
         {
             return null;
         }
 
-        var stat = files.Text(group + "/memory.stat");
         var used = files.Number(group + "/memory.usage_in_bytes") - (SystemFiles.NumberAfter("total_inactive_file", stat) ?? 0);
         var anonymous = SystemFiles.NumberAfter("total_rss", stat) + (SystemFiles.NumberAfter("total_shmem", stat) ?? 0);
         return new MemoryReading(limit, used >= 0 ? used : null) { Anonymous = anonymous };
@@ -110,10 +110,17 @@ internal sealed class CgroupV2(SystemFiles files) : ICgroup
         .Where(quota => quota is not null)
         .MinBy(quota => quota!.Value.Cores);
 
-    public MemoryReading? ReadMemory() => CgroupPath.Walk(files, Mount, NoController)
-        .Select(Memory)
-        .Where(memory => memory is not null)
-        .MinBy(memory => memory!.Value.Total);
+    public IEnumerable<MemoryReading> ReadMemoryLimits() => CgroupPath.Walk(files, Mount, NoController).Select(Memory).OfType<MemoryReading>();
+
+    /// <summary>Returns what the kernel holds for a cgroup and cannot drop. Linux before 5.18 reports only the parts, without their sum.</summary>
+    private static long KernelMemory(string stat)
+    {
+        var held = SystemFiles.NumberAfter("kernel", stat) - Of("slab_reclaimable")
+            ?? Of("kernel_stack") + Of("pagetables") + Of("percpu") + Of("slab_unreclaimable");
+        return Math.Max(held, 0) + Of("sock");
+
+        long Of(string name) => SystemFiles.NumberAfter(name, stat) ?? 0;
+    }
 
     // cpu.max: "quota period" in microseconds, "max period" for none.
     private CpuQuota? Quota(string group) =>
@@ -136,12 +143,12 @@ internal sealed class CgroupV2(SystemFiles files) : ICgroup
 
         var stat = files.Text(group + "/memory.stat");
         var used = files.Number(group + "/memory.current") - (SystemFiles.NumberAfter("inactive_file", stat) ?? 0);
-        var anonymous = SystemFiles.NumberAfter("anon", stat) + (SystemFiles.NumberAfter("shmem", stat) ?? 0);
+        var anonymous = SystemFiles.NumberAfter("anon", stat) + (SystemFiles.NumberAfter("shmem", stat) ?? 0) + KernelMemory(stat);
         return new MemoryReading(limit, used >= 0 ? used : null) { Anonymous = anonymous };
     }
 }
 
-/// <summary>The tightest limits among this process's cgroup and its ancestors.</summary>
+/// <summary>The limits of this process's cgroup and its ancestors.</summary>
 internal interface ICgroup
 {
     /// <summary>Returns the reader for the version that this machine has.</summary>
@@ -150,6 +157,6 @@ internal interface ICgroup
     /// <summary>The CPU limit, <see langword="null"/> when there is none.</summary>
     CpuQuota? ReadCpuQuota();
 
-    /// <summary>The memory limit and what is used of it, <see langword="null"/> when there is none.</summary>
-    MemoryReading? ReadMemory();
+    /// <summary>Each memory limit and what is used of it, nearest first. The use of an ancestor includes that of other processes.</summary>
+    IEnumerable<MemoryReading> ReadMemoryLimits();
 }

@@ -86,7 +86,8 @@ internal sealed class LinuxMachineSampler : IMachineSampler
     // In version 1, "no limit" is a number near 2^63. A limit above the machine's memory has no effect.
     private bool IsMemoryLimited(out MemoryReading limited)
     {
-        limited = _cgroup.ReadMemory() ?? default;
+        // Of equal limits, the farthest has the whole use.
+        limited = _cgroup.ReadMemoryLimits().Reverse().DefaultIfEmpty().MinBy(memory => memory.Total);
         return limited.Total is { } limit && !(limit >= MemInfo.Read(_files).Total);
     }
 }

@@ -99,7 +99,7 @@ internal sealed class PortableMachineSampler : IMachineSampler
 /// <summary>Total and used memory in bytes; <see langword="null"/> if unavailable.</summary>
 internal readonly record struct MemoryReading(long? Total, long? Used)
 {
-    /// <summary>The used bytes that are not a cache of files, so that the kernel cannot drop them. Only a cgroup reports them.</summary>
+    /// <summary>The used bytes that are not a cache, so that the kernel cannot drop them. Only a cgroup reports them.</summary>
     public long? Anonymous { get; init; }
 }
 

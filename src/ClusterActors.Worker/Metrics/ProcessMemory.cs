@@ -3,7 +3,7 @@ using ClusterActors.Core.Hosting;
 
 namespace ClusterActors.Worker.Metrics;
 
-/// <summary>Measures this process against the limit of its heap and, on Linux, against that of its cgroup.</summary>
+/// <summary>Measures this process against the limit of its heap and, on Linux, against those of its cgroups.</summary>
 /// <remarks>The heap's limit alone does not protect a container: the runtime, RocksDB and the C library need more than .NET leaves for them.</remarks>
 internal sealed class ProcessMemory : IProcessMemory
 {
@@ -13,7 +13,7 @@ internal sealed class ProcessMemory : IProcessMemory
     public ProcessMemory(string root)
     {
         var cgroup = OperatingSystem.IsLinux() ? ICgroup.Of(new SystemFiles(root)) : null;
-        _cgroup = cgroup?.ReadMemory() is null ? null : cgroup;
+        _cgroup = cgroup?.ReadMemoryLimits().Any() == true ? cgroup : null;
     }
 
     public long Allocated => GC.GetTotalAllocatedBytes();
@@ -23,11 +23,14 @@ internal sealed class ProcessMemory : IProcessMemory
         // The limit applies to the committed memory, which includes the gaps between objects.
         var collected = GC.GetGCMemoryInfo();
         var committed = Math.Max(collected.TotalCommittedBytes, GC.GetTotalMemory(forceFullCollection: false) + collected.FragmentedBytes);
-        var heap = new MemoryUse(committed, MemoryLimit.Available, "heap");
-        if (_cgroup?.ReadMemory() is not { Total: { } limit, Anonymous: { } used })
-            return heap;
-        var container = new MemoryUse(used, limit, "container");
-        return container.Spare < heap.Spare ? container : heap;
+        var tightest = new MemoryUse(committed, MemoryLimit.Available, "heap");
+        foreach (var group in _cgroup?.ReadMemoryLimits() ?? [])
+        {
+            if (group is { Total: { } limit, Anonymous: { } used } && new MemoryUse(used, limit, "container") is var use && use.Spare < tightest.Spare)
+                tightest = use;
+        }
+
+        return tightest;
     }
 
     public void Collect()
