@@ -25,6 +25,7 @@ public sealed class RoomException(RoomError error, string message) : Exception(m
     public bool MayHaveHappened { get; init; }
 
     /// <summary>For <see cref="RoomError.Failed"/>, the full name of the exception type that the room threw.</summary>
+    /// <remarks>For <see cref="RoomError.Overloaded"/>, it names <see cref="OutOfMemoryException"/> if the room has kept running out of memory.</remarks>
     public string? ExceptionType { get; init; }
 
     /// <summary>For <see cref="RoomError.Refused"/>, the code that the room has given, if any.</summary>
@@ -60,7 +61,7 @@ public enum RoomError
     /// <summary>No reply arrived in time.</summary>
     Timeout,
 
-    /// <summary>The room's mailbox is full, its worker is short of memory, or this worker has too many calls in flight.</summary>
+    /// <summary>The room's mailbox is full, its worker or this one is short of memory, or this worker has too many calls in flight.</summary>
     Overloaded,
 
     /// <summary>The call, its reply or the state is over its size limit.</summary>

@@ -35,6 +35,10 @@ internal abstract class PendingCall : IRoomReplyTarget
     private const int FirstResendMilliseconds = 400;
     private const int FirstRetryMilliseconds = 10;
 
+    // With a heap limit, the server GC of .NET can fail the allocation of a large object during a collection, however much memory is free.
+    // These attempts span more than half a second, and so outlast that.
+    private const int MemoryRetries = 5;
+
     // A room's next instance may have dropped a reply that is still on its way from the previous one.
     private const int LateReplyMilliseconds = 5000;
 
@@ -59,6 +63,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     private long _forgottenAt;
     private int _unaccounted;
     private int _attempts;
+    private int _failedAllocations;
 
     protected PendingCall(RoomCaller caller, in OutgoingCall call)
     {
@@ -131,7 +136,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         // The senders of other requests decide by what the room itself has saved.
         if (reply.MayHaveEffects && _body is CallRequest or JobCallRequest)
             _mayHaveEffects = true;
-        if (reply.Status is RoomStatus.Retry or RoomStatus.InProgress or RoomStatus.Interrupted || MayBeOvertaking(reply))
+        if (reply.Status is RoomStatus.Retry or RoomStatus.InProgress or RoomStatus.Interrupted || MayBeOvertaking(reply) || MayFindMemory(reply))
         {
             KeepTrying(reply);
         }
@@ -180,6 +185,9 @@ internal abstract class PendingCall : IRoomReplyTarget
 
     /// <summary>Whether no further attempt would get a stored reply instead.</summary>
     private static bool StaysUnrecorded(RoomReply reply) => reply is { Status: RoomStatus.Forgotten } or { IsDenial: true, IsRecorded: false };
+
+    private bool MayFindMemory(RoomReply reply) =>
+        reply is { Status: RoomStatus.Overloaded, ErrorType: RoomReply.MemoryType } && Interlocked.Increment(ref _failedAllocations) <= MemoryRetries;
 
     private bool MayBeOvertaking(RoomReply reply)
     {
@@ -266,6 +274,11 @@ internal abstract class PendingCall : IRoomReplyTarget
         try
         {
             SetResult(reply);
+        }
+        catch (Exception failure) when (OutOfMemory.HasCaused(failure))
+        {
+            var problem = $"The call has completed, but its reply cannot be read. {OutOfMemory.Problem}";
+            Throw(RoomError.Overloaded, problem, mayHaveHappened: true, exceptionType: null);
         }
         catch (Exception failure)
         {

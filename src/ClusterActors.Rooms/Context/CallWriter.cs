@@ -42,6 +42,10 @@ internal readonly struct CallWriter(RoomContext context, RoomType type, string i
         {
             throw Failure(RoomError.Failed, $"The call {method.Name} to {Key} was not sent. {refusal.Message}");
         }
+        catch (Exception failure) when (OutOfMemory.HasCaused(failure))
+        {
+            throw Failure(RoomError.Overloaded, $"The call {method.Name} to {Key} was not sent. {OutOfMemory.Problem}");
+        }
     }
 
     public RoomException Failure(RoomError error, string message)

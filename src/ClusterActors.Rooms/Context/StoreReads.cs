@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ClusterActors.Protocol;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Context;
@@ -39,6 +40,10 @@ internal static class StoreReads
                 return context.Hosting.State.Conflict is { } conflict
                     ? throw new InvalidOperationException(conflict)
                     : await read(timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (OutOfMemory.HasCaused(failure))
+            {
+                throw Failure(RoomError.Overloaded, OutOfMemory.Problem);
             }
             catch (Exception failure) when (failure is JsonException or InvalidDataException)
             {

@@ -24,6 +24,10 @@ internal static class FailedCalls
         return hasEarlierEffects ? reply with { MayHaveEffects = true } : request.WithEffects(reply);
     }
 
+    /// <summary>Whether a later call with the same key must learn that this run may have had effects in other rooms.</summary>
+    public static bool NeedsMark(RoomRequest request, RoomReply reply) =>
+        request.Body.Envelope?.Key is { Origin: KeyOrigin.Given } && request.WithEffects(reply).MayHaveEffects;
+
     /// <summary>Stores what a later call with the same key must know of a turn that has failed.</summary>
     /// <returns>The reply to send, and whether the record has changed.</returns>
     public static (RoomReply Reply, bool ChangesRecord) Keep(RoomContext context, RoomInstance room, RoomTurn turn, RoomReply reply)

@@ -23,6 +23,9 @@ internal enum BatchOutcome
 
     /// <summary>Certainly nothing was written.</summary>
     Rejected,
+
+    /// <summary>Certainly nothing was written, because there was no memory for it.</summary>
+    OutOfMemory,
 }
 
 /// <summary>

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
@@ -340,11 +341,7 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
             batch.Record = _record = projected?.Record ?? _record;
             var started = _context.Clock.Timestamp;
             var buffer = new RecordBuffer();
-            RoomRecordJson.Write(buffer, _record, Receipts, type.HasRules);
-
-            // An application's own store may keep the bytes, and any store may still read them after a failure.
-            var json = _context.Node.Store is IBuiltInRoomStore ? buffer.Written : buffer.Written.ToArray();
-            var isWritten = await TryWriteAsync(batch, _record, json, before, projected).ConfigureAwait(false);
+            var isWritten = await TryWriteAsync(batch, _record, buffer, before, projected).ConfigureAwait(false);
             if (isWritten)
                 buffer.Dispose();
             if (projected is not null)
@@ -444,7 +441,7 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
 
     private void FindNextDue() => NextDue = Math.Min(FirstAlarm, _timers.IsEmpty ? long.MaxValue : _timers.Min(timer => timer.Value.Due));
 
-    private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, ReadOnlyMemory<byte> json, RoomRecord before, ProjectedRoom.Save? projected)
+    private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, RecordBuffer buffer, RoomRecord before, ProjectedRoom.Save? projected)
     {
         var timeout = _context.Timeouts.After(_context.Options.CurrentCallTimeout);
         var outcome = BatchOutcome.Rejected;
@@ -452,6 +449,10 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
         string problem;
         try
         {
+            RoomRecordJson.Write(buffer, record, Receipts, type.HasRules);
+
+            // An application's own store may keep the bytes, and any store may still read them after a failure.
+            var json = _context.Node.Store is IBuiltInRoomStore ? buffer.Written : buffer.Written.ToArray();
             if (_keys is not null)
                 await _keys.Written.ConfigureAwait(false);
 
@@ -475,9 +476,14 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
         }
         catch (Exception failure)
         {
-            problem = $"The room cannot save: {failure.Message}";
+            var lacksMemory = OutOfMemory.HasCaused(failure);
+            problem = $"The room cannot save: {(lacksMemory ? OutOfMemory.Problem : failure.Message)}";
             if (failure is FleetStoreException { MayHaveHappened: false })
                 outcome = BatchOutcome.Rejected;
+
+            // A store can also run out of memory after it has sent the record. Only the next instance can tell then.
+            if (lacksMemory && outcome == BatchOutcome.Rejected)
+                outcome = BatchOutcome.OutOfMemory;
         }
 
         Monitor.Failed(type, key.Id, "save", problem);

@@ -100,7 +100,13 @@ internal sealed class RoomOutbox(RoomContext context, RoomType type, RoomInstanc
         }
         else
         {
-            Refuse(batch, batch.Outcome == BatchOutcome.Rejected ? RoomStatus.Retry : RoomStatus.Interrupted, batch.Problem);
+            var status = batch.Outcome switch
+            {
+                BatchOutcome.Rejected => RoomStatus.Retry,
+                BatchOutcome.OutOfMemory => RoomStatus.Overloaded,
+                _ => RoomStatus.Interrupted,
+            };
+            Refuse(batch, status, batch.Problem);
         }
 
         if (batch.HasLostMessages || batch is { Outcome: BatchOutcome.Unknown, Publications.Count: > 0 })
@@ -133,7 +139,8 @@ internal sealed class RoomOutbox(RoomContext context, RoomType type, RoomInstanc
     private void Refuse(RoomBatch? batch, RoomStatus status, string? problem)
     {
         batch?.Abandon();
+        var type = batch?.Outcome == BatchOutcome.OutOfMemory ? RoomReply.MemoryType : null;
         foreach (var held in batch?.Replies ?? [])
-            recent.Refuse(held.Request, status, problem ?? "The room cannot save.");
+            recent.Refuse(held.Request, RoomReply.Of(held.Request, status, problem ?? "The room cannot save.") with { ErrorType = type });
     }
 }

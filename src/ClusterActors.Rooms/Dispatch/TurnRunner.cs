@@ -119,6 +119,7 @@ internal sealed class TurnRunner(RoomContext context, RoomInstance instance, Liv
         var (status, type, problem) = failure switch
         {
             RefusedException invalid => (invalid.Status, null, failure.Message),
+            OutOfMemoryException => (RoomStatus.Overloaded, RoomReply.MemoryType, OutOfMemory.Problem),
             RoomException refusal when refusal == turn.Refusal => (RoomStatus.Failed, RoomReply.RefusalType + refusal.Code, failure.Message),
             _ => (RoomStatus.Failed, failure.GetType().FullName, $"The room threw {failure.GetType().Name}: {failure.Message}"),
         };
@@ -132,8 +133,13 @@ internal sealed class TurnRunner(RoomContext context, RoomInstance instance, Liv
             outbox.RequestWrite();
         if (turn.Request is not { } request)
             return;
-        if (!isCancelled && status != RoomStatus.Retry)
-            AnswerFailed(turn, request, RoomReply.Of(request, status, problem) with { ErrorType = type });
+
+        // A lack of memory is no outcome of the call, so the room forgets the attempt and the next one runs.
+        var reply = RoomReply.Of(request, status, problem) with { ErrorType = type };
+        if (failure is OutOfMemoryException && !FailedCalls.NeedsMark(request, reply))
+            mailbox.Recent.Refuse(request, reply);
+        else if (!isCancelled && status != RoomStatus.Retry)
+            AnswerFailed(turn, request, reply);
         else if (request.Body is OneWayRequest)
             outbox.Answer(request, RoomReply.Of(request, RoomStatus.Failed, WasLate), changesRecord: false, turn.Started); // Its sender is still waiting.
         else

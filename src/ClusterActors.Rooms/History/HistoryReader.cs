@@ -1,4 +1,5 @@
 using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
 
@@ -105,6 +106,10 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
         try
         {
             return (T)context.Types.Json.Dialects.Read(item.Value!, typeof(T)).Value!;
+        }
+        catch (Exception failure) when (OutOfMemory.HasCaused(failure))
+        {
+            throw new RoomException(RoomError.Overloaded, $"Entry {number} of the history of {room} cannot be read. {OutOfMemory.Problem}");
         }
         catch (Exception failure)
         {

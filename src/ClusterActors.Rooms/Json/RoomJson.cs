@@ -126,7 +126,7 @@ internal sealed class JsonCarrier
             bytes = JsonSerializer.SerializeToUtf8Bytes(value, Contract);
             difference = NeedsCheck(value, bytes) ? _json.Comparer.Compare(value, JsonSerializer.Deserialize(bytes, Contract)) : null;
         }
-        catch (Exception failure)
+        catch (Exception failure) when (!OutOfMemory.HasCaused(failure))
         {
             // The constructors, properties and converters of the type can throw anything.
             throw new RefusedException(RoomStatus.Failed, $"The {_role} {Contract.Type.Name} cannot be written as JSON and read again: {failure.Message}");

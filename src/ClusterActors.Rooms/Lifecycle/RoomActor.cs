@@ -224,7 +224,10 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         else if (load.Failure is { } failure)
         {
             _context.Monitor!.Failed(_type!, _id, "load", failure.Message);
-            _mailbox.Close(RoomStatus.Retry, $"The room cannot load its state: {failure.Message}");
+            if (OutOfMemory.HasCaused(failure))
+                _mailbox.Close(RoomStatus.Overloaded, $"The room cannot load its state. {OutOfMemory.Problem}", RoomReply.MemoryType);
+            else
+                _mailbox.Close(RoomStatus.Retry, $"The room cannot load its state: {failure.Message}");
         }
         else
         {

@@ -21,7 +21,7 @@ internal enum RoomStatus : byte
     /// <summary>The room no longer knows whether an earlier attempt ran.</summary>
     Forgotten = 5,
 
-    /// <summary>The room's mailbox is full.</summary>
+    /// <summary>The room's mailbox is full, or its worker lacks memory. This attempt has saved nothing.</summary>
     Overloaded = 6,
 
     /// <summary>The room's worker does not know the room type, the call or one of its arguments.</summary>

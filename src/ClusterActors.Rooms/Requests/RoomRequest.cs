@@ -56,6 +56,9 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
     /// <summary>The <see cref="ErrorType"/> of a call that would wait for itself.</summary>
     public const string CycleType = "cycle:";
 
+    /// <summary>The <see cref="ErrorType"/> of <see cref="RoomStatus.Overloaded"/> after a failed allocation. The caller makes a few more attempts.</summary>
+    public const string MemoryType = "System.OutOfMemoryException";
+
     /// <summary>Begins the <see cref="ErrorType"/> of a refusal, and is followed by its code. Version 0.7 takes that reply for a failure.</summary>
     public const string RefusalType = "refusal:";
 

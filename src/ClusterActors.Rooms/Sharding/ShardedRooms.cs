@@ -89,8 +89,17 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
     /// <inheritdoc/>
     public void Send(RoomRequest request)
     {
-        // The caller's thread writes the JSON, because all calls of this worker share the link.
-        _ = request.Body.Wire;
+        try
+        {
+            // The caller's thread writes the JSON, because all calls of this worker share the link.
+            _ = request.Body.Wire;
+        }
+        catch (Exception failure) when (OutOfMemory.HasCaused(failure))
+        {
+            request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Overloaded, OutOfMemory.Problem) with { ErrorType = RoomReply.MemoryType });
+            return;
+        }
+
         if (Volatile.Read(ref _running) is { Lease.IsHeld: true } running)
             running.Link.Send(request);
         else

@@ -111,7 +111,7 @@ internal sealed class RoomStorage
 
             return (record, receipts, format?.Read(record), null);
         }
-        catch (Exception failure)
+        catch (Exception failure) when (!Primitives.OutOfMemory.HasCaused(failure))
         {
             // The migrations, constructors and converters of the state's type can throw anything.
             return (record, receipts, null, failure.Message);

@@ -371,7 +371,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
             catch (Exception failure)
             {
                 // Refusals are frequent, and need no formatted stack trace.
-                Failure = failure as RoomException ?? ThrownExceptions.Readable(failure, "The room");
+                Failure = failure as RoomException ?? OutOfMemory.In(failure) ?? ThrownExceptions.Readable(failure, "The room");
                 if (Refusal is null)
                     span?.Fail(Failure);
                 Restore();

@@ -1,6 +1,7 @@
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Types;
 using ClusterActors.Rooms.Watching;
@@ -95,7 +96,8 @@ internal sealed class TurnAccess(RoomContext context, RoomType type, RoomTurn tu
         {
             var failure = ThrownExceptions.Readable(thrown, "The room");
             context.Monitor!.Failed(type, turn.Key.Id, "access", failure);
-            return new RoomException(RoomError.Failed, $"The access rules of {turn.Key} threw {failure.GetType().Name}: {failure.Message}");
+            var error = OutOfMemory.HasCaused(thrown) ? RoomError.Overloaded : RoomError.Failed;
+            return new RoomException(error, $"The access rules of {turn.Key} threw {failure.GetType().Name}: {failure.Message}");
         }
     }
 

@@ -1,5 +1,6 @@
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Types;
 using ClusterActors.Rooms.Watching;
 
@@ -62,7 +63,8 @@ internal sealed class TurnViews(RoomContext context, RoomType roomType, RoomTurn
         {
             var failure = ThrownExceptions.Readable(thrown, "The view");
             context.Monitor!.Failed(roomType, turn.Key.Id, "view", failure);
-            return TopicValue.Of(new RoomException(RoomError.Failed, $"The view of {turn.Key} threw {failure.GetType().Name}: {failure.Message}"));
+            var error = OutOfMemory.HasCaused(thrown) ? RoomError.Overloaded : RoomError.Failed;
+            return TopicValue.Of(new RoomException(error, $"The view of {turn.Key} threw {failure.GetType().Name}: {failure.Message}"));
         }
     }
 }
