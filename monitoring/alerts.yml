@@ -170,7 +170,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.service_instance_id }} cannot do all of its work: {{ $labels.clusteractors_state }}"
-          description: "not_ready: other nodes can do the work, and /readyz has the reason. degraded: the cause affects all nodes, and the health check and the log have it."
+          description: "not_ready: other nodes can do the work, and /readyz has the reason. degraded: the cause may affect all nodes, and the health check and the log have it."
 
       # A lost node counts until it returns or manager.keepGone has passed, and on PostgreSQL not at all. The second term serves a leader of version 0.6.
       - alert: ClusterActorsServerLost

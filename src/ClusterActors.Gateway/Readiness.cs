@@ -7,7 +7,7 @@ namespace ClusterActors.Gateway;
 /// <summary>Something that keeps a part of this node from doing its work.</summary>
 /// <param name="Reason">The cause, for an operator.</param>
 /// <param name="IsLocal">
-/// Whether other instances can do the work, so that this one is not ready. Otherwise the outage hits all alike, and health is only degraded.
+/// Whether other instances can do the work, so that this one is not ready. Otherwise the outage may hit all alike, and health is only degraded.
 /// </param>
 internal sealed record Impairment(string Reason, bool IsLocal);
 
@@ -17,6 +17,9 @@ internal sealed record Impairment(string Reason, bool IsLocal);
 /// </summary>
 internal sealed class Readiness
 {
+    // A text in a report has at most 128 bytes.
+    private const int MaxReportedParts = 6;
+
     private readonly CoordinatedShutdown _shutdown;
     private ImmutableSortedDictionary<string, Impairment> _impairments = ImmutableSortedDictionary.Create<string, Impairment>(StringComparer.Ordinal);
     private volatile string? _refusal;
@@ -80,6 +83,9 @@ internal sealed class Readiness
 
     /// <summary>The reason of the first impairment that only this node has; <see langword="null"/> if there is none.</summary>
     public string? LocalImpairment => Impairments.Values.FirstOrDefault(static impairment => impairment.IsLocal)?.Reason;
+
+    /// <summary>The names of the first impaired parts, for a report; <see langword="null"/> if there is none.</summary>
+    public string? ImpairedParts => Impairments is { IsEmpty: false } all ? string.Join(", ", all.Keys.Take(MaxReportedParts)) : null;
 
     public static Readiness Of(ActorSystem system) => NodeParts.GetOrAdd(system, static system => new Readiness(CoordinatedShutdown.Get(system)));
 

@@ -52,6 +52,8 @@ internal sealed class FleetStoreFeature : INodeFeature
             HasDatabase = node.Settings.PostgreSql.IsOn,
             Lease = node.Settings.Authority.Lease,
         });
+        var failures = new RecentFailures(router.CountOf);
+        HealthWatch.Of(node.System).Add("fleet store", () => failures.WhyUnable(router.Now));
         var store = new FleetStoreService(router);
         node.Add<UseFleetStore>(() =>
         {

@@ -72,8 +72,13 @@ internal sealed class GatewayFeature : INodeFeature
     private static void Create(NodeContext node)
     {
         var settings = node.Add(ToGateway(node.Settings, node.Live));
+        var health = HealthWatch.Of(node.System);
+        health.Add("ports", static () => DescriptorReserve.IsNext() ? $"this node cannot accept connections: {DescriptorReserve.Reason}" : null);
         if (settings.ClientPortTls is { All.Count: > 0 } tls)
         {
+            health.Add("certificate", () => tls.All.FirstOrDefault(each => each.Current.End <= node.Time.GetUtcNow()) is { } expired
+                ? $"the certificate in {expired.Settings.Certificate} has expired, so clients refuse to connect"
+                : null);
             node.System.ActorOf(CertificateActor.Props(tls.All, node.Time), "certificates");
             node.Metrics.Meter.CreateObservableGauge(
                 "clusteractors.certificate.time_left",

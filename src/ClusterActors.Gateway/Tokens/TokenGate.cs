@@ -23,6 +23,8 @@ internal sealed class TokenGate : IClientGate
 
     private static readonly ClientAdmission NotAToken = Refuse("the token is not a JSON Web Token");
 
+    private const string HealthPart = "token keys";
+
     private readonly JsonWebTokenHandler _handler = new();
     private readonly TokenSettings _settings;
     private readonly ImmutableArray<string> _audiences;
@@ -44,8 +46,14 @@ internal sealed class TokenGate : IClientGate
         foreach (var warning in settings.Warnings())
             log.Warning("{Warning}", warning);
         if (settings.Keys.Length == 0)
+        {
+            HealthWatch.Of(system).Add(HealthPart, static () => null);
             return null;
+        }
+
         var keys = new TokenKeyStore(settings.FileKeys?.Keys ?? (replaced?._settings.Keys == settings.Keys ? replaced._keys.Current.Keys : []));
+        var problem = $"clients are refused, because no token keys are loaded from {KeyLocation.Display(settings.Keys)}";
+        HealthWatch.Of(system).Add(HealthPart, () => keys.Current.Keys.IsEmpty ? problem : null);
         var reloads = replaced is null ? 0 : replaced.Reloads + 1;
         var name = reloads == 0 ? "token-keys" : FormattableString.Invariant($"token-keys-{reloads}");
         return new TokenGate(settings, keys, system.StartVital(TokenKeyActor.Props(settings, keys, time), name), time) { Reloads = reloads };

@@ -344,6 +344,8 @@ internal static class ServerNotes
 
         if (server is { Presence: Presence.Linked, Report.Moving: > 0 and var moving })
             yield return $"moving clients: has {moving} left to move to other workers";
+        if (server is { Presence: Presence.Linked, Report.Impaired: { } parts })
+            yield return $"impaired: cannot do all its work ({parts}); its health check and its log have the reason";
         if (server.Report.Decommissioned == true)
             yield return $"decommissioned: its data is moved to other workers; 'decommission {server.Node}' shows the progress";
         if (server.Judge(settings, now).ToState() == ServerState.Draining

@@ -19,6 +19,9 @@ namespace ClusterActors.Membership.Hosting;
 /// <param name="workload">The users' actors, if any.</param>
 internal sealed class FleetMembership(NodeContext node, MembershipSystem member, MemberWorkload? workload)
 {
+    private const string NoLease =
+        "this node has no lease from the fleet's leader, so it can neither run nor call rooms and actors; check the leader, and that akkaPort is open";
+
     // The code that starts users' actors may wait for the application, which waits for the node.
     private static readonly TimeSpan MaxHoldForActors = TimeSpan.FromSeconds(5);
 
@@ -31,6 +34,7 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
     private MemberWorkload? _workload = workload;
     private IActorRef _membership = ActorRefs.Nobody;
     private Action _joined = () => Readiness.Of(node.System).MemberProblem = null;
+    private volatile MemberLease? _lease;
     private int _hasJoined;
     private int _isLeaving;
 
@@ -64,6 +68,7 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
         if (_workload is not null)
         {
             Readiness.Of(node.System).MemberProblem = "this node is waiting to join the leader's Akka.Cluster, in which its rooms and actors run";
+            HealthWatch.Of(node.System).Add("lease", () => Volatile.Read(ref _hasJoined) == 0 || _lease!.IsHeld ? null : NoLease);
             _workload = _workload with { Defaults = _workload.Defaults.WithFallback(VersionOfLoadedHandler()) };
         }
 
@@ -103,6 +108,7 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
         {
             var system = await member.CreateAsync(
                 lease => MembershipActor.Props(gateway, manager, cluster, Leader, lease, node.Time), Leader, _workload).ConfigureAwait(false);
+            _lease = MemberLease.Of(system);
             if (_workload is not null && Volatile.Read(ref _hasJoined) == 0)
                 Akka.Cluster.Cluster.Get(system).RegisterOnMemberUp(() => _ = BecomeReadyAsync(MemberLease.Of(system)));
 

@@ -16,7 +16,7 @@ internal ref struct ReportReader
     private long? _clientTotal, _messageTotal, _epoch, _memoryTotal, _memoryUsed, _processMemory, _uptime, _failureTotal, _handlerSamples, _handlerTime;
     private long? _freeBytes;
     private double? _cpuUsage, _processCpuUsage;
-    private string? _node, _run, _version, _release, _handlerVersion, _dashboard;
+    private string? _node, _run, _version, _release, _handlerVersion, _dashboard, _impaired;
     private int[]? _ports;
     private string[]? _leases, _urls;
     private IReadOnlyList<OriginView>? _origins;
@@ -48,6 +48,7 @@ internal ref struct ReportReader
             8 => name.SequenceEqual("cpuUsage"u8) ? Percent(value, ref _cpuUsage)
                 : name.SequenceEqual("notReady"u8) ? Flag(value, ref _notReady)
                 : name.SequenceEqual("starting"u8) ? Flag(value, ref _starting)
+                : name.SequenceEqual("impaired"u8) ? Text(value, ref _impaired)
                 : !name.SequenceEqual("draining"u8) || Flag(value, ref _draining),
             9 => name.SequenceEqual("freeBytes"u8) ? Whole(value, ref _freeBytes)
                 : name.SequenceEqual("dashboard"u8) ? Text(value, ref _dashboard)
@@ -119,6 +120,7 @@ internal ref struct ReportReader
         HandlerSamples = _handlerSamples,
         HandlerTime = _handlerTime,
         FreeBytes = _freeBytes,
+        Impaired = _impaired,
         Dashboard = _dashboard,
         Leases = _leases ?? [],
         Origins = _origins ?? [],

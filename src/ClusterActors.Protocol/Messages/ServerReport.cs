@@ -146,6 +146,9 @@ public sealed record ServerReport
     /// <summary>Free bytes on the disk of the worker's local stores. Parameter <c>freeBytes</c> (extension).</summary>
     public long? FreeBytes { get; init; }
 
+    /// <summary>The parts of the worker that cannot do their jobs, such as <c>memory, saves</c>. Parameter <c>impaired</c> (extension).</summary>
+    public string? Impaired { get; init; }
+
     /// <summary>The URL of the server's dashboard, if other machines of the fleet can reach it. Parameter <c>dashboard</c> (extension).</summary>
     public string? Dashboard { get; init; }
 
@@ -238,6 +241,8 @@ internal static class ReportFields
         Number(ref sink, "handlerSamples"u8, report.HandlerSamples);
         Number(ref sink, "handlerTime"u8, report.HandlerTime);
         Number(ref sink, "freeBytes"u8, report.FreeBytes);
+        if (report.Impaired is { } impaired)
+            sink.Text("impaired"u8, impaired);
         if (report.Dashboard is { } dashboard)
             sink.Text("dashboard"u8, dashboard);
         if (report.Leases.Count > 0)

@@ -103,6 +103,7 @@ internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent,
     protected override void PostStop()
     {
         _ticks?.Dispose();
+        context.Monitor!.Health.NoteScan(_shard, failure: null);
         if (_shard >= 0)
             overdue.Report(_shard, 0);
     }
@@ -161,6 +162,7 @@ internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent,
     private void OnListed(Listed listed)
     {
         _isListing = false;
+        context.Monitor!.Health.NoteScan(_shard, listed.Failure);
         if (listed.Failure is { } failure)
         {
             context.Monitor!.IndexFailed("read the alarm index", failure);

@@ -446,6 +446,7 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
         var timeout = _context.Timeouts.After(_context.Options.CurrentCallTimeout);
         var outcome = BatchOutcome.Rejected;
         var reserve = ReserveRules.ForSave(Committed, record);
+        var started = _context.Clock.Uptime;
         string problem;
         try
         {
@@ -468,6 +469,7 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
                     _ = RemoveIndexEntryAsync(entry);
                 if (before.Marker is { } marker && marker != record.Marker)
                     _ = RemoveIndexEntryAsync(marker);
+                Monitor.Health.Saves.Succeeded(key);
                 return true;
             }
 
@@ -484,6 +486,7 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
             // A store can also run out of memory after it has sent the record. Only the next instance can tell then.
             if (lacksMemory && outcome == BatchOutcome.Rejected)
                 outcome = BatchOutcome.OutOfMemory;
+            Monitor.Health.Saves.Failed(key, failure.Message, started);
         }
 
         Monitor.Failed(type, key.Id, "save", problem);

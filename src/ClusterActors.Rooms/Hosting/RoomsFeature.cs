@@ -104,6 +104,7 @@ internal sealed class RoomsFeature : INodeFeature
         runtime.Node.Gate.Report(Logging.GetLogger(node.System, typeof(Room)), node.Metrics.Meter, runtime.Clock, host.Stopping);
         if (runtime.Options.ProtectMemory)
             runtime.Memory.Start(node.Get<IProcessMemory>());
+        RoomHealthParts.AddTo(HealthWatch.Of(node.System), runtime);
         runtime.Jobs.StopTimeout = node.Settings.FleetStore.HandOverTimeout;
         node.System.OnStop(StopStage.HandOver, "stop-jobs", runtime.Jobs.StopAsync);
         runtime.Start(membership is null ? StartLocalParent(node.System, runtime) : StartShards(node, runtime, membership));

@@ -49,6 +49,9 @@ internal sealed class JobRecovery(RoomContext context, RoomClock clock)
     private long _nextVisits;
     private int _failedListings;
 
+    /// <summary>Why the last pass could not list the markers; <see langword="null"/> if it could.</summary>
+    public string? Problem { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     private long Now => clock.Uptime;
 
     /// <summary>Notes that this worker has joined a cluster.</summary>
@@ -81,11 +84,12 @@ internal sealed class JobRecovery(RoomContext context, RoomClock clock)
                 await SweepAsync(limit).ConfigureAwait(false);
             else if (isKeeper && Now >= _nextPatrol)
                 await PatrolAsync(limit).ConfigureAwait(false);
-            _failedListings = 0;
+            (_failedListings, Problem) = (0, null);
         }
         catch (Exception failure)
         {
             Owe(sweep);
+            Problem = failure.Message;
             if (++_failedListings > QuietFailures && !stopping.IsCancellationRequested)
                 context.Monitor!.RecoveryFailed("list the rooms that have jobs", failure);
         }

@@ -190,6 +190,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     {
         if (await _features.Memory.AdmitAsync().ConfigureAwait(false) is not { } admission)
             return new LoadEnded(this, null, null, null);
+        var started = _context.Clock.Uptime;
         try
         {
             using var timeout = _context.Clock.NewTimeout(_context.Options.CurrentCallTimeout);
@@ -199,10 +200,14 @@ internal sealed class RoomActor : UntypedActor, IDisposable
                 await LostMessages.ReportAsync(_context, key, room.Record.PublishedAt).ConfigureAwait(false);
             if (room.State?.Unknown is { } member)
                 _context.Monitor!.KeepsUnknown(key, member);
+            _context.Monitor!.Health.Loads.Succeeded(key);
             return new LoadEnded(this, admission, room, null, keys);
         }
         catch (Exception failure)
         {
+            // A room that may no longer act has stopped its own load.
+            if (MayFence())
+                _context.Monitor!.Health.Loads.Failed(key, failure.Message, started);
             return new LoadEnded(this, admission, null, failure);
         }
 

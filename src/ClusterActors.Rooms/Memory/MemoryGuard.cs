@@ -74,6 +74,16 @@ internal sealed class MemoryGuard(RoomContext context) : IDisposable
         }
     }
 
+    /// <summary>The memory in use, while even a collection has left too little to start a room; otherwise <see langword="null"/>.</summary>
+    public MemoryUse? Shortage
+    {
+        get
+        {
+            lock (_lock)
+                return _pressure.StaysShort ? _use : null;
+        }
+    }
+
     private long Spare => Volatile.Read(ref _spareUntil) - (_memory?.Allocated ?? 0);
 
     private bool CanAdmit => Spare - _setAside >= MemoryPressure.StartBytes;

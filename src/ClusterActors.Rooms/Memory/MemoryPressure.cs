@@ -25,6 +25,9 @@ internal sealed record MemoryPressure
     /// <summary>Whether stopping the idle rooms has not helped, so that new work is refused.</summary>
     public bool IsExhausted { get; private init; }
 
+    /// <summary>Whether no room has been able to start since a collection.</summary>
+    public bool StaysShort => ShortCollections > 0;
+
     private int ShortCollections { get; init; }
 
     private long ShortSince { get; init; }

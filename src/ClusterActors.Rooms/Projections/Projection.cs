@@ -244,6 +244,7 @@ internal sealed class Projection : IDisposable
         Dictionary<string, string> unreadable = [];
         var rooms = ReadStates(delivery, unreadable);
         var error = rooms.Count == 0 ? null : await TryApplyAsync(delivery, rooms).ConfigureAwait(false);
+        _context.Monitor!.Health.NoteDelivery(Name, rooms.Select(room => new RoomKey(_type.Name, room.Copy.Id)), error, delivery.StartedAt);
         if (delivery.Lane == Lane.Failing)
             await Task.WhenAll(delivery.Rooms.Where(copy => error is not null || unreadable.ContainsKey(copy.Id)).Select(RefreshAsync)).ConfigureAwait(false);
         With((queue, ledger) =>

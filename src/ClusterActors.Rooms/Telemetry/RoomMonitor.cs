@@ -52,11 +52,14 @@ internal sealed class RoomMonitor : IDisposable
             tags: null,
             new InstrumentAdvice<double> { HistogramBucketBoundaries = Buckets }));
         Traces = new RoomTraces(meter);
+        Health = new RoomHealth(clock, hosting);
 
         GuardedCounter Counter(string name, string unit, string description) => new(meter.CreateCounter<long>(name, unit, description));
     }
 
     public RoomTraces Traces { get; }
+
+    public RoomHealth Health { get; }
 
     /// <summary>The latest failures, for the dashboard.</summary>
     public ErrorLog Errors { get; } = new();

@@ -18,7 +18,7 @@ internal sealed record ServerJson(
     long? MemoryTotal, long? MemoryUsed, long? ProcessMemory, int? MaxClientCount, long? ClientTotal, long? MessageTotal,
     int? AcceptorCount, int[]? Ports, string[]? Urls, int? QueueLength, int Draining, int? Decommissioned, string[]? Leases, OriginJson[]? Origins,
     ReportedEventJson[]? Events, int? Movable, int? Moving, int? NotReady, int? LastResort, int? Starting, int? Hosted, string? Release,
-    string? HandlerVersion, long? Uptime, long? FailureTotal, long? HandlerSamples, long? HandlerTime, long? FreeBytes, string? Dashboard);
+    string? HandlerVersion, long? Uptime, long? FailureTotal, long? HandlerSamples, long? HandlerTime, long? FreeBytes, string? Impaired, string? Dashboard);
 
 [Description("The result of a command, as its worker reported it. See PROTOCOL.md section 4.1.")]
 internal sealed record ReportedEventJson(string Kind, string Text, string? By);

@@ -18,7 +18,7 @@ public static class ClusterActorsWebExtensions
 {
     /// <summary>
     /// Adds a readiness check. It fails while the node starts, drains or stops, waits for the fleet store, or is not a working part of its
-    /// fleet. Its description has the reasons. This also adds the node.
+    /// fleet. It is degraded while the node cannot do another of its jobs, as without memory. Its description has the reasons. This also adds the node.
     /// </summary>
     /// <param name="builder">The result of <c>AddHealthChecks</c>.</param>
     /// <param name="name">The name of the check.</param>

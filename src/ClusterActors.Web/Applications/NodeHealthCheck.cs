@@ -5,7 +5,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace ClusterActors.Web.Applications;
 
-/// <summary>Reports the verdict of <c>/readyz</c> to the application's health checks, and an outage of the whole fleet as degraded.</summary>
+/// <summary>Reports the verdict of <c>/readyz</c> to the application's health checks, and any other impairment as degraded.</summary>
 internal sealed class NodeHealthCheck(NodeContext node) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)

@@ -35,6 +35,9 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
     /// <summary>Whether no request waits to be sent or answered.</summary>
     public bool IsIdle => roster.All.All(link => link.Queue.IsEmpty);
 
+    /// <summary>A worker of the fleet that has stopped confirming messages, as of the last tick. Any thread may read it.</summary>
+    public string? StalledWorker { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     private WorkerDiscovery Discovery => roster.Discovery;
 
     private TimeSpan Now => options.Now();
@@ -184,6 +187,8 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
             if (link.Connection is not null && link.Queue.IsEmpty && now - link.UsedAt >= options.IdleTimeout)
                 CloseIdle(link);
         }
+
+        StalledWorker = roster.Members.FirstOrDefault(static link => link is { IsExpected: true, Queue: { IsStalled: true, IsEmpty: false } })?.To;
     }
 
     /// <summary>Fails all questions, and logs and counts the unconfirmed messages.</summary>

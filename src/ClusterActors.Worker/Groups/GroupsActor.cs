@@ -67,6 +67,8 @@ internal sealed class GroupsActor : PartActor
         };
         var roster = new WorkerRoster(options, new WorkerDiscovery(_settings.Node, _settings.Gateway, Self));
         _links = new WorkerLinks(options, roster, Self);
+        HealthWatch.Of(Context.System).Add(
+            "backplane", () => _links.StalledWorker is { } worker ? $"messages to groups and users do not reach {worker}; check it and the network" : null);
         _fleet = new GroupFleet(_settings, _interest, options, roster, _links);
         _changes = new RemoteChanges(_fleet);
         _history = new HistorySync(_settings, _messageHistory, _fleet, options.Now);

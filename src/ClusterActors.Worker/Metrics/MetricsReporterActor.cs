@@ -130,6 +130,7 @@ internal sealed class MetricsReporterActor : PartActor
             Role = _settings.Role | (_manager.Current is null ? 0 : ServerRole.Manager),
             Urls = _settings.UrlsOf(worker.Ports),
             Dashboard = _dashboard.Url,
+            Impaired = _readiness.ImpairedParts,
             Leases = worker.Leases,
             Movable = _moves.Movable,
             Moving = _moves.Moving is > 0 and var moving ? moving : null,

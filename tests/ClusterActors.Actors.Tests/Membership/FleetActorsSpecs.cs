@@ -8,6 +8,7 @@ using Akka.Hosting;
 using Akka.Persistence;
 using Akka.Remote.Hosting;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Membership;
 using ClusterActors.Membership.Leases;
 using ClusterActors.Rooms;
@@ -142,6 +143,26 @@ public sealed class FleetActorsSpecs
         Assert.Equal("fleet:actors", system.Settings.Config.GetString("akka.cluster.sharded-daemon-process.sharding.role"));
 
         Props Of(string kind) => Props.Create<Reporting>((Action<IActorRef>)(self => running.TryAdd(kind, self)));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_member_without_a_lease_is_degraded_until_the_next_grant()
+    {
+        await using var app = Instance(_ => { });
+        var services = await app.StartAsync();
+        var (lease, node) = (MemberLease.Of(await services.MemberAsync()), NodeRegistration.NodeOf(services).System);
+
+        await Eventually.HoldsAsync(IsImpairedWithoutLease, "the lease is reported");
+
+        await Eventually.HoldsAsync(() => !node.IsImpaired("lease"), "the leader has renewed the lease");
+
+        // The leader may renew it at any moment.
+        bool IsImpairedWithoutLease()
+        {
+            lease.Set(LeaseState.None);
+            return node.IsImpaired("lease");
+        }
     }
 
     [Fact]

@@ -12,11 +12,12 @@ public sealed class WorkerRosterSpecs : IDisposable
 {
     private readonly LogThrottle _throttle = new(TimeProvider.System);
     private readonly DeliveryCounters _counters = new();
+    private readonly LinkOptions _options;
     private readonly WorkerRoster _roster;
     private TimeSpan _now = TimeSpan.FromSeconds(1);
 
     public WorkerRosterSpecs() => _roster = new WorkerRoster(
-        new LinkOptions
+        _options = new LinkOptions
         {
             Node = "w-1",
             IsAlone = false,
@@ -37,6 +38,24 @@ public sealed class WorkerRosterSpecs : IDisposable
         _roster.Update(new GatewayEvents.WorkersAnswered(1, true, [.. nodes.Select(node => new LivingWorker(node, "127.0.0.1:9292"))]));
 
     private void Pass(int seconds) => _roster.Tick(_now += TimeSpan.FromSeconds(seconds));
+
+    [Fact]
+    public void A_worker_that_confirms_nothing_is_reported_until_the_leader_has_lost_it()
+    {
+        var links = new WorkerLinks(_options, _roster, ActorRefs.Nobody);
+        List("w-1", "w-2");
+        _roster.Members[0].Queue.Add(Broadcast(), _now);
+        links.Tick();
+        Assert.Null(links.StalledWorker);
+
+        _now += ExchangeQueue.StallTimeout;
+        links.Tick();
+        Assert.Equal("w-2", links.StalledWorker);
+
+        List("w-1");
+        links.Tick();
+        Assert.Null(links.StalledWorker);
+    }
 
     [Fact]
     public void A_worker_discovered_late_gets_the_earlier_broadcasts()

@@ -204,10 +204,12 @@ public sealed class TlsPortSpecs : IDisposable
         await using var node = await TestNode.StartAsync($"tls.certificate = \"{_files.Write("short.pem", Whole("short", now.AddDays(20)))}\"", time: time);
         await node.HasLoggedAsync("expires in 20 days. Put a new one into ");
         await HasCertificateTimerAsync(node);
+        Assert.False(node.System.IsImpaired("certificate"));
 
         time.Advance(TimeSpan.FromDays(21));
 
-        await node.HasLoggedAsync("has expired, so clients refuse to connect");
+        await node.HasLoggedAsync("has expired, so clients refuse to connect. Put a new one");
+        Assert.True(node.System.IsImpaired("certificate"));
     }
 
     // The actor sets its timer before it handles a message.

@@ -109,10 +109,12 @@ public sealed class KeyRotationSpecs : IDisposable
 
         Assert.All(await Task.WhenAll(UnknownKeys(node)), status => Assert.Equal(503, status));
         Assert.Equal(2, _provider.KeyRequests);
+        Assert.True(node.System.IsImpaired("token keys"));
 
         _provider.Status = 200;
         _time.Advance(TokenKeyActor.PollInterval);
         await node.HasLoggedAsync("Loaded 1 token keys");
+        Assert.False(node.System.IsImpaired("token keys"));
         Assert.Equal(101, await StatusAsync(node, _old.Token()));
         Assert.DoesNotContain(node.Log, line => line.Contains("hidden", StringComparison.Ordinal));
     }
