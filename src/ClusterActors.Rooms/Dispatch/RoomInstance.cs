@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
@@ -340,11 +341,7 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
             batch.Record = _record = projected?.Record ?? _record;
             var started = _context.Clock.Timestamp;
             var buffer = new RecordBuffer();
-            RoomRecordJson.Write(buffer, _record, Receipts, type.HasRules);
-
-            // An application's own store may keep the bytes, and any store may still read them after a failure.
-            var json = _context.Node.Store is IBuiltInRoomStore ? buffer.Written : buffer.Written.ToArray();
-            var isWritten = await TryWriteAsync(batch, _record, json, before, projected).ConfigureAwait(false);
+            var isWritten = await TryWriteAsync(batch, _record, buffer, before, projected).ConfigureAwait(false);
             if (isWritten)
                 buffer.Dispose();
             if (projected is not null)
@@ -444,14 +441,19 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
 
     private void FindNextDue() => NextDue = Math.Min(FirstAlarm, _timers.IsEmpty ? long.MaxValue : _timers.Min(timer => timer.Value.Due));
 
-    private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, ReadOnlyMemory<byte> json, RoomRecord before, ProjectedRoom.Save? projected)
+    private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, RecordBuffer buffer, RoomRecord before, ProjectedRoom.Save? projected)
     {
         var timeout = _context.Timeouts.After(_context.Options.CurrentCallTimeout);
         var outcome = BatchOutcome.Rejected;
         var reserve = ReserveRules.ForSave(Committed, record);
+        var started = _context.Clock.Uptime;
         string problem;
         try
         {
+            RoomRecordJson.Write(buffer, record, Receipts, type.HasRules);
+
+            // An application's own store may keep the bytes, and any store may still read them after a failure.
+            var json = _context.Node.Store is IBuiltInRoomStore ? buffer.Written : buffer.Written.ToArray();
             if (_keys is not null)
                 await _keys.Written.ConfigureAwait(false);
 
@@ -467,6 +469,7 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
                     _ = RemoveIndexEntryAsync(entry);
                 if (before.Marker is { } marker && marker != record.Marker)
                     _ = RemoveIndexEntryAsync(marker);
+                Monitor.Health.Saves.Succeeded(key);
                 return true;
             }
 
@@ -475,9 +478,15 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
         }
         catch (Exception failure)
         {
-            problem = $"The room cannot save: {failure.Message}";
+            var lacksMemory = OutOfMemory.HasCaused(failure);
+            problem = $"The room cannot save: {(lacksMemory ? OutOfMemory.Problem : failure.Message)}";
             if (failure is FleetStoreException { MayHaveHappened: false })
                 outcome = BatchOutcome.Rejected;
+
+            // A store can also run out of memory after it has sent the record. Only the next instance can tell then.
+            if (lacksMemory && outcome == BatchOutcome.Rejected)
+                outcome = BatchOutcome.OutOfMemory;
+            Monitor.Health.Saves.Failed(key, failure.Message, started);
         }
 
         Monitor.Failed(type, key.Id, "save", problem);

@@ -187,6 +187,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     {
         if (await _features.Memory.AdmitAsync().ConfigureAwait(false) is not { } admission)
             return new LoadEnded(this, null, null, null);
+        var started = _context.Clock.Uptime;
         try
         {
             using var timeout = _context.Clock.NewTimeout(_context.Options.CurrentCallTimeout);
@@ -196,10 +197,14 @@ internal sealed class RoomActor : UntypedActor, IDisposable
                 await LostMessages.ReportAsync(_context, key, room.Record.PublishedAt).ConfigureAwait(false);
             if (room.State?.Unknown is { } member)
                 _context.Monitor!.KeepsUnknown(key, member);
+            _context.Monitor!.Health.Loads.Succeeded(key);
             return new LoadEnded(this, admission, room, null, keys);
         }
         catch (Exception failure)
         {
+            // A room that may no longer act has stopped its own load.
+            if (MayFence())
+                _context.Monitor!.Health.Loads.Failed(key, failure.Message, started);
             return new LoadEnded(this, admission, null, failure);
         }
 
@@ -221,7 +226,10 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         else if (load.Failure is { } failure)
         {
             _context.Monitor!.Failed(_type!, _id, "load", failure.Message);
-            _mailbox.Close(RoomStatus.Retry, $"The room cannot load its state: {failure.Message}");
+            if (OutOfMemory.HasCaused(failure))
+                _mailbox.Close(RoomStatus.Overloaded, $"The room cannot load its state. {OutOfMemory.Problem}", RoomReply.MemoryType);
+            else
+                _mailbox.Close(RoomStatus.Retry, $"The room cannot load its state: {failure.Message}");
         }
         else
         {
