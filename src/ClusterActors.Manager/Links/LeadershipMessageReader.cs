@@ -88,7 +88,10 @@ internal static class LeadershipMessageReader
         fields.Word("kind", LeadershipKeywords.Kinds) switch
         {
             LeadershipKeywords.Confirm => new IncarnationMessage.Confirm(from, set, fields.Name("id")),
-            LeadershipKeywords.Confirmed => new IncarnationMessage.Confirmed(from, set, fields.Name("id"), fields.Incarnation("known")),
+            LeadershipKeywords.Confirmed => new IncarnationMessage.Confirmed(from, set, fields.Name("id"), fields.Incarnation("known"))
+            {
+                IsFresh = fields.Has("fresh") && fields.Flag("fresh"),
+            },
             LeadershipKeywords.Readmit => new IncarnationMessage.Readmit(from, set, fields.Incarnation("new")),
             LeadershipKeywords.Readmitted => ReadReadmitted(fields, from, set),
             LeadershipKeywords.Ask => new VoterSetMessage.Ask(from, set),

@@ -26,7 +26,8 @@ internal static class LeadershipMessageWriter
         WorkerReply reply => Write(reply),
         IncarnationMessage.Confirm confirm => OfVoters(LeadershipKeywords.Confirm, confirm, Text("id", confirm.Id)),
         IncarnationMessage.Confirmed confirmed => OfVoters(
-            LeadershipKeywords.Confirmed, confirmed, Text("id", confirmed.Id), Incarnation("known", confirmed.Known)),
+            LeadershipKeywords.Confirmed, confirmed, Text("id", confirmed.Id), Incarnation("known", confirmed.Known),
+            confirmed.IsFresh ? Number("fresh", 1) : null),
         IncarnationMessage.Readmit readmit => OfVoters(LeadershipKeywords.Readmit, readmit, Incarnation("new", readmit.New)),
         IncarnationMessage.Readmitted readmitted => Write(readmitted),
         VoterSetMessage.Ask ask => OfVoters(LeadershipKeywords.Ask, ask),

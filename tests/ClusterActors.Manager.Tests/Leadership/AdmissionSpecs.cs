@@ -77,7 +77,7 @@ public class AdmissionSpecs
         Assert.Empty(voter.Sent);
         Assert.Equal(new Incarnation(1, "a"), voter.Effects.OfType<LeadershipEffect.WriteBallot>().Single().Ballot.Table.Find("m1"));
         voter.Written();
-        Assert.Equal(new Incarnation(1, "a"), Assert.IsType<IncarnationMessage.Confirmed>(Assert.Single(voter.Sent)).Known);
+        Assert.Equal(new Incarnation(1, "a"), Assert.Single(voter.Sent.OfType<IncarnationMessage.Confirmed>()).Known);
 
         var other = voter.Reply<IncarnationMessage.Confirmed>(new IncarnationMessage.Confirm(M1, Three.Id, "b"));
         Assert.Equal(("b", new Incarnation(1, "a")), (other.Id, other.Known));

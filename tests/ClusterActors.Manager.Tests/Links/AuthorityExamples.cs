@@ -47,6 +47,7 @@ internal static class AuthorityExamples
         (new RegisterReplicaReply.Page(Self, Voters.Id, "r2", 5, 9, 8, true, Some, false), 49, $"{Head}&kind=page&n=5&to=r2&epoch=9&whole=8&complete=1&more=0&registers={SomeText}"),
         (new RegisterReplicaReply.Page(Self, Voters.Id, "r2", 5, 9, 0, false, [], true), 49, $"{Head}&kind=page&n=5&to=r2&epoch=9&whole=0&complete=0&more=1&registers="),
         (new RegisterReplicaReply.Acknowledged(Self, Voters.Id, "r2", 5, 9, 10), 49, $"{Head}&kind=taken&n=5&to=r2&epoch=9&promised=10"),
+        (new IncarnationMessage.Confirmed(Self, Voters.Id, "i1", new Incarnation(1, "i1")) { IsFresh = true }, 68, $"{Head}&kind=confirmed&id=i1&known=1:i1&fresh=1"),
     ];
 
     public static readonly (PeerStatus Standing, string Values)[] Standings =

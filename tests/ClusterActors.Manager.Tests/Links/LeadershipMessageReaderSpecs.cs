@@ -111,6 +111,7 @@ public class LeadershipMessageReaderSpecs
         { 18, "registers", "a=1:1:" + new string('v', 4097), Registers },
         { 20, "complete", "2", "complete '2' must be a whole number from 0 to 1" },
         { 22, "promised", null, "action 49 needs promised" },
+        { 23, "fresh", "2", "fresh '2' must be a whole number from 0 to 1" },
     };
 
     [Theory]

@@ -41,9 +41,14 @@ internal static class Admission
 
         var first = new Incarnation(1, confirm.Id);
         ballot = ballot with { Table = ballot.Table.With(confirm.From.Node, first) };
-        return VoteCount.Learn(step.Write(ballot, new LeadershipEffect.Send(confirm.From.Node, Reply(first))), ballot.Table, now);
+        ImmutableArray<LeadershipEffect> after = [new LeadershipEffect.Send(confirm.From.Node, Reply(first))];
 
-        IncarnationMessage.Confirmed Reply(Incarnation entry) => new(state.Self, state.Voters.Id, confirm.Id, entry);
+        // This voter's own request goes first. The other one then replies before it can vote, and so while it is still fresh (A16).
+        if (IsFresh(state) && !state.Voter.ConfirmedBy.Contains(confirm.From.Node))
+            after = [new LeadershipEffect.Send(confirm.From.Node, new IncarnationMessage.Confirm(state.Self, state.Voters.Id, ballot.Incarnation)), .. after];
+        return VoteCount.Learn(step.Write(ballot, after), ballot.Table, now);
+
+        IncarnationMessage.Confirmed Reply(Incarnation entry) => new(state.Self, state.Voters.Id, confirm.Id, entry) { IsFresh = IsFresh(state) };
     }
 
     /// <summary>
@@ -63,10 +68,25 @@ internal static class Admission
                     .Log(new LeadershipNotice.NeedsReadmission(confirmed.From.Node));
         }
         if (!voter.ConfirmedBy.Contains(confirmed.From.Node))
-            voter = voter with { ConfirmedBy = voter.ConfirmedBy.Add(confirmed.From.Node) };
+        {
+            voter = voter with
+            {
+                ConfirmedBy = voter.ConfirmedBy.Add(confirmed.From.Node),
+                MayBeInNewFleet = voter.MayBeInNewFleet && step.State.Rules.IsFromFreshVoter(confirmed),
+            };
+        }
+
         step = step.With(step.State with { Voter = voter });
-        return step.State.Voters.Voters.All(other => other == step.State.Self.Node || voter.ConfirmedBy.Contains(other)) ? Admit(step, voter) : step;
+        if (!step.State.Voters.Voters.All(other => other == step.State.Self.Node || voter.ConfirmedBy.Contains(other)))
+            return step;
+
+        // All voters are fresh, so none has granted a lease that its silence would protect (A16).
+        return Admit(step, IsFresh(step.State) && now < voter.SilentUntil ? voter with { SilentUntil = now } : voter);
     }
+
+    /// <summary>Whether this voter has started empty with the configured voters, and has seen no sign of a leader since (A16).</summary>
+    private static bool IsFresh(LeadershipState state) =>
+        state is { Voter: { MayBeInNewFleet: true, Ballot.Promised: 0 }, Leader: null, Voters.Id.Version: 0 };
 
     private static LeadershipStep Admit(LeadershipStep step, VoterState voter) =>
         step.With(step.State with { Voter = voter with { Readmission = null, NeedsReadmission = false } })

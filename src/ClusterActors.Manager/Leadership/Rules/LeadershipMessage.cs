@@ -1,6 +1,6 @@
 namespace ClusterActors.Manager.Leadership.Rules;
 
-/// <summary>A message of the leader election protocol (rules A1 to A15 in docs/contribute/leadership-rules.md).</summary>
+/// <summary>A message of the leader election protocol (rules A1 to A16 in docs/contribute/leadership-rules.md).</summary>
 /// <param name="From">The sender's run.</param>
 /// <param name="Set">The voter set that the sender uses.</param>
 internal abstract record LeadershipMessage(ManagerRun From, VoterSetId Set);
@@ -77,7 +77,11 @@ internal abstract record IncarnationMessage(ManagerRun From, VoterSetId Set) : L
     /// The reply to <see cref="Confirm"/>. <c>Known</c> is the persisted entry for the requester. It confirms the request
     /// only if it is the echoed <c>Id</c> with number 1.
     /// </summary>
-    public sealed record Confirmed(ManagerRun From, VoterSetId Set, string Id, Incarnation Known) : IncarnationMessage(From, Set);
+    public sealed record Confirmed(ManagerRun From, VoterSetId Set, string Id, Incarnation Known) : IncarnationMessage(From, Set)
+    {
+        /// <summary>Whether the sender has started empty and knows of no leader (A16). Version 0.11 neither sends nor reads it.</summary>
+        public bool IsFresh { get; init; }
+    }
 
     /// <summary>
     /// Sent after the operator's <c>readmit</c>. Asks the receiver to persist the new incarnation and to return its promised

@@ -130,6 +130,17 @@ internal class LeadershipRules
     /// </summary>
     public virtual bool IsFirstContact(Incarnation known, string own) => known == new Incarnation(1, own);
 
+    /// <summary>Whether a voter that opens its ballot has no trace of an earlier leader (A16).</summary>
+    /// <param name="hasBallotFile">Whether a ballot exists, even a damaged one.</param>
+    /// <param name="highestSeen">The highest epoch in the node's fence or, if it has lost its ballot while running, in its memory.</param>
+    public virtual bool StartsEmpty(bool hasBallotFile, long highestSeen) => !hasBallotFile && highestSeen == 0;
+
+    /// <summary>
+    /// Whether a confirmation speaks for a new fleet (A16). First contact alone does not: a single voter that restarts with more voters
+    /// meets them for the first time too, while its leader may still act.
+    /// </summary>
+    public virtual bool IsFromFreshVoter(IncarnationMessage.Confirmed confirmed) => confirmed.IsFresh;
+
     /// <summary>The initial promise of a readmitted voter: the highest epoch promised by a majority that excludes it.</summary>
     public virtual long PromisedWhenReadmitted(long highest) => highest;
 

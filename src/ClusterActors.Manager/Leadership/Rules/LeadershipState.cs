@@ -178,6 +178,9 @@ internal sealed record VoterState
     /// <summary>The other voters that confirmed this incarnation at first contact.</summary>
     public ImmutableArray<string> ConfirmedBy { get; init; } = [];
 
+    /// <summary>Whether this voter has started empty, and neither a renewal nor another voter has shown it an older fleet (A16).</summary>
+    public bool MayBeInNewFleet { get; init; }
+
     /// <summary>Another voter knows an older incarnation of this one.</summary>
     public bool NeedsReadmission { get; init; }
 

@@ -2,7 +2,7 @@ using static ClusterActors.Manager.Leadership.Rules.LeadershipInput;
 
 namespace ClusterActors.Manager.Leadership.Rules;
 
-/// <summary>The election by a majority of voters with ballot files (rules A1 to A15).</summary>
+/// <summary>The election by a majority of voters with ballot files (rules A1 to A16).</summary>
 internal sealed class VoterElection : ILeaderElection
 {
     public static readonly VoterElection Instance = new();

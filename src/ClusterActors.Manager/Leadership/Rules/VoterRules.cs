@@ -57,7 +57,11 @@ internal static class VoterRules
     {
         var state = step.State;
         if (!state.Rules.MayAnswer(voter.Ballot))
-            return step.Send(renewal.From.Node, Reply(state, voter, renewal, VoterRefusal.NotAdmitted));
+        {
+            return step.With(state with { Voter = voter with { MayBeInNewFleet = false } })
+                .Send(renewal.From.Node, Reply(state, voter, renewal, VoterRefusal.NotAdmitted));
+        }
+
         if (!state.Rules.AcceptsRenewal(voter.Ballot, renewal))
             return step.Send(renewal.From.Node, Reply(state, voter, renewal, VoterRefusal.Promised));
 
@@ -123,9 +127,10 @@ internal static class VoterRequestHandler
 
         // A single voter needs no silent period if it last voted for an earlier run of itself, which has ended.
         var silence = used.IsSoleVoter && (used.VotedFor?.Node ?? state.Self.Node) == state.Self.Node ? TimeSpan.Zero : longest;
+        var isEmpty = state.Rules.StartsEmpty(hasBallotFile: ballot is not null || damaged, state.HighestSeen);
         state = state.ObserveEpoch(used.Promised) with
         {
-            Voter = new VoterState { Ballot = used, LeaseUntil = now, SilentUntil = now + silence, NextAskAt = now },
+            Voter = new VoterState { Ballot = used, LeaseUntil = now, SilentUntil = now + silence, NextAskAt = now, MayBeInNewFleet = isEmpty },
         };
         step = VoteCount.Learn(step.With(state), used.Table, now);
         if (ballot is null)

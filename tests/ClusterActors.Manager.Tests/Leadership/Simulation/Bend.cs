@@ -47,6 +47,9 @@ internal sealed record Bend
     /// <summary>No broken rule: operators also restart the nodes with longer and shorter leases.</summary>
     public bool ChangesLease { get; init; }
 
+    /// <summary>No broken rule: the voters meet for the first time, as <see cref="Founding"/> describes.</summary>
+    public bool MeetsFirst { get; init; }
+
     /// <summary>A leader changes the voters without storing the next set in the register first.</summary>
     public bool SkipsAgreement { get; init; }
 

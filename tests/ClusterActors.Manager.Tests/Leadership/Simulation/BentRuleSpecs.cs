@@ -18,7 +18,7 @@ public class BentRuleSpecs(ITestOutputHelper output)
         new() { Name = "a pre-vote knows no exemptions", Rules = new BentRules.PreVoteWithoutExemptions() },
         new() { Name = "a voter is not silent after a start", NoSilence = true, From = 100 },
         new() { Name = "a vote shortens a lease", Rules = new BentRules.VoteShortensLease(), From = 9800 },
-        new() { Name = "the send time is read late", SentAtReadLate = true, From = 7480 },
+        new() { Name = "the send time is read late", SentAtReadLate = true, From = 13880 },
         new() { Name = "a winner acts on its votes", ActsOnVotes = true, From = 4860 },
         new() { Name = "holding is restored after a restart", RestoresHolding = true },
         new() { Name = "a handover is taken for an expiry", TakesHandoverForExpiry = true },
@@ -28,11 +28,13 @@ public class BentRuleSpecs(ITestOutputHelper output)
         new() { Name = "a worker answers before it writes", AnswersBeforeWriting = true, From = 160 },
         new() { Name = "a lost fence is taken for 0", LostFenceIsZero = true },
         new() { Name = "a voter is readmitted at 0", Rules = new BentRules.ReadmittedAtZero(), From = 860 },
-        new() { Name = "half a readmission is taken for first contact", Rules = new BentRules.HalfReadmissionConfirms(), From = 4590 },
+        new() { Name = "half a readmission is taken for first contact", Rules = new BentRules.HalfReadmissionConfirms(), From = 4620 },
         new() { Name = "a holder ignores that a worker calls it stale", IgnoresStaleWorkers = true, From = 23900 },
-        new() { Name = "a wiped voter goes on", Rules = new BentRules.WipedVoterCounts(), From = 5180 },
+        new() { Name = "a wiped voter goes on", Rules = new BentRules.WipedVoterCounts(), From = 6160 },
         new() { Name = "a change replaces a voter", ChangesVoters = true, SwapsVoters = true, From = 2800 },
         new() { Name = "leaders do not agree on the next voters", ChangesVoters = true, SkipsAgreement = true },
+        new() { Name = "first contact is taken for a new fleet", MeetsFirst = true, Rules = new BentRules.FirstContactIsFresh() },
+        new() { Name = "a voter with a fence is taken for fresh", MeetsFirst = true, Rules = new BentRules.FreshDespiteFence() },
     ];
 
     public static TheoryData<string> Names => [.. Bends.Select(bend => bend.Name)];

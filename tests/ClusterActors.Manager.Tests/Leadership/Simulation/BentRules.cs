@@ -42,6 +42,16 @@ internal static class BentRules
         public override bool IsFirstContact(Incarnation known, string own) => known.Id == own;
     }
 
+    public sealed class FirstContactIsFresh : LeadershipRules
+    {
+        public override bool IsFromFreshVoter(IncarnationMessage.Confirmed confirmed) => true;
+    }
+
+    public sealed class FreshDespiteFence : LeadershipRules
+    {
+        public override bool StartsEmpty(bool hasBallotFile, long highestSeen) => !hasBallotFile;
+    }
+
     public sealed class ReadmittedAtZero : LeadershipRules
     {
         public override long PromisedWhenReadmitted(long highest) => 0;

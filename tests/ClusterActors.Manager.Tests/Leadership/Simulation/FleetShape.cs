@@ -15,6 +15,8 @@ internal sealed record FleetShape(string Name, int VotingManagers, int OtherMana
         new("one manager", 1, 0, false),
     ];
 
+    public static readonly FleetShape[] WithSeveralVoters = [.. All.Where(shape => shape.VotingManagers > 1)];
+
     /// <summary>Fleets with managers to spare, for changes of the voters.</summary>
     public static readonly FleetShape[] Changing =
     [

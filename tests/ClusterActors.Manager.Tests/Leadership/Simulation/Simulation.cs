@@ -30,11 +30,12 @@ internal sealed class Simulation
     {
         _random = new Random(seed);
         (_bend, _story) = (bend, story);
-        var shapes = bend.ChangesVoters ? FleetShape.Changing : FleetShape.All;
+        var shapes = bend.ChangesVoters ? FleetShape.Changing : bend.MeetsFirst ? FleetShape.WithSeveralVoters : FleetShape.All;
         Shape = shapes[_random.Next(shapes.Length)];
         Nodes = FleetBuilder.Build(Shape, _random, bend);
         foreach (var node in Nodes)
             _indexes[node.Name] = node.Index;
+        Founding = bend.MeetsFirst ? new Founding(Shape, Nodes, _random) : null;
         _weather = new Weather(_random, Nodes.Length, Lease);
         _judge = new Judge(Nodes, bend);
         _disks = new Disks(this, _random, bend);
@@ -50,6 +51,9 @@ internal sealed class Simulation
 
     /// <summary>Null if the voters stay the same.</summary>
     public VoterOperator? Changes { get; }
+
+    /// <summary>Null unless <see cref="Bend.MeetsFirst"/> is set.</summary>
+    public Founding? Founding { get; }
 
     public long Time { get; private set; }
 
@@ -190,7 +194,7 @@ internal sealed class Simulation
 
     private void Restart(SimulatedNode node)
     {
-        if (QuietSince is null)
+        if (QuietSince is null && Founding?.EarlierLeaderActs(Time) != true)
             _mishaps.LoseFiles(node);
         Changes?.UpdateSettings(node);
         Tell(node.Name, $"STARTS{(node.Ballot is null ? " without a ballot" : "")}{(node.Fence is null ? " without a fence" : "")}");
@@ -227,7 +231,7 @@ internal sealed class Simulation
 
     private void Follow(SimulatedNode node, LeadershipState? before, LeadershipStep step)
     {
-        var state = step.State;
+        var state = Founding?.AsVersionOf(node, step.State) ?? step.State;
         if (state.LeaderState is { } holding && holding.Epoch != before?.LeaderState?.Epoch)
         {
             node.LastWon = holding.Epoch;
@@ -246,6 +250,7 @@ internal sealed class Simulation
         node.State = state;
         if (Shape.IsManager(node.Index) && (state.LeaderState ?? before?.LeaderState) is not null)
             _judge.Look(node, Time);
+        Founding?.Look(node, Time);
         Plan(node, state);
         if (step.Effects.IsEmpty)
             return;

@@ -65,6 +65,32 @@ public class SimulationSpecs(ITestOutputHelper output)
         Assert.Contains(changes, change => change.To < change.From);
     }
 
+    [Fact]
+    public void Only_a_new_fleet_without_voters_of_version_0_11_elects_before_a_lease_has_passed()
+    {
+        var bend = Bend.None with { MeetsFirst = true };
+        var seeds = int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds / 4;
+        List<Founding> fleets = [];
+        HashSet<Type> noted = [];
+        for (var seed = 0; seed < seeds; seed++)
+        {
+            var simulation = new Simulation(seed, bend);
+            if (Record.Exception(simulation.Run) is { } failure)
+                Assert.Fail(failure is Violation ? SimulationRun.Retell(seed, bend, failure.Message) : $"seed {seed}: {failure}");
+            fleets.Add(simulation.Founding!);
+            noted.UnionWith(simulation.Noted);
+        }
+
+        var early = fleets.Where(fleet => fleet.HasActedEarly).ToList();
+        var fresh = fleets.Count(fleet => fleet is { Past: FleetPast.None, IsMixed: false });
+        output.WriteLine($"{early.Count} of {fresh} new fleets elected early, in {seeds} seeds");
+        Assert.All(early, fleet => Assert.Equal((FleetPast.None, false), (fleet.Past, fleet.IsMixed)));
+        Assert.True(early.Count > fresh / 2, $"only {early.Count} of {fresh} new fleets elected early");
+        Assert.Contains(fleets, fleet => fleet is { Past: FleetPast.None, IsMixed: true });
+        Assert.Equal(Enum.GetValues<FleetPast>(), fleets.Select(fleet => fleet.Past).Distinct().Order());
+        Assert.Contains(typeof(LeadershipNotice.NeedsReadmission), noted);
+    }
+
     private void RunWithChanges(int first, int end)
     {
         var (bend, changes) = (Bend.None with { ChangesVoters = true }, 0);

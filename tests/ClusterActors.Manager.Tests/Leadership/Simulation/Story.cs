@@ -31,7 +31,7 @@ internal sealed class Story
         WorkerRequest.Command command => $"command {command.Token} at {command.Epoch} {command.From.Run}",
         WorkerReply reply => $"{reply.Verdict} {reply.Epoch}, fence {reply.Fence}",
         IncarnationMessage.Confirm confirm => $"confirm {confirm.Id}?",
-        IncarnationMessage.Confirmed confirmed => $"known as {confirmed.Known.Id} number {confirmed.Known.Number}",
+        IncarnationMessage.Confirmed confirmed => $"known as {confirmed.Known.Id} number {confirmed.Known.Number}{(confirmed.IsFresh ? ", fresh" : "")}",
         IncarnationMessage.Readmit readmit => $"readmit {readmit.New.Id} number {readmit.New.Number}?",
         IncarnationMessage.Readmitted readmitted => $"readmit: {readmitted.Known.Id} number {readmitted.Known.Number}, promised {readmitted.Promised}",
         LeadershipInput.Received received => $"gets from {received.Message.From.Node}: {Of(received.Message)}",
