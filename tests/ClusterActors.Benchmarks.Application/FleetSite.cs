@@ -18,6 +18,7 @@ internal static class FleetSite
             {
                 hubs.MapHub<RoomHub>("/hubs/auction");
                 hubs.MapHub<LotRoomHub>("/hubs/lot");
+                hubs.MapHub<PersonalLotRoomHub>("/hubs/personal");
             });
         }
         else
@@ -27,6 +28,7 @@ internal static class FleetSite
 
         builder.Services.AddRoom<AuctionRoom>();
         builder.Services.AddRoom<LotRoom>();
+        builder.Services.AddRoom<PersonalLotRoom>();
         builder.Services.AddHealthChecks().AddClusterActors();
         if (builder.Configuration["fleet"] is { } connectionString)
             builder.Services.AddClusterActorsPostgreSql(connectionString);
@@ -36,6 +38,7 @@ internal static class FleetSite
         {
             app.MapHub<RoomHub>("/hubs/auction");
             app.MapHub<LotRoomHub>("/hubs/lot");
+            app.MapHub<PersonalLotRoomHub>("/hubs/personal");
         }
 
         return app;
@@ -85,7 +88,17 @@ internal sealed class LotRoomHub(IRooms rooms) : Hub
 
 internal sealed record Offer(long Id, string Bidder, decimal Amount, DateTimeOffset At);
 
-internal sealed record Lot(string Title, string Description, decimal Price, ImmutableArray<Offer> Offers);
+internal sealed record Lot(string Title, string Description, decimal Price, ImmutableArray<Offer> Offers)
+{
+    public static Lot Initial() =>
+        new(Catalog.Title, Catalog.Description, 0, [.. Catalog.Offers((id, bidder, amount, at) => new Offer(id, bidder, amount, at))]);
+
+    public Lot After(Bid bid, string bidder, DateTimeOffset now)
+    {
+        var offer = new Offer(Offers[0].Id + 1, bidder, Price + bid.Amount, now);
+        return this with { Price = offer.Amount, Offers = [offer, .. Offers[..^1]] };
+    }
+}
 
 [Room("lot")]
 internal sealed class LotRoom : Room<Lot>, IRoomView<Lot>
@@ -96,11 +109,38 @@ internal sealed class LotRoom : Room<Lot>, IRoomView<Lot>
     {
         if (bid.Amount <= 0)
             throw Refuse("Bid more than 0.");
-        var offer = new Offer(State.Offers[0].Id + 1, Caller!, State.Price + bid.Amount, Now);
-        Save(State with { Price = offer.Amount, Offers = [offer, .. State.Offers[..^1]] });
+        Save(State.After(bid, Caller!, Now));
         return State.Price;
     }
 
-    protected override Lot Initial() =>
-        new(Catalog.Title, Catalog.Description, 0, [.. Catalog.Offers((id, bidder, amount, at) => new Offer(id, bidder, amount, at))]);
+    protected override Lot Initial() => Lot.Initial();
+}
+
+[Authorize]
+internal sealed class PersonalLotRoomHub(IRooms rooms) : Hub
+{
+    public IAsyncEnumerable<RoomChange> Watch(string lot, CancellationToken cancel) => RoomOf(lot).WatchChangesAsync(cancellation: cancel);
+
+    public Task<decimal> Bid(string lot, decimal amount, string key) => RoomOf(lot).CallOnceAsync(new Bid(amount), key);
+
+    private IRoomRef RoomOf(string lot) => rooms.Get<PersonalLotRoom>(lot).As(Context.UserIdentifier);
+}
+
+internal sealed record PersonalLot(Lot Lot, string? Viewer, bool IsLeading, int OwnOffers);
+
+/// <summary>No two viewers have the same view, so each bid runs, serializes and compares it once per page.</summary>
+[Room("personal-lot")]
+internal sealed class PersonalLotRoom : Room<Lot>, IRoomView<PersonalLot>
+{
+    public PersonalLot View(string? viewer) => new(State, viewer, State.Offers[0].Bidder == viewer, State.Offers.Count(offer => offer.Bidder == viewer));
+
+    public decimal Handle(Bid bid)
+    {
+        if (bid.Amount <= 0)
+            throw Refuse("Bid more than 0.");
+        Save(State.After(bid, Caller!, Now));
+        return State.Price;
+    }
+
+    protected override Lot Initial() => Lot.Initial();
 }

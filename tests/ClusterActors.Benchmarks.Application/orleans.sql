@@ -10,6 +10,11 @@ CREATE TABLE silos (
 
 CREATE TABLE grains (id text PRIMARY KEY, version integer NOT NULL, payloadbinary bytea);
 
+-- As in the table of rooms: a state that fits into a page stays in its row, and lz4 compresses it if the server has that.
+ALTER TABLE grains ALTER payloadbinary SET STORAGE MAIN;
+SELECT 'ALTER TABLE grains ALTER payloadbinary SET COMPRESSION lz4' FROM pg_settings
+WHERE name = 'default_toast_compression' AND 'lz4' = ANY (enumvals) \gexec
+
 CREATE TABLE orleansquery (querykey text PRIMARY KEY, querytext text NOT NULL);
 
 INSERT INTO orleansquery

@@ -12,9 +12,10 @@ declare -A site_generator=() site_commands=() site_replies=()
 site_kind() { printf '%s' "${1%%,*}"; } # SIDE : prints it without its variables
 
 site_instance() { # SIDE ARGUMENT...
-  local side=$1
+  local side=$1 program=$site_program
   local -a words
   IFS=, read -r -a words <<<"$side"
+  [[ ! $side =~ ,SITE=([^,]+) ]] || program=${BASH_REMATCH[1]}
   shift
   next_port
   if [[ ${words[0]} == own-* ]]; then
@@ -26,7 +27,7 @@ site_instance() { # SIDE ARGUMENT...
   fi
   : "${site_launched[$side]:=$EPOCHREALTIME}"
   (cd "$work" && exec env $site_variables $APPLICATION_ENV "${words[@]:1}" \
-    dotnet "$site_program" "--contentRoot=${site_program%/*}" "--urls=http://127.0.0.1:$last_port" "$@") >"$work/site-$last_port.log" 2>&1 &
+    dotnet "$program" "--contentRoot=${program%/*}" "--urls=http://127.0.0.1:$last_port" "$@") >"$work/site-$last_port.log" 2>&1 &
   running+=("$!")
   site_pids[$side]+=" $!" site_ports[$side]+=" $last_port"
 }
@@ -189,4 +190,4 @@ site_command() { echo "${*:2}" >&"${site_commands[$1]}" && read -r -u "${site_re
 
 site_load() { site_command "$@" && say "    $*: $line"; } # SIDE COMMAND...
 
-site_lead_in() { site_command "$1" run "$2" 0.5; } # SIDE RATE : the side has been idle during the turns of the others
+site_lead_in() { site_command "$1" run "$2" 0.5; } # SIDE RATE : the side has just been idle

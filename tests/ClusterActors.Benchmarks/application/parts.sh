@@ -1,24 +1,30 @@
 # Part of run.sh: scenario application, which compares the auction site in tests/ClusterActors.Benchmarks.Application with its peer, Orleans on
-# PostgreSQL with SignalR's Redis backplane. wire/auctionload.c has the pages. All sides run at the same time, and take their load in turns.
+# PostgreSQL with SignalR's Redis backplane. wire/auctionload.c has the pages. The sides run one after another.
 # shellcheck shell=bash disable=SC2034,SC2086,SC2154
 
-APPLICATION_PARTS=${APPLICATION_PARTS:-rate cpu latency crash start weight}       # and profile
-APPLICATION_SIDES=${APPLICATION_SIDES:-peer embedded postgresql own-postgresql}   # and own-embedded, floor; SIDE,NAME=VALUE gives a side a variable
-APPLICATION_WORKLOADS=${APPLICATION_WORKLOADS:-price list}                        # and shared-list
+APPLICATION_PARTS=${APPLICATION_PARTS:-rate cpu latency crash start weight}   # and profile
+APPLICATION_WORKLOADS=${APPLICATION_WORKLOADS:-price personal-list list}      # and shared-list
+
+# There is also floor. SIDE,NAME=VALUE gives a side a variable, and SIDE,SITE=PATH another build of the site.
+APPLICATION_SIDES=${APPLICATION_SIDES:-peer embedded postgresql own-embedded own-postgresql}
+APPLICATION_BASELINE=${APPLICATION_BASELINE:-}        # the site as version 0.11 publishes it, for the goal of the part start
 APPLICATION_ENV=${APPLICATION_ENV:-}                  # NAME=VALUE for the instances of all sides, separated by spaces
 APPLICATION_BUILD=${APPLICATION_BUILD:-publish}       # or build, which is quicker and precompiles nothing
 APPLICATION_PAGES=${APPLICATION_PAGES:-1000}
 APPLICATION_AUCTIONS=${APPLICATION_AUCTIONS:-100}
 APPLICATION_SECONDS=${APPLICATION_SECONDS:-3}         # the length of a run
 APPLICATION_WARM=${APPLICATION_WARM:-45}              # the most seconds of load, per side and workload, to wait for the JIT compiler
-APPLICATION_PROBES=${APPLICATION_PROBES:-6}           # runs that count in the part rate
+APPLICATION_FLEETS=${APPLICATION_FLEETS:-1}           # how often each side is measured under load, each time with a new fleet
+APPLICATION_FIRST_RATE=${APPLICATION_FIRST_RATE:-1000} # where the part rate begins
+APPLICATION_PROBES=${APPLICATION_PROBES:-3}           # for how many runs in a row a rate must hold
 APPLICATION_RATE=${APPLICATION_RATE:-}                # bids a second in the parts cpu and profile; empty: half of the peer's highest rate, or 875
 APPLICATION_PROFILER=${APPLICATION_PROFILER:-sleep 60} # the command of the part profile, in which $PIDS has the instances, separated by commas
 APPLICATION_SETTLE=${APPLICATION_SETTLE:-20}          # seconds from the load to the first idle time in the part weight
 APPLICATION_REST=${APPLICATION_REST:-240}             # and to the second; 0: there is none
 APPLICATION_IDLE=${APPLICATION_IDLE:-15}              # the length of each
 
-readonly APPLICATION_FIRST_RATE=1000 APPLICATION_WARM_RATE=500 APPLICATION_LIGHT_RATE=200 APPLICATION_FIXED_RATE=875 APPLICATION_P99_MS=100
+readonly APPLICATION_KINDS='peer embedded postgresql own-embedded own-postgresql floor'
+readonly APPLICATION_WARM_RATE=500 APPLICATION_LIGHT_RATE=200 APPLICATION_FIXED_RATE=875 APPLICATION_P99_MS=100
 
 source "$here/application/fleets.sh"
 source "$here/application/results.sh"
@@ -54,9 +60,9 @@ site_until_done() { # FUNCTION : gives turns to the sides until the function has
 
 site_unless_done() { [[ -n ${is_done[$1]:-} ]] || { is_busy=yes && "$2" "$1"; }; } # SIDE FUNCTION
 
-site_fixed_rate() {
+site_fixed_rate() { # from the peer's newest fleet
   local peer
-  peer=$(site_median rate peer)
+  peer=$(site_samples rate peer) peer=${peer##* }
   printf '%.0f' "${APPLICATION_RATE:-$(quotient "${peer:-$((2 * APPLICATION_FIXED_RATE))}" 2)}"
 }
 
@@ -72,26 +78,31 @@ site_warm() { # SIDE : is done when the JIT compiler has used less than 5 % of a
   if at_most "$used" 5 || at_most "$APPLICATION_WARM" "${warmed[$1]}"; then is_done[$1]=yes; fi
 }
 
-# A staircase: the rate rises after a run that meets the limit, and falls after one that misses it. It ends up around the rate at which half of
-# the runs meet the limit. Unlike a bisection, it recovers from an unlucky run. The step shrinks at each turn, and grows on a long way.
+# The rate climbs until it misses the limit twice in a row, so one unlucky run does not end the climb. Then it falls after each miss, until
+# one rate holds for APPLICATION_PROBES runs in a row. Only that rate counts.
 site_probe() { # SIDE
-  local rate step heading streak turns direction=-1
-  read -r rate step heading streak turns <<<"${stairs[$1]:-$APPLICATION_FIRST_RATE 48 0 0 0}"
+  local rate misses medians median
+  read -r rate misses medians <<<"${searches[$1]:-$APPLICATION_FIRST_RATE 0}"
   site_lead_in "$1" "$rate" && site_load "$1" run "$rate" "$APPLICATION_SECONDS" || return 1
-  if [[ $(value unsent "$line") == 0 && $(value failures "$line") == 0 ]] && at_most "$(value p99_ms "$line")" "$APPLICATION_P99_MS"; then direction=1; fi
-  if ((turns >= 2)); then
+  if [[ $(value unsent "$line") != 0 || $(value failures "$line") != 0 ]] || ! at_most "$(value p99_ms "$line")" "$APPLICATION_P99_MS"; then
+    misses=$((misses + 1)) medians=''
+
+    # A side that could not even take all clicks is far above its rate.
+    ((misses < 2)) || rate=$((rate * 100 / ($(value unsent "$line") > 0 ? 115 : 106)))
+  elif ((misses < 2)); then
+    rate=$((rate * 125 / 100)) misses=0
+  else
+    medians+=" $(value p50_ms "$line")"
+  fi
+  searches[$1]="$rate $misses $medians"
+  if (($(wc -w <<<"$medians") >= APPLICATION_PROBES)); then
     site_sample rate "$1" "$rate"
-    site_sample rate-p50 "$1" "$(value p50_ms "$line")"
-    (($(site_samples rate "$1" | wc -w) < APPLICATION_PROBES)) || is_done[$1]=yes
+    for median in $medians; do site_sample rate-p50 "$1" "$median"; done
+    is_done[$1]=yes
+  elif ((rate < 50)); then
+    say "$1 holds no rate with a 99th percentile under $APPLICATION_P99_MS ms"
+    is_done[$1]=yes broken=1
   fi
-  if ((direction == -heading)); then
-    turns=$((turns + 1)) streak=1 step=$((step > 6 ? step / 2 : step))
-  elif ((++streak >= 3 && step < 48)); then
-    step=$((2 * step))
-  fi
-  rate=$((direction > 0 ? rate * (100 + step) / 100 : rate * 100 / (100 + step)))
-  stairs[$1]="$rate $step $direction $streak $turns"
-  ((rate >= 50)) || { say "$1 holds no rate with a 99th percentile under $APPLICATION_P99_MS ms"; is_done[$1]=yes; broken=1; }
 }
 
 site_costs() { # SIDE : the queries stay outside the time whose CPU counts
@@ -112,6 +123,7 @@ site_costs() { # SIDE : the queries stay outside the time whose CPU counts
   site_sample messages "$1" "$(value messages_each "$line")"
   site_sample p50 "$1" "$(value p50_ms "$line")"
   site_sample p99 "$1" "$(value p99_ms "$line")"
+  site_sample load "$1" "$fixed_rate"
   site_sample bids "$1" "$bids"
   [[ -n ${site_database[$1]} ]] || return 0
   site_sample commits "$1" "$(site_growth commits "$before" "$after" "$bids")"
@@ -157,16 +169,16 @@ site_crash() { # SIDE
   site_sample crash-bid "$1" "$(value max_ms "$line")"
 }
 
-site_under_load() { # the workloads share the fleets, so the crash comes last, with the pages of the last one
+site_load_together() { # SIDE... : the workloads share the fleets, so the crash comes last, with the pages of the last one
   local workload=price fixed_rate
-  local -a sides=($APPLICATION_SIDES)
+  local -a sides=("$@")
 
   # The runtime optimizes a method after 500 calls, and counts from the start. The hot code is the same, and is ready sooner.
   local site_variables='DOTNET_TC_CallCountThreshold=0x1f4 DOTNET_TC_CallCountingDelayMs=0'
   site_each site_start
   for workload in $APPLICATION_WORKLOADS; do
-    local -A warmed=() stairs=()
-    say "  $workload, after $SECONDS s"
+    local -A warmed=() searches=()
+    say "  ${sides[*]}: $workload, after $SECONDS s"
     site_close_pages
     site_each site_open_pages
     site_until_done site_warm
@@ -175,11 +187,26 @@ site_under_load() { # the workloads share the fleets, so the crash comes last, w
     ! site_has_part cpu || { site_rounds site_costs; site_each site_syncs; }
     ! site_has_part latency || site_rounds site_latency
     ! site_has_part profile || site_each site_profile
-    site_record_load
   done
-  ! site_has_part crash || { site_each site_crash; site_record_crash; }
+  ! site_has_part crash || site_each site_crash
   site_close_pages
   site_stop_all
+}
+
+# An idle fleet takes CPU from the one under load, and ours take more than the peer's. Only sides of one kind therefore run at the same time.
+# The peer is first, because its rate sets the load of the part cpu.
+site_under_load() {
+  local fleet kind side workload
+  local -a together
+  for ((fleet = 0; fleet < APPLICATION_FLEETS; fleet++)); do
+    for kind in $APPLICATION_KINDS; do
+      together=()
+      for side in $APPLICATION_SIDES; do [[ $(site_kind "$side") != "$kind" ]] || together+=("$side"); done
+      ((${#together[@]} == 0)) || site_load_together "${together[@]}"
+    done
+  done
+  for workload in $APPLICATION_WORKLOADS; do site_record_load; done
+  site_record_crash
 }
 
 # ------------------------------------------------------------ parts without load
@@ -189,6 +216,11 @@ site_start_alone() { # SIDE : from the launch of its instances until all three a
   local status=$?
   site_stop_all
   return "$status"
+}
+
+site_starts() {
+  local -a sides=($APPLICATION_SIDES ${APPLICATION_BASELINE:+"embedded,SITE=$APPLICATION_BASELINE"})
+  site_rounds site_start_alone
 }
 
 site_idle() { # FIGURE BEGINS : from that value of SECONDS, in percent of a core per instance
@@ -227,7 +259,7 @@ site_without_load() {
   local workload=price site_variables=''
   local -a sides=($APPLICATION_SIDES)
   say "  start and weight, after $SECONDS s"
-  ! site_has_part start || site_rounds site_start_alone
+  ! site_has_part start || site_starts
   ! site_has_part weight || site_weight
   site_record_weight
 }
@@ -246,11 +278,17 @@ site_build() { # sets site_program
 }
 
 application() {
-  local site_project=$root/tests/ClusterActors.Benchmarks.Application site_program kinds
+  local site_project=$root/tests/ClusterActors.Benchmarks.Application site_program kinds side
   kinds=$(sed 's/,[^ ]*//g' <<<"$APPLICATION_SIDES")
-  APPLICATION_SIDES=$kinds each_is_one_of APPLICATION_SIDES 'peer embedded postgresql own-embedded own-postgresql floor' \
+  APPLICATION_SIDES=$kinds each_is_one_of APPLICATION_SIDES "$APPLICATION_KINDS" \
     && each_is_one_of APPLICATION_PARTS 'rate cpu latency profile crash start weight' \
-    && each_is_one_of APPLICATION_WORKLOADS 'price list shared-list' && each_is_one_of APPLICATION_BUILD 'publish build' && on_a_disk || return 1
+    && each_is_one_of APPLICATION_WORKLOADS 'price list shared-list personal-list' && each_is_one_of APPLICATION_BUILD 'publish build' && on_a_disk || return 1
+  [[ $APPLICATION_PROBES$APPLICATION_FLEETS$APPLICATION_FIRST_RATE != *[^0-9]* ]] && ((APPLICATION_PROBES * APPLICATION_FLEETS * APPLICATION_FIRST_RATE > 0)) \
+    || { say 'APPLICATION_PROBES, APPLICATION_FLEETS and APPLICATION_FIRST_RATE must be whole numbers above 0'; return 1; }
+  for side in $APPLICATION_SIDES ${APPLICATION_BASELINE:+",SITE=$APPLICATION_BASELINE"}; do
+    [[ ! $side =~ ,SITE=([^,]+) || (${BASH_REMATCH[1]} == /* && -f ${BASH_REMATCH[1]}) ]] \
+      || { say "${BASH_REMATCH[1]} is not the absolute path of a ClusterActors.Benchmarks.Application.dll"; return 1; }
+  done
   { command -v curl && command -v pgrep && command -v ss; } >/dev/null \
     || { say 'application needs curl, pgrep and ss (Debian: apt install curl procps iproute2)'; return 1; }
   site_build || return 1

@@ -2,10 +2,11 @@
  * auctionload.c - the pages of an auction site: hub connections that watch a price and raise it.
  *
  * Build:  gcc -O2 -Wall -Wextra -o auctionload auctionload.c -lm
- * Usage:  auctionload rooms|grains|plain price|list|shared-list PAGES AUCTIONS PORT...
+ * Usage:  auctionload rooms|grains|plain price|list|shared-list|personal-list PAGES AUCTIONS PORT...
  *
  * Opens the pages of new auctions, spread over the ports. With plain, the pages of an auction share a port.
  * With list, each page signs in as another user and shows a list of offers, whose newest is the price. With shared-list, rooms have one viewer for all.
+ * With personal-list, they have another view for each user.
  * It prints a line when each page shows its price. Then it answers each line of its input with one of key=value:
  *   run RATE SECONDS   random pages click at random times, RATE times a second
  *   crash RATE PID     the same, but it kills PID after two seconds, and clicks until a newer bid has reached every page
@@ -38,7 +39,7 @@ static const double TICK = 0.001, TIMER_INTERVAL = 0.01, PING_INTERVAL = 15, MAX
 
 enum hub { ROOMS, GRAINS, PLAIN };
 
-enum workload { PRICE, LIST, SHARED_LIST };
+enum workload { PRICE, LIST, SHARED_LIST, PERSONAL_LIST };
 
 enum phase { DISCONNECTED, UPGRADING, CONNECTED };
 
@@ -163,7 +164,8 @@ static void send_upgrade(struct page *page)
                 "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: YXVjdGlvbmxvYWQgcGFnZQ==\r\n"
     char upgrade[MAX_REQUEST];
     int length = workload == PRICE ? sprintf(upgrade, "GET /hubs/auction " UPGRADE "\r\n")
-                                   : sprintf(upgrade, "GET /hubs/lot " UPGRADE "Authorization: Bearer user-%04d@example.com\r\n\r\n", number_of(page));
+                                   : sprintf(upgrade, "GET /hubs/%s " UPGRADE "Authorization: Bearer user-%04d@example.com\r\n\r\n",
+                                             hub == ROOMS && workload == PERSONAL_LIST ? "personal" : "lot", number_of(page));
     for (int tries = 0, on = 1; tries < server_count; tries++, page->server = (page->server + 1 + number_of(page) % 2) % server_count) {
         struct sockaddr_in address = { .sin_family = AF_INET, .sin_port = htons((uint16_t)ports[page->server]), .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
         if ((page->fd = socket(AF_INET, SOCK_STREAM, 0)) < 0) die("socket: %s", strerror(errno));
@@ -477,9 +479,10 @@ int main(int argc, char **argv)
     char line[128], command[16];
     double rate, argument;
     if (argc < 6 || argc > 5 + MAX_SERVERS || (auction_count = atoi(argv[4])) < 1 || (page_count = atoi(argv[3])) < auction_count)
-        die("usage: auctionload rooms|grains|plain price|list|shared-list PAGES AUCTIONS PORT..., with at least one page for each auction");
+        die("usage: auctionload rooms|grains|plain price|list|shared-list|personal-list PAGES AUCTIONS PORT..., with at least one page for each auction");
     hub = strcmp(argv[1], "rooms") == 0 ? ROOMS : strcmp(argv[1], "grains") == 0 ? GRAINS : PLAIN;
-    workload = strcmp(argv[2], "list") == 0 ? LIST : strcmp(argv[2], "shared-list") == 0 ? SHARED_LIST : PRICE;
+    workload = strcmp(argv[2], "list") == 0 ? LIST : strcmp(argv[2], "shared-list") == 0 ? SHARED_LIST
+             : strcmp(argv[2], "personal-list") == 0 ? PERSONAL_LIST : PRICE;
     session = (unsigned)getpid();
     for (int i = 5; i < argc; i++) ports[server_count++] = atoi(argv[i]);
     getrlimit(RLIMIT_NOFILE, &files);
