@@ -48,6 +48,8 @@ internal sealed class WorkGate
 
     public bool IsOpen => _opened.IsCancellationRequested && !IsImporting;
 
+    public bool IsHeldBySetting => _reason == Setting;
+
     public bool IsImporting => _importer is not null;
 
     /// <summary>Why the work is held, for an operator; <see langword="null"/> if the gate is open.</summary>
@@ -101,7 +103,7 @@ internal sealed class WorkGate
     {
         meter.CreateObservableGauge(
             "clusteractors.rooms.work.held", () => IsOpen ? 0 : 1, unit: null, "1 while this worker holds jobs, schedules and alarms.");
-        if (_reason == Setting)
+        if (IsHeldBySetting)
             log.Warning("Jobs, schedules and alarms are held, because {Reason}. Turn it off and restart to run them", _reason);
         else if (!IsOpen)
             _ = ReportSlowStartAsync(log, clock, stopping);

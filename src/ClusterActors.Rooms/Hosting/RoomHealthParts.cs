@@ -1,5 +1,4 @@
 using ClusterActors.Gateway;
-using ClusterActors.Rooms.Context;
 
 namespace ClusterActors.Rooms.Hosting;
 
@@ -22,7 +21,7 @@ internal static class RoomHealthParts
         watch.Add("projections", () => health.ProjectionProblem);
 
         // The setting is an operator's order, as for a copy of the application.
-        if (gate != WorkGate.HeldBySetting)
+        if (!gate.IsHeldBySetting)
             watch.Add("held work", () => Explain("jobs, schedules and alarms are held", gate.WhyHeld), HoldTolerance);
     }
 
