@@ -47,7 +47,7 @@ internal sealed class DatabaseRoomStore(FleetDatabase database, StorePoller poll
     private static StoreResponse Done(ReadOnlyMemory<byte> value = default, EntryVersion version = default) =>
         new(0, StoreStatus.Done) { Value = value, Version = version };
 
-    private static EntryVersion VersionOf(StoredRoom room) => new(1, 0, long.Parse(room.Version, CultureInfo.InvariantCulture));
+    private static EntryVersion VersionOf(string version) => new(1, 0, long.Parse(version, CultureInfo.InvariantCulture));
 
     private async Task<RoomTables> TablesAfterAsync(Task opening)
     {
@@ -57,15 +57,19 @@ internal sealed class DatabaseRoomStore(FleetDatabase database, StorePoller poll
 
     private async Task<StoreResponse> ImportAsync(StoreRequest request, RoomKey room)
     {
-        var stored = request.Condition.IsAbsent ? null : await ReadAsync(room, CancellationToken.None).ConfigureAwait(false);
         if (request.Operation == StoreOperation.Get)
-            return stored is null ? new StoreResponse(0, StoreStatus.NotFound) : Done(stored.Json, VersionOf(stored));
-        if (!request.Condition.Holds(stored is null ? null : VersionOf(stored)))
+        {
+            var stored = await ReadAsync(room, CancellationToken.None).ConfigureAwait(false);
+            return stored is null ? new StoreResponse(0, StoreStatus.NotFound) : Done(stored.Json, VersionOf(stored.Version));
+        }
+
+        var version = request.Condition.IsAbsent ? null : await ReadVersionAsync(room, CancellationToken.None).ConfigureAwait(false);
+        if (!request.Condition.Holds(version is null ? null : VersionOf(version)))
             return new StoreResponse(0, StoreStatus.Conflict);
         try
         {
             var lifetime = request.LifetimeMs == 0 ? (TimeSpan?)null : TimeSpan.FromMilliseconds(request.LifetimeMs);
-            return await TryWriteAsync(room, request.Value, stored?.Version, lifetime, CancellationToken.None).ConfigureAwait(false) is not null ? Done()
+            return await TryWriteAsync(room, request.Value, version, lifetime, CancellationToken.None).ConfigureAwait(false) is not null ? Done()
                 : !request.Condition.IsAny ? new StoreResponse(0, StoreStatus.Conflict)
                 : StoreResponse.Failed(0, StoreStatus.Retry, $"the room {room} keeps saving its state");
         }
