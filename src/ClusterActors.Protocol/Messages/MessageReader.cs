@@ -111,7 +111,7 @@ public static class MessageReader
             Partitions.PlacementRequest.Action => Partitions.PlacementRequest.Read(ref given),
             Partitions.RefreshRequest.Action => new Partitions.RefreshRequest(given.Name("by")),
             Partitions.HoldRequest.Action => given.Name("import") is { } import
-                ? new Partitions.HoldRequest(import, given.Name("by"), given.Flag("end") ?? false)
+                ? new Partitions.HoldRequest(import, given.Name("by"), given.Flag("end") ?? false, given.Flag("partial") ?? false)
                 : given.Refuse("action 85 needs import (the id of the import)"),
             Reloading.ReloadRequest.Action => new Reloading.ReloadRequest { IsDryRun = given.Flag("dryRun") ?? false, By = given.Name("by") },
             Rooms.RoomsRequest.Action => Rooms.RoomsRequest.Read(ref given),

@@ -70,6 +70,7 @@ public static class MessageWriter
                 parameters.Add("import"u8, hold.Import);
                 parameters.AddIfAny("by"u8, hold.By);
                 parameters.AddIfAny("end"u8, hold.Ends ? "1" : null);
+                parameters.AddIfAny("partial"u8, hold.IsPartial ? "1" : null);
                 break;
             case Reloading.ReloadRequest reload:
                 reload.Write(Begin(writer, Reloading.ReloadRequest.Action, reload.Seq));

@@ -7,7 +7,8 @@ namespace ClusterActors.Protocol.Partitions;
 /// <param name="Import">Parameter <c>import</c>: the id of one run of the command.</param>
 /// <param name="By">Parameter <c>by</c>: the caller's name for the audit log.</param>
 /// <param name="Ends">Parameter <c>end</c>: whether to end the hold instead of beginning or renewing it.</param>
-internal sealed record HoldRequest(string Import, string? By, bool Ends = false) : Message
+/// <param name="IsPartial">Parameter <c>partial</c>: whether the import ends without having restored all rooms.</param>
+internal sealed record HoldRequest(string Import, string? By, bool Ends = false, bool IsPartial = false) : Message
 {
     public const int Action = 85;
 

@@ -323,7 +323,7 @@ internal sealed class RoomDispatcher : IDisposable
         if (Outbox.Writing is null && _live.Storage!.Version == check.Version)
         {
             if (check.IsLoss)
-                Features.Context.Monitor!.Failed(Instance.Type, Instance.Key.Id, "recheck", StaleRooms.Loss);
+                Features.Context.Monitor!.Stuck(Instance.Type, Instance.Key.Id, "recheck", StaleRooms.Loss);
             Discard(check.Problem);
         }
         else

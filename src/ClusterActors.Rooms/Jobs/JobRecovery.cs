@@ -49,7 +49,7 @@ internal sealed class JobRecovery(RoomContext context, RoomClock clock)
     private long _nextVisits;
     private int _failedListings;
 
-    /// <summary>Why the last pass could not list the markers; <see langword="null"/> if it could.</summary>
+    /// <summary>Why the last passes could not list the markers; <see langword="null"/> unless two in a row have failed.</summary>
     public string? Problem { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     private long Now => clock.Uptime;
@@ -89,7 +89,10 @@ internal sealed class JobRecovery(RoomContext context, RoomClock clock)
         catch (Exception failure)
         {
             Owe(sweep);
-            Problem = failure.Message;
+
+            // The first listing can time out while the store starts, and the sweep that follows can take long.
+            if (_failedListings > 0)
+                Problem = failure is OperationCanceledException ? "the store does not reply" : failure.Message;
             if (++_failedListings > QuietFailures && !stopping.IsCancellationRequested)
                 context.Monitor!.RecoveryFailed("list the rooms that have jobs", failure);
         }

@@ -41,9 +41,12 @@ internal sealed class ImportHoldActor(RoomFeatures? rooms) : UntypedActor
                 _hold = Renew(rooms, _hold ?? Begin(request));
                 Sender.Tell(_hold.Status.ToReply());
                 break;
-            case HoldRequest when _hold is { } ended:
+            case HoldRequest request when _hold is { } ended:
                 End();
-                _log.Info("audit: rooms run again after the import by {By}", ended.By);
+                if (request.IsPartial)
+                    _log.Error("The import by {By} has failed, so rooms run again. They may be restored only in part. Run the import again", ended.By);
+                else
+                    _log.Info("audit: rooms run again after the import by {By}", ended.By);
                 Sender.Tell(ended.Status.ToReply());
                 break;
             case HoldRequest:

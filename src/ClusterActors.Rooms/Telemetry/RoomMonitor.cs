@@ -120,7 +120,7 @@ internal sealed class RoomMonitor : IDisposable
     public void ProjectionFailed(RoomType type, string id, string problem, Exception cause) =>
         Report(type, id, "project", new InvalidOperationException(problem, cause), _throttle, $"room {type.Name} project {cause.GetType().Name}", cause);
 
-    /// <summary>Like <see cref="Failed"/>, for code that does not end or is given up. Each room gets a line of its own.</summary>
+    /// <summary>Like <see cref="Failed"/>, for code that does not end or is given up, and for a lost save. Each room gets a line of its own.</summary>
     public void Stuck(RoomType type, string id, string operation, string problem) =>
         Report(type, id, operation, problem, _byRoom, $"{type.Name}/{id} {problem}");
 

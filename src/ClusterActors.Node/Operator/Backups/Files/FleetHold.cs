@@ -8,7 +8,7 @@ namespace ClusterActors.Node.Operator.Backups.Files;
 
 /// <summary>Keeps the rooms of all workers stopped while an import replaces them (PROTOCOL.md section 4.24). Calls must not overlap.</summary>
 /// <remarks>The leader only lists the workers. Each of them has its own hold, so a change of the leader ends none.</remarks>
-internal sealed class FleetHold(TransferFleet fleet)
+internal sealed class FleetHold(TransferFleet fleet) : IAsyncDisposable
 {
     private static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
@@ -19,6 +19,8 @@ internal sealed class FleetHold(TransferFleet fleet)
     // Long enough for the hold of an import that was killed to lapse.
     private static readonly TimeSpan MinWait = HoldRequest.Lease * 1.5;
 
+    // A client handles one request at a time, and the import asks the leader too.
+    private readonly TransferFleet _own = fleet with { Managers = new ManagerClient(fleet.Managers.Managers, fleet.Settings, fleet.Console.Time) };
     private readonly HoldRequest _request = new(Guid.NewGuid().ToString("N"), fleet.Console.By);
     private readonly Dictionary<string, DataWorkerView> _workers = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, HoldStatus> _statuses = new(StringComparer.Ordinal);
@@ -85,8 +87,11 @@ internal sealed class FleetHold(TransferFleet fleet)
     }
 
     /// <summary>Lets the rooms run again. Returns the live workers that have not confirmed that.</summary>
-    public async Task<IReadOnlyList<string>> EndAsync() =>
-        [.. (await AskAllAsync(_request with { Ends = true }, CancellationToken.None)).Select(failed => failed.Node)];
+    /// <param name="isPartial">Whether the rooms may be restored only in part.</param>
+    public async Task<IReadOnlyList<string>> EndAsync(bool isPartial) =>
+        [.. (await AskAllAsync(_request with { Ends = true, IsPartial = isPartial }, CancellationToken.None)).Select(failed => failed.Node)];
+
+    public ValueTask DisposeAsync() => _own.Managers.DisposeAsync();
 
     /// <summary>Asks each worker once. Returns why rooms may still be running, or null.</summary>
     private async Task<string?> RenewAsync(CancellationToken cancellation)
@@ -100,7 +105,7 @@ internal sealed class FleetHold(TransferFleet fleet)
 
     private async Task<string?> ListWorkersAsync(CancellationToken cancellation)
     {
-        var view = await fleet.DataAsync(cancellation);
+        var view = await _own.DataAsync(cancellation);
         foreach (var known in _workers.Values.ToList())
             _workers[known.Node] = known with { IsLive = false };
         foreach (var worker in view.Workers)
@@ -111,8 +116,10 @@ internal sealed class FleetHold(TransferFleet fleet)
     /// <summary>Returns the live workers that have a problem. The others are asked too, because a worker that is only late still runs rooms.</summary>
     private async Task<(string Node, string Problem)[]> AskAllAsync(HoldRequest request, CancellationToken cancellation)
     {
+        // A worker that has gone may have left its address to a live one.
+        var workers = _workers.Values.OrderByDescending(worker => worker.IsLive).DistinctBy(worker => worker.Address ?? worker.Node);
         var replies = await Task.WhenAll(
-            _workers.Values.Select(async worker => (Worker: worker, Problem: await TryAsync(stop => AskAsync(worker, request, stop), cancellation))));
+            workers.Select(async worker => (Worker: worker, Problem: await TryAsync(stop => AskAsync(worker, request, stop), cancellation))));
         return
         [
             .. replies.Where(reply => reply.Problem is not null && reply.Worker.IsLive)

@@ -45,7 +45,8 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
 
         // Without --overwrite, no write replaces a room. One that runs before it is restored is reported as a collision.
         var replacesRooms = overwrite == true && plan.Steps.Zip(_imports).Any(each => each.First.Target is null && each.Second.HasRooms);
-        if (await (replacesRooms ? ReplaceRoomsAsync(collisions > 0, cancellation) : WriteAsync(overwrite, cancellation)) is { } failure)
+        var writing = replacesRooms ? ReplaceRoomsAsync(collisions > 0, cancellation) : ExplainEndAsync(WriteAsync(overwrite, cancellation), cancellation);
+        if (await writing is { } failure)
             throw new TransferException($"{failure} The import is incomplete. You can safely run it again.");
         foreach (var (step, import) in plan.Steps.Zip(_imports))
             _output.Written(step, import.Counts);
@@ -66,6 +67,23 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
                     + "Restart those workers, or run the import again with --missing-only.");
     }
 
+    /// <summary>Turns Ctrl-C and a file that cannot be read into failures, because the operator must learn that a part is written.</summary>
+    private static async Task<string?> ExplainEndAsync(Task<string?> writing, CancellationToken cancellation)
+    {
+        try
+        {
+            return await writing;
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            return "The command was interrupted.";
+        }
+        catch (Exception failure) when (failure is IOException or EntryFileException)
+        {
+            return $"{failure.Message.TrimEnd('.')}.";
+        }
+    }
+
     private Task<string?> WriteAsync(bool? overwrite, CancellationToken cancellation) =>
         PassAsync("import", (import, _, target, progress) => import.WriteAsync(target, overwrite, progress, cancellation), cancellation);
 
@@ -74,7 +92,8 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
     private async Task<string?> ReplaceRoomsAsync(bool hasCollisions, CancellationToken cancellation)
     {
         var console = fleet.Console;
-        var hold = new FleetHold(fleet);
+        await using var hold = new FleetHold(fleet);
+        var isPartial = false;
         try
         {
             console.WriteError("Stopping all rooms until the import has ended.");
@@ -86,14 +105,16 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
                     $"{CannotHold(hold)} Nothing was written. Finish the upgrade first, or import into a new fleet without --overwrite.");
             }
 
-            var failure = await WriteWhileHeldAsync(hold, cancellation);
+            isPartial = true;
+            var failure = await ExplainEndAsync(WriteWhileHeldAsync(hold, cancellation), cancellation);
+            isPartial = failure is not null;
             if (hold.OldWorkers is [_, ..])
                 console.WriteError($"{CannotHold(hold)} Rooms that have run there during the import may disagree with the others.");
             return failure is null ? null : $"{failure} Rooms run again, and may disagree with each other.";
         }
         finally
         {
-            if (await hold.EndAsync() is [_, ..] silent)
+            if (await hold.EndAsync(isPartial) is [_, ..] silent)
                 console.WriteError($"No reply from {string.Join(", ", silent)}. Rooms run there again within {HumanUnits.Duration(HoldRequest.Lease)}.");
             if (hold.FailedCalls > 0)
                 console.WriteError($"{CommandLines.Counted(hold.FailedCalls, "call")} to rooms failed with Unavailable during the import.");

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.TestSupport;
 using static ClusterActors.Node.Tests.Operator.Backups.Files.ExportFiles;
 
 namespace ClusterActors.Node.Tests.Operator.Backups.Files;
@@ -19,6 +20,7 @@ public sealed class FleetHoldSpecs : IAsyncLifetime, IDisposable
     // The workers on which no room runs, and those of them at each write.
     private readonly ConcurrentDictionary<string, string> _held = new();
     private readonly List<string> _writes = [];
+    private volatile bool _endedAsPartial;
     private Action _onWrite = () => { };
 
     private string FilePath => Path.Combine(_folder.Path, "fleet.backup");
@@ -59,7 +61,7 @@ public sealed class FleetHoldSpecs : IAsyncLifetime, IDisposable
 
         var (code, _, errors) = await ImportAsync("--overwrite");
 
-        Assert.Equal((0, "xy", 0), (code, string.Join(' ', _writes), _held.Count));
+        Assert.Equal((0, "xy", 0, false), (code, string.Join(' ', _writes), _held.Count, _endedAsPartial));
         Assert.Contains("6 calls to rooms failed with Unavailable", errors, StringComparison.Ordinal);
     }
 
@@ -107,12 +109,46 @@ public sealed class FleetHoldSpecs : IAsyncLifetime, IDisposable
         Assert.Contains("Rooms run again, and may disagree with each other. The import is incomplete.", errors, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_import_finds_another_worker_while_a_renewal_waits_for_the_leader()
+    {
+        using var renewalAsks = new ManualResetEventSlim();
+        using var importAsks = new ManualResetEventSlim();
+        _onWrite = () =>
+        {
+            _onWrite = () => { };
+            _fleet.IsSettled = () =>
+            {
+                (renewalAsks.IsSet ? importAsks : renewalAsks).Set();
+                return importAsks.Wait(Eventually.Limit);
+            };
+            Assert.True(renewalAsks.Wait(Eventually.Limit));
+            throw new IOException("The worker has crashed.");
+        };
+
+        Assert.Equal((0, InFile), ((await ImportAsync("--overwrite")).Code, _fleet.Entries[Key].Value));
+    }
+
+    [Fact]
+    public async Task An_interrupted_import_tells_the_operator_and_the_workers_that_it_is_incomplete()
+    {
+        using var interruption = new CancellationTokenSource();
+        _fleet.Interruption = interruption.Token;
+        _onWrite = interruption.Cancel;
+
+        var (code, _, errors) = await ImportAsync("--overwrite");
+
+        Assert.Equal((1, 0, true), (code, _held.Count, _endedAsPartial));
+        Assert.Contains("was interrupted. Rooms run again, and may disagree with each other. The import is incomplete.", errors, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(InFleet, 1, "", "import: y. Nothing was written. Finish the upgrade")]
     [InlineData(InFile, 0, "x", "import: y. Rooms that have run there")]
     public async Task An_old_worker_makes_the_import_refuse_if_it_would_change_a_value(string stored, int exitCode, string writes, string error)
     {
         _fleet.OldWorkers.Add("y");
+        _fleet.Replaced["gone"] = "y";
         _fleet.Entries[Key] = (stored, 0);
 
         var (code, _, errors) = await ImportAsync("--overwrite");
@@ -136,8 +172,12 @@ public sealed class FleetHoldSpecs : IAsyncLifetime, IDisposable
         Assert.Equal((0, 0), ((await ImportAsync(options.Split(' '))).Code, requests));
     }
 
-    private Reply Hold(string node, HoldRequest request) => new HoldStatus(
-        request.Ends ? _held.TryRemove(node, out var ended) ? ended : null : _held.GetOrAdd(node, _ => Guid.NewGuid().ToString()), FailedCalls: 3).ToReply();
+    private Reply Hold(string node, HoldRequest request)
+    {
+        _endedAsPartial = request.IsPartial;
+        var hold = request.Ends ? _held.TryRemove(node, out var ended) ? ended : null : _held.GetOrAdd(node, _ => Guid.NewGuid().ToString());
+        return new HoldStatus(hold, FailedCalls: 3).ToReply();
+    }
 
     private Task<(int Code, string Output, string Errors)> ImportAsync(params string[] options) => _fleet.RunAsync(["backup", "import", FilePath, .. options]);
 }

@@ -72,6 +72,12 @@ internal sealed class MockFleet : IAsyncDisposable
     /// <summary>Wraps each request to the fleet store at a worker. It throws <see cref="IOException"/> to drop the link.</summary>
     public Func<string, StoreRequest, Func<StoreResponse>, StoreResponse> Intercept { get; set; } = (_, _, execute) => execute();
 
+    /// <summary>Stands for Ctrl-C.</summary>
+    public CancellationToken Interruption { get; set; }
+
+    /// <summary>The workers that have gone, each with the live one that has its address now.</summary>
+    public Dictionary<string, string> Replaced { get; } = [];
+
     public void AddWorker(string node) => _workers.Enqueue((node, Listen(node)));
 
     /// <summary>Runs a command against this fleet, with the real clock.</summary>
@@ -79,7 +85,7 @@ internal sealed class MockFleet : IAsyncDisposable
     {
         var captured = new CapturedConsole();
         var console = new CapturedConsole { Console = captured.Console with { Time = TimeProvider.System } };
-        return (await console.RunAsync([.. arguments, "--manager", Manager.ToString(), "--timeout", "60"]), captured.Output, captured.Errors);
+        return (await console.RunAsync(Interruption, [.. arguments, "--manager", Manager.ToString(), "--timeout", "60"]), captured.Output, captured.Errors);
     }
 
     public async ValueTask DisposeAsync()
@@ -160,7 +166,11 @@ internal sealed class MockFleet : IAsyncDisposable
                 IsSettled = IsSettled(),
                 Partitions = Partitions,
                 LocalStores = LocalStores,
-                Workers = [.. _workers.Select(worker => new DataWorkerView(worker.Node) { Address = worker.Address.ToString(), IsLive = true })],
+                Workers =
+                [
+                    .. Replaced.Select(gone => new DataWorkerView(gone.Key) { Address = _workers.First(live => live.Node == gone.Value).Address.ToString() }),
+                    .. _workers.Select(worker => new DataWorkerView(worker.Node) { Address = worker.Address.ToString(), IsLive = true }),
+                ],
             }.ToReply(),
             ViewRequest => new ViewReply(_workers.Count, Leader is null ? "manager" : "leader", 1, "manager", [.. _workers.Select(worker => new ServerView(
                 worker.Node, ServerState.Up, worker.Address.Host, worker.Address.Port, 1, 0, new ServerReport
