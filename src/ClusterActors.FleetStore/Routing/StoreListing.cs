@@ -29,8 +29,9 @@ internal static class StoreListing
             if (_page.Count == 0)
                 return false;
 
-            // Pages grow, so that a short list reads little and a long one needs few round trips.
-            _next = _next with { Value = _page[^1].Key, Number = Math.Min(2 * _next.Number, DataLimits.MaxListed) };
+            // Pages grow, so that a short list reads little and a long one needs few round trips. A primary scans as many entries as were
+            // requested, so the limit follows what has fitted into this page.
+            _next = _next with { Value = _page[^1].Key, Number = Math.Min(2 * _page.Count, DataLimits.MaxListed) };
             return true;
         }
     }
