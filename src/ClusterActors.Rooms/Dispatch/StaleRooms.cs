@@ -6,7 +6,8 @@ using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Dispatch;
 
-/// <summary>Stops the running rooms whose records an import has replaced, or the store has lost (R18). They would notice that only at their next save.</summary>
+/// <summary>Stops the running rooms whose records an import has replaced, or the store has lost (R18).</summary>
+/// <remarks>They would notice that only at their next save.</remarks>
 internal sealed class StaleRooms(RoomContext context)
 {
     /// <summary>Tells a room that the store had another version of its record than <paramref name="Version"/>, which the room knew before.</summary>
@@ -17,7 +18,7 @@ internal sealed class StaleRooms(RoomContext context)
         /// <summary>Completes with a task, after which the room has either closed or proven its record.</summary>
         public TaskCompletionSource<Task> Begun { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public string Problem => IsLoss ? "The room is stopping because its store may have lost writes." : "The room is stopping because a backup was imported.";
+        public string Problem => $"The room is stopping because {(IsLoss ? "its store may have lost writes" : "a backup was imported")}.";
     }
 
     /// <summary>What a room reports when its last write is missing.</summary>
