@@ -41,6 +41,7 @@ internal static class LogCategories
         ["ClusterActors.Rooms.Alarms"] = "ClusterActors.Actors.Rooms",
         ["ClusterActors.Rooms.Hosting"] = "ClusterActors.Actors.Rooms",
         ["ClusterActors.Rooms.Lifecycle"] = "ClusterActors.Actors.Rooms",
+        ["ClusterActors.Rooms.Operations"] = "ClusterActors.Actors.Rooms",
         ["ClusterActors.Rooms.Sharding"] = "ClusterActors.Actors.Rooms.Sharding",
         ["ClusterActors.Rooms.Storage"] = "ClusterActors.Actors.Rooms.Storage",
         ["ClusterActors.Rooms.Watching"] = "ClusterActors.Actors.Rooms",
