@@ -100,10 +100,6 @@ public sealed class ImportHoldSpecs
 
     private static async Task<HoldStatus> AskAsync(IActorRef holds, HoldRequest request) => HoldStatus.Read(await holds.Ask<Reply>(request, Eventually.Limit));
 
-    private static async Task StopRoomsAsync(IActorRef holds)
-    {
-        using var limit = new CancellationTokenSource(Eventually.Limit);
-        while ((await AskAsync(holds, Request)).Running > 0)
-            await Task.Delay(10, limit.Token);
-    }
+    private static Task StopRoomsAsync(IActorRef holds) =>
+        Eventually.HoldsAsync(async () => (await AskAsync(holds, Request)).Running == 0, () => "all rooms and jobs have stopped");
 }

@@ -62,15 +62,14 @@ public sealed class HealthWatchSpecs
 
     private static async Task ShowsAsync(WebNode node, string path, string expected)
     {
-        using var limit = new CancellationTokenSource(Eventually.Limit);
-        while (true)
-        {
-            using var response = await node.SendAsync("GET", path);
-            var text = await response.Content.ReadAsStringAsync();
-            if (text.Contains(expected, StringComparison.Ordinal))
-                return;
-            Assert.False(limit.IsCancellationRequested, text);
-            await Task.Delay(50);
-        }
+        var text = "";
+        await Eventually.HoldsAsync(
+            async () =>
+            {
+                using var response = await node.SendAsync("GET", path);
+                text = await response.Content.ReadAsStringAsync();
+                return text.Contains(expected, StringComparison.Ordinal);
+            },
+            () => text);
     }
 }
