@@ -21,7 +21,7 @@ public sealed class OutOfMemorySpecs
     private readonly Texts _texts = new();
 
     [Fact]
-    public async Task In_the_rooms_code_it_drops_the_changes()
+    public async Task A_lack_of_memory_in_the_rooms_code_drops_the_changes()
     {
         await using var rooms = Start();
 
@@ -35,7 +35,7 @@ public sealed class OutOfMemorySpecs
     }
 
     [Fact]
-    public async Task One_that_passes_goes_unnoticed_and_the_call_and_its_nested_call_take_effect_once()
+    public async Task After_a_brief_lack_of_memory_the_call_and_its_nested_call_take_effect_once()
     {
         await using var rooms = Start();
         var runs = 0;
@@ -89,7 +89,7 @@ public sealed class OutOfMemorySpecs
     [InlineData("read call")]
     [InlineData("write state")]
     [InlineData("write reply")]
-    public async Task In_the_serializer_nothing_is_saved(string failing)
+    public async Task A_lack_of_memory_in_the_serializer_saves_nothing(string failing)
     {
         await using var rooms = Start();
         var step = rooms.Script.Step((room, _) =>
@@ -120,7 +120,7 @@ public sealed class OutOfMemorySpecs
     }
 
     [Fact]
-    public async Task In_the_store_it_refuses_loads_and_reads()
+    public async Task A_lack_of_memory_in_the_store_refuses_loads_and_reads()
     {
         await using var rooms = Start();
         rooms.Store.Outage = Wrapped();
@@ -162,7 +162,7 @@ public sealed class OutOfMemorySpecs
     }
 
     [Fact]
-    public async Task It_is_no_attempt_of_a_one_way_call()
+    public async Task A_lack_of_memory_does_not_count_as_an_attempt_of_a_one_way_call()
     {
         await using var rig = new JobRig(options => options.MaxSendAttempts = 1);
         var hasMemory = false;
