@@ -75,7 +75,7 @@ internal sealed class BusyShardsActor(RoomFeatures features, BusyShards busy) : 
                 features.Recovery.NoteJoined();
                 break;
             case ClusterEvent.MemberRemoved removed when removed.Member.HasRole(ShardedRooms.Role):
-                busy.Remove(removed.Member.Address);
+                busy.RemoveExpired();
                 _reportedAt.Remove(removed.Member.Address);
                 features.Recovery.NoteWorkerGone();
                 break;
@@ -107,7 +107,10 @@ internal sealed class BusyShardsActor(RoomFeatures features, BusyShards busy) : 
     }
 }
 
-/// <summary>The shards in which each worker runs jobs. An announcement expires, because the one that ends it may get lost. Thread-safe.</summary>
+/// <summary>The shards in which workers run jobs. An announcement expires, because the one that ends it may get lost. Thread-safe.</summary>
+/// <remarks>
+/// The last announcement of a stopped worker still counts. Its jobs are just beginning on other workers, and the coordinator may be new.
+/// </remarks>
 internal sealed class BusyShards
 {
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(15);
@@ -122,8 +125,13 @@ internal sealed class BusyShards
     public void Set(Address worker, IEnumerable<byte> shards) =>
         _byWorker[worker] = ([.. shards.Select(shard => shard.ToString(CultureInfo.InvariantCulture))], Stopwatch.GetTimestamp());
 
-    public void Remove(Address worker) => _byWorker.TryRemove(worker, out _);
+    public void RemoveExpired()
+    {
+        foreach (var old in _byWorker.Where(known => !IsRecent(known.Value.At)))
+            _byWorker.TryRemove(old);
+    }
 
-    public bool Contains(Address worker, string shard) =>
-        _byWorker.TryGetValue(worker, out var known) && known.Shards.Contains(shard) && Stopwatch.GetElapsedTime(known.At) < Lifetime;
+    public bool Contains(string shard) => _byWorker.Any(known => known.Value.Shards.Contains(shard) && IsRecent(known.Value.At));
+
+    private static bool IsRecent(long timestamp) => Stopwatch.GetElapsedTime(timestamp) < Lifetime;
 }

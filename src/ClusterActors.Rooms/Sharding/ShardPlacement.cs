@@ -56,7 +56,7 @@ internal sealed class ShardPlacement(IShardAllocationStrategy balancer, Func<Roo
         if (_balanced is { } balanced && ReferenceEquals(balanced.Regions, currentShardAllocations) && ReferenceEquals(balanced.Hosts, current))
             return NoMoves;
         var leaving = currentShardAllocations.Where(region => current.Stopping.Contains(current.AddressOf(region.Key)))
-            .SelectMany(region => region.Value, (region, shard) => (Shard: shard, IsBusy: IsBusy(current, region.Key, shard)))
+            .SelectMany(region => region.Value, (_, shard) => (Shard: shard, IsBusy: IsBusy(shard)))
             .ToList();
         if (leaving.Count == 0)
             return BalanceAsync(currentShardAllocations, current, rebalanceInProgress);
@@ -71,7 +71,7 @@ internal sealed class ShardPlacement(IShardAllocationStrategy balancer, Func<Roo
 
     private bool IsSettling(string shard) => _movedWithJobsAt.TryGetValue(shard, out var at) && Stopwatch.GetElapsedTime(at) < SettleTime;
 
-    private bool IsBusy(RoomHosts current, IActorRef region, string shard) => busy.Contains(current.AddressOf(region), shard) || IsSettling(shard);
+    private bool IsBusy(string shard) => busy.Contains(shard) || IsSettling(shard);
 
     /// <summary>Returns the balancer's choice. If that has running jobs, it chooses a shard without any, or has the workers free some.</summary>
     private async Task<IImmutableSet<string>> BalanceAsync(Regions all, RoomHosts current, IImmutableSet<string> inProgress)
@@ -80,14 +80,14 @@ internal sealed class ShardPlacement(IShardAllocationStrategy balancer, Func<Roo
         var chosen = await balancer.Rebalance(regions, inProgress).ConfigureAwait(false);
         if (chosen.Count == 0 && inProgress.Count == 0)
             _balanced = new Balanced(all, current);
-        if (chosen.Count == 0 || !regions.Any(region => region.Value.Any(shard => chosen.Contains(shard) && IsBusy(current, region.Key, shard))))
+        if (!chosen.Any(IsBusy))
             return chosen;
         var fewest = regions.Min(region => region.Value.Count);
         var share = (int)Math.Ceiling(regions.Average(region => region.Value.Count));
         string? free = null;
         foreach (var (region, shards) in regions.Where(region => region.Value.Count > fewest + 1).OrderByDescending(region => region.Value.Count))
         {
-            if (shards.FirstOrDefault(shard => !IsBusy(current, region, shard)) is { } shard)
+            if (shards.FirstOrDefault(shard => !IsBusy(shard)) is { } shard)
                 free ??= shard;
             else if (shards.Count > share)
                 busy.NoteSurplus(current.AddressOf(region), shards.Count - share);

@@ -87,6 +87,16 @@ public sealed class ShardPlacementSpecs : IShardAllocationStrategy
     }
 
     [Fact]
+    public async Task A_new_coordinator_does_not_move_the_shards_whose_jobs_a_stopped_worker_has_handed_over()
+    {
+        _choice = ["4"];
+        _busy.Set(C.Path.Address, [4, 5, 6]);
+        _busy.RemoveExpired();
+
+        Assert.Equal(["7"], await Placement(stopping: []).Rebalance(Shards.SetItem(A, []), None));
+    }
+
+    [Fact]
     public async Task A_stopping_worker_hands_its_shards_with_running_jobs_to_the_youngest_worker_first()
     {
         var shards = Shards.Add(C, []);
