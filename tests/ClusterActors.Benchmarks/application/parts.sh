@@ -13,7 +13,7 @@ APPLICATION_BUILD=${APPLICATION_BUILD:-publish}       # or build, which is quick
 APPLICATION_PAGES=${APPLICATION_PAGES:-1000}
 APPLICATION_AUCTIONS=${APPLICATION_AUCTIONS:-100}
 APPLICATION_SECONDS=${APPLICATION_SECONDS:-3}         # the length of a run
-APPLICATION_WARM=${APPLICATION_WARM:-45}              # the most seconds of load, per side and workload, to wait for the JIT compiler
+APPLICATION_WARM=${APPLICATION_WARM:-90}              # the most seconds of load, per side and workload, to wait for the JIT compiler
 APPLICATION_FLEETS=${APPLICATION_FLEETS:-1}           # how often each side is measured under load, each time with a new fleet
 APPLICATION_FIRST_RATE=${APPLICATION_FIRST_RATE:-1000} # where the part rate begins
 APPLICATION_PROBES=${APPLICATION_PROBES:-3}           # for how many runs in a row a rate must hold
@@ -24,7 +24,7 @@ APPLICATION_REST=${APPLICATION_REST:-240}             # and to the second; 0: th
 APPLICATION_IDLE=${APPLICATION_IDLE:-15}              # the length of each
 
 readonly APPLICATION_KINDS='peer embedded postgresql own-embedded own-postgresql floor'
-readonly APPLICATION_WARM_RATE=500 APPLICATION_LIGHT_RATE=200 APPLICATION_FIXED_RATE=875 APPLICATION_P99_MS=100
+readonly APPLICATION_LIGHT_RATE=200 APPLICATION_FIXED_RATE=875 APPLICATION_P99_MS=100
 
 source "$here/application/fleets.sh"
 source "$here/application/results.sh"
@@ -68,10 +68,11 @@ site_fixed_rate() { # from the peer's newest fleet
 
 # ------------------------------------------------------------ parts under load
 
+# The load is light, because the compiler hardly runs on a saturated machine.
 site_warm() { # SIDE : is done when the JIT compiler has used less than 5 % of a core in a run
   local before used
   before=$(site_cpu_totals "$1")
-  site_command "$1" run "$APPLICATION_WARM_RATE" "$APPLICATION_SECONDS" || return 1
+  site_command "$1" run "$APPLICATION_LIGHT_RATE" "$APPLICATION_SECONDS" || return 1
   used=$(site_growth compiler_ms "$before" "$(site_cpu_totals "$1")" "${APPLICATION_SECONDS}e1")
   warmed[$1]=$((${warmed[$1]:-0} + APPLICATION_SECONDS))
   say "    $1 warms up, ${warmed[$1]} s: ${used%.*} % in the JIT compiler, 99 % within $(value p99_ms "$line") ms"
