@@ -25,7 +25,6 @@ internal sealed class ForwardedLinkActor : UntypedActor
     }
 
     private readonly StoreRouter _router;
-    private readonly RoundPacer _pacer;
     private readonly PeerLinkEvents.Offered _offer;
     private readonly PartitionEndpoint _endpoint;
     private readonly ForwardedItems _responses = new();
@@ -33,16 +32,15 @@ internal sealed class ForwardedLinkActor : UntypedActor
     private long _received;
     private bool _isOpen;
 
-    public ForwardedLinkActor(StoreRouter router, RoundPacer pacer, PeerLinkEvents.Offered offer)
+    public ForwardedLinkActor(StoreRouter router, PeerLinkEvents.Offered offer)
     {
         _router = router;
-        _pacer = pacer;
         _offer = offer;
         _endpoint = new PartitionEndpoint(router.Partitions, Self);
     }
 
-    public static Props Props(StoreRouter router, RoundPacer pacer, PeerLinkEvents.Offered offer) =>
-        Akka.Actor.Props.Create(() => new ForwardedLinkActor(router, pacer, offer)).WithDispatcher(StoreLoopDispatcher.Name);
+    public static Props Props(StoreRouter router, PeerLinkEvents.Offered offer) =>
+        Akka.Actor.Props.Create(() => new ForwardedLinkActor(router, offer)).WithDispatcher(StoreLoopDispatcher.Name);
 
     protected override void PreStart()
     {
@@ -50,12 +48,7 @@ internal sealed class ForwardedLinkActor : UntypedActor
         _offer.Link.Tell(new PeerLinkCommands.Accept(Self, _router.Partitions.Node));
     }
 
-    protected override void PostStop()
-    {
-        // The writes that wait for the next round would otherwise take effect with a partition's next write, however late that is.
-        _endpoint.Submit();
-        _endpoint.Dispose();
-    }
+    protected override void PostStop() => _endpoint.Dispose();
 
     protected override void OnReceive(object message)
     {
@@ -64,9 +57,6 @@ internal sealed class ForwardedLinkActor : UntypedActor
             case PeerLinkEvents.Came received:
                 Handle(received.Message);
                 received.Taken();
-                break;
-            case RoundPacer.Due:
-                _endpoint.Submit();
                 break;
             case PartitionEndpoint.Responded:
                 SendResponses();
@@ -107,8 +97,7 @@ internal sealed class ForwardedLinkActor : UntypedActor
                 _endpoint.Execute(request);
         }
 
-        if (requests.Count > 0)
-            _pacer.Request(Self, requests.Count);
+        _endpoint.Submit();
     }
 
     private void Relay(StoreRequest request) => _router.Submit(new RelayedCall(request, _endpoint) { IsRelayed = true });

@@ -61,9 +61,6 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
     /// <summary>The calls that are admitted and not complete.</summary>
     public int Pending => Volatile.Read(ref _calls);
 
-    /// <summary>The calls that the actor has not taken yet.</summary>
-    public int Queued => _submitted.Count;
-
     /// <summary>How often watchers were told that they may have missed changes. Only the actor counts it.</summary>
     public long Resets { get; set; }
 

@@ -5,7 +5,6 @@ using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Core;
-using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
 using ClusterActors.FleetStore.Partitions;
 using ClusterActors.FleetStore.Placement;
@@ -45,7 +44,6 @@ internal sealed class StoreRouterActor : PartActor
     private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(3);
 
     private readonly StoreRouter _router;
-    private readonly RoundPacer _pacer;
     private readonly WatchRegistry _watches;
     private readonly Dictionary<string, StorePeer> _peers = [];
     private readonly List<TaskCompletionSource> _flushes = [];
@@ -65,7 +63,6 @@ internal sealed class StoreRouterActor : PartActor
     public StoreRouterActor(StoreRouter router)
     {
         _router = router;
-        _pacer = new RoundPacer(new Beat(), (IRoundScheduler)Context.Dispatcher, () => router.Queued);
         _local = new PartitionEndpoint(router.Partitions, Self);
         _watches = new WatchRegistry(router, Route, Notify);
         _peers[router.Partitions.Node] = new StorePeer(router.Partitions.Node, _local);
@@ -94,9 +91,6 @@ internal sealed class StoreRouterActor : PartActor
         switch (message)
         {
             case RouterCommands.Submitted:
-                _pacer.Request(Self);
-                return;
-            case RoundPacer.Due:
                 foreach (var call in _router.Take())
                     Route(call);
                 break;
@@ -139,7 +133,7 @@ internal sealed class StoreRouterActor : PartActor
                 HandlePlacement(placed);
                 break;
             case PeerLinkEvents.Offered offered:
-                Context.ActorOf(ForwardedLinkActor.Props(_router, _pacer, offered));
+                Context.ActorOf(ForwardedLinkActor.Props(_router, offered));
                 break;
             case PartitionEvents.HandedOver:
                 _router.HasHandedOver = true;

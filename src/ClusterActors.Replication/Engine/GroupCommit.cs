@@ -12,7 +12,7 @@ namespace ClusterActors.Replication.Engine;
 /// <summary>
 /// Syncs the shared log once per round for all stores, after their records have been sent. A fast disk is synced on the loop,
 /// which saves two thread switches. A slow one is synced on a thread, so that the loop gathers the next batch meanwhile.
-/// While the CPU is short, the next batch waits for its beat anyway, so a slower disk counts as fast. Used on the store loop.
+/// While the CPU is short, each of those switches waits for a processor, so a slower disk counts as fast. Used on the store loop.
 /// </summary>
 internal sealed class GroupCommit : IDisposable
 {

@@ -16,7 +16,7 @@ namespace ClusterActors.Replication.Hosting;
 /// The actors pause while the thread pool is starved. The worker can then neither read from its disk nor reach the leader, and the heartbeats of its
 /// primaries would keep their replicas from taking over. To its peers it looks like a paused process.
 /// </remarks>
-internal sealed class StoreLoopDispatcher : MessageDispatcher, IRoundScheduler, IRoundEnd, IThreadPoolWorkItem
+internal sealed class StoreLoopDispatcher : MessageDispatcher, IRoundEnd, IThreadPoolWorkItem
 {
     private sealed class Registration : MessageDispatcherConfigurator
     {
@@ -72,9 +72,8 @@ internal sealed class StoreLoopDispatcher : MessageDispatcher, IRoundScheduler, 
         EndTurn();
     });
 
+    /// <summary>Runs work between two actors. It must not throw. Thread-safe.</summary>
     public void Run(IRunnable run) => ExecuteTask(run);
-
-    public bool TryRunAfterNextRound(IRunnable run, TimeSpan timeout) => IoLoop.CallAfterNextRound(new Later(this, run), timeout);
 
     /// <summary>Like <see cref="Run"/>, once the output that the actors have written is sent. Call it from one of them.</summary>
     public void RunAfterSending(IRunnable run)
@@ -118,15 +117,4 @@ internal sealed class StoreLoopDispatcher : MessageDispatcher, IRoundScheduler, 
         if (Interlocked.Exchange(ref _isScheduled, 1) == 0 && _loops?.Reserved?.Loop.TryCallAtRoundEnd(this, mayUseThisRound) != true)
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
-}
-
-/// <summary>Runs work between the actors of the store loop. The work must not throw.</summary>
-internal interface IRoundScheduler
-{
-    /// <summary>Runs work after the actors that are ready now. Thread-safe.</summary>
-    void Run(IRunnable run);
-
-    /// <summary>Runs work in the next round, which starts on input or after a timeout. Call it on the loop.</summary>
-    /// <returns>False if the actors run on the thread pool, which has no rounds. The work does not run then.</returns>
-    bool TryRunAfterNextRound(IRunnable run, TimeSpan timeout);
 }
