@@ -40,7 +40,7 @@ internal sealed class ClusterDispatcher : MessageDispatcher
             base.Dispatch(cell, envelope);
     }
 
-    protected override void ExecuteTask(IRunnable run) => WorkChain.Dispatch(run);
+    protected override void ExecuteTask(IRunnable run) => ThreadPool.UnsafeQueueUserWorkItem(run, preferLocal: true);
 
     // The dispatcher has no thread of its own.
     protected override void Shutdown()

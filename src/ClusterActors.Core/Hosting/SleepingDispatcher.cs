@@ -58,7 +58,7 @@ internal sealed class SleepingDispatcher : MessageDispatcher
         if (InlineTurn.IsOpen && !_pool.IsStarved())
             InlineTurn.Add(run);
         else if (!IoLoop.IsOnAnyLoop || !TryHandOver(run))
-            WorkChain.Dispatch(run);
+            ThreadPool.UnsafeQueueUserWorkItem(run, preferLocal: true);
     }
 
     // The dispatcher has no thread of its own.

@@ -81,8 +81,8 @@ internal sealed class LinkOutbox : IThreadPoolWorkItem, IDisposable
         if (_beat.Hold() is var hold && hold > TimeSpan.Zero)
             _timer.Change(hold, Timeout.InfiniteTimeSpan);
         else
-            WorkChain.Start(this, preferLocal: false);
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
-    private void Wake() => WorkChain.TellLast(_link!, Due);
+    private void Wake() => _link!.Tell(Due, ActorRefs.NoSender);
 }

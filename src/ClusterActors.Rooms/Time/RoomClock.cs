@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using ClusterActors.Core.Hosting;
 
 namespace ClusterActors.Rooms.Time;
 
@@ -53,6 +52,6 @@ internal class RoomClock(TimeProvider time)
     public ITimer NewTimer(Action elapsed) =>
         time.CreateTimer(static elapsed => ((Action)elapsed!)(), elapsed, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
-    /// <summary>Runs work on the thread pool, without the caller's execution context. The caller must not wait for it.</summary>
-    public virtual void Queue(IThreadPoolWorkItem work) => WorkChain.Continue(work);
+    /// <summary>Runs work on the thread pool, without the caller's execution context.</summary>
+    public virtual void Queue(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: true);
 }

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms.Api;
@@ -191,11 +190,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     void IThreadPoolWorkItem.Execute()
     {
         TurnFlow.Enter();
-        var run = RunAsync();
-        if (run.IsCompletedSuccessfully && !_isAbandoned)
-            WorkChain.TellLast(_actor!, this);
-        else
-            _ = EndAfterAsync(run);
+        _ = EndAfterAsync(RunAsync());
     }
 
     /// <summary>Remembers a call that the turn may be waiting for. Thread-safe.</summary>
