@@ -58,6 +58,23 @@ public class ChangeOfVotersSpecs
         Assert.Empty(new AuthorityDriver(ballot: BallotOf("m0")).Effects);
     }
 
+    [Theory]
+    [InlineData("m0 m1 m2", 1900)]
+    [InlineData("m0 m1 m9", null)]
+    [InlineData("m0", null)]
+    public void A_voter_that_was_never_admitted_takes_a_corrected_configuration(string voters, int? leaseMs)
+    {
+        var corrected = VoterSet.Create([.. voters.Split(' ')], leaseMs is { } ms ? TimeSpan.FromMilliseconds(ms) : Lease);
+        var unused = BallotOf("m0") with { Admitted = false };
+
+        var voter = new AuthorityDriver(voters: corrected, ballot: unused);
+
+        var written = voter.Effects.OfType<LeadershipEffect.WriteBallot>().First().Ballot;
+        Assert.Equal((corrected, voters == "m0"), (written.Voters, written.Admitted));
+        Assert.Equal(unused.Table.Entries.Where(entry => corrected.Voters.Contains(entry.Key)), written.Table.Entries);
+        Assert.Equal(Three, new AuthorityDriver(voters: corrected, ballot: unused with { Promised = 1 }).State.Voters);
+    }
+
     [Fact]
     public void An_announcement_of_an_older_voter_set_is_ignored()
     {

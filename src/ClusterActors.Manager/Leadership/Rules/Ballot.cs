@@ -41,16 +41,19 @@ internal sealed record Ballot
     /// </summary>
     public bool IsSoleVoter => Voters is { Voters.Length: 1, IsFromChange: false };
 
+    /// <summary>Whether the voter still waits for its first contact with a configured set, so that it has never been part of a majority.</summary>
+    public bool IsUnused => this is { Admitted: false, Promised: 0, Voters.Id.Version: 0 };
+
     /// <summary>
-    /// Moves the ballot to another voter set. A restart may do this only to a single voter's ballot, because then no
-    /// majority can continue with the old set.
+    /// Moves the ballot to another voter set. A restart may do this only to a single voter's ballot and to an unused one, because then no
+    /// majority of the old set relies on it (A12). An unused one keeps the incarnations that it has confirmed (A6).
     /// </summary>
     public Ballot MovedTo(string node, VoterSet voters) => this with
     {
         Voters = voters,
-        Table = IncarnationTable.Empty.With(node, new Incarnation(1, Incarnation)),
+        Table = IncarnationTable.Empty.With(node, new Incarnation(1, Incarnation)).Merge(Table.Where(voter => IsUnused && voters.Voters.Contains(voter))),
         LongestLease = voters.Lease > LongestLease ? voters.Lease : LongestLease,
-        Admitted = Admitted && voters.Voters.Length == 1,
+        Admitted = (Admitted || IsUnused) && voters.Voters.Length == 1,
     };
 
     /// <summary>Creates the first ballot of an incarnation. A single voter needs no confirmation.</summary>

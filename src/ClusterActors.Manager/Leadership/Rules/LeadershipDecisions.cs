@@ -13,7 +13,9 @@ internal static class LeadershipDecisions
     /// <summary>Creates the initial state in a fleet with voters. The node is not the leader and remembers no lease that it granted.</summary>
     public static LeadershipStep Start(LeadershipStart start, TimeSpan now)
     {
-        var voters = start.Ballot is { } kept && !kept.IsSoleVoter && kept.Voters.Id.Version >= start.Voters.Id.Version ? kept.Voters : start.Voters;
+        var voters = start.Ballot is { IsSoleVoter: false, IsUnused: false } kept && kept.Voters.Id.Version >= start.Voters.Id.Version
+            ? kept.Voters
+            : start.Voters;
         var ballot = start.Ballot is { } old && old.Voters.Id != voters.Id ? old.MovedTo(start.Self.Node, voters) : start.Ballot;
         var state = new LeadershipState
         {
