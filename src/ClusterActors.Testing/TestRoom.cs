@@ -66,7 +66,7 @@ public sealed class TestRoom : IAsyncDisposable
         _system = ActorSystem.Create(
             "test-room", "akka { stdout-loglevel = OFF, loglevel = OFF, loggers = [], coordinated-shutdown.run-by-clr-shutdown-hook = off }");
         _runtime.Attach(new RoomNode(_store, _recorder, clock), _system, NodeMetrics.Of(_system).Meter);
-        _runtime.Monitor!.OnFailure = NoteFailure;
+        _runtime.Monitor.OnFailure = NoteFailure;
 
         // The test's own watchers may not have the newest view yet, so GetViewAsync does not share their feed.
         _views = new RoomFeeds(_runtime.Context);

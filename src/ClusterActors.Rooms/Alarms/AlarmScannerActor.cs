@@ -103,7 +103,7 @@ internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent,
     protected override void PostStop()
     {
         _ticks?.Dispose();
-        context.Monitor!.Health.NoteScan(_shard, failure: null);
+        context.Monitor.Health.NoteScan(_shard, failure: null);
         if (_shard >= 0)
             overdue.Report(_shard, 0);
     }
@@ -129,7 +129,7 @@ internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent,
         }
         catch (Exception failure)
         {
-            context.Monitor!.IndexFailed("look for alarms that a wrong clock has postponed", failure);
+            context.Monitor.IndexFailed("look for alarms that a wrong clock has postponed", failure);
             return new LookedAhead(Pause: 0);
         }
     }
@@ -162,10 +162,10 @@ internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent,
     private void OnListed(Listed listed)
     {
         _isListing = false;
-        context.Monitor!.Health.NoteScan(_shard, listed.Failure);
+        context.Monitor.Health.NoteScan(_shard, listed.Failure);
         if (listed.Failure is { } failure)
         {
-            context.Monitor!.IndexFailed("read the alarm index", failure);
+            context.Monitor.IndexFailed("read the alarm index", failure);
             _position = null;
             _nextFullPass = 0;
             return;
@@ -205,7 +205,7 @@ internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent,
             return;
         }
 
-        context.Monitor!.IndexFailed("wake a room for its alarm", woken.Failure);
+        context.Monitor.IndexFailed("wake a room for its alarm", woken.Failure);
         if (_failed.Count < MaxFailed)
             _failed[woken.Entry] = _fullPasses;
     }

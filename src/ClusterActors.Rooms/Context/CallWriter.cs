@@ -51,7 +51,7 @@ internal readonly struct CallWriter(RoomContext context, RoomType type, string i
     public RoomException Failure(RoomError error, string message)
     {
         var failure = new RoomException(error, message);
-        context.Monitor?.CallFailed(type.Name, id, failure);
+        context.MonitorOrNull?.CallFailed(type.Name, id, failure);
         return failure;
     }
 

@@ -52,11 +52,13 @@ internal sealed class RoomContext
     public RoomHosting Hosting { get; } = new();
 
     /// <exception cref="InvalidOperationException">The node has not started.</exception>
-    public RoomNode Node => _node ?? throw new InvalidOperationException(
-        "This node has not started yet, or has no worker. Wait for IHostApplicationLifetime.ApplicationStarted.");
+    public RoomNode Node => _node ?? throw NotStarted();
 
-    /// <summary>Set together with <see cref="Node"/>.</summary>
-    public RoomMonitor? Monitor { get; private set; }
+    /// <exception cref="InvalidOperationException">The node has not started.</exception>
+    public RoomMonitor Monitor => MonitorOrNull ?? throw NotStarted();
+
+    /// <summary>The <see cref="Monitor"/>, for code that can run before the node has started.</summary>
+    public RoomMonitor? MonitorOrNull { get; private set; }
 
     /// <inheritdoc cref="IRoomRouter.HoldsLease"/>
     public bool HoldsLease => Caller.Router is { HoldsLease: true };
@@ -73,7 +75,10 @@ internal sealed class RoomContext
     /// <summary>Sets the <see cref="Node"/> and the <see cref="Monitor"/>.</summary>
     public void Attach(RoomNode node, RoomMonitor monitor)
     {
-        Monitor = Caller.Monitor = monitor;
+        MonitorOrNull = Caller.Monitor = monitor;
         _node = node;
     }
+
+    private static InvalidOperationException NotStarted() =>
+        new("This node has not started yet, or has no worker. Wait for IHostApplicationLifetime.ApplicationStarted.");
 }

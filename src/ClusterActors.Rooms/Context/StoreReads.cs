@@ -64,7 +64,7 @@ internal static class StoreReads
         RoomException Failure(RoomError error, string reason)
         {
             var exception = new RoomException(error, $"Cannot {purpose}. {reason}");
-            context.Monitor?.CallFailed(type, id: null, exception);
+            context.MonitorOrNull?.CallFailed(type, id: null, exception);
             return exception;
         }
     }

@@ -104,5 +104,5 @@ internal sealed class CrashGuard(RoomDispatcher room, RoomMailbox mailbox)
         }
     }
 
-    private void Log(string operation, string problem) => room.Context.Monitor!.Stuck(_instance.Type, _instance.Key.Id, operation, problem);
+    private void Log(string operation, string problem) => room.Context.Monitor.Stuck(_instance.Type, _instance.Key.Id, operation, problem);
 }

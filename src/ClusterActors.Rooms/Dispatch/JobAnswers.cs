@@ -31,7 +31,7 @@ internal static class JobAnswers
             else if (crashed.Crashes > 1)
             {
                 var problem = $"The job {name} is held back. {crashed.LastError} It is given up after {Job.MaxCrashes}.";
-                room.Context.Monitor!.Stuck(room.Instance.Type, room.Instance.Key.Id, "crash", problem);
+                room.Context.Monitor.Stuck(room.Instance.Type, room.Instance.Key.Id, "crash", problem);
             }
 
             return crashed;
@@ -107,7 +107,7 @@ internal static class JobAnswers
     {
         var (name, job) = room.Instance.Jobs.FindRun(run);
         var problem = $"The job {name} is set aside without OnJobFailedAsync. {UnfinishedTurn.Problem}";
-        room.Context.Monitor!.Stuck(room.Instance.Type, room.Instance.Key.Id, "finish", problem);
+        room.Context.Monitor.Stuck(room.Instance.Type, room.Instance.Key.Id, "finish", problem);
         var jobs = room.Instance.Jobs.WithSetAside(name, room.Features.Jobs.PolicyOf(room.Instance.Key, job!).MaxSetAside);
         Answer(room, request, RoomReply.Of(request, RoomStatus.Done), jobs);
     }
@@ -120,7 +120,7 @@ internal static class JobAnswers
             int.MaxValue => $"It is set aside as {job.Key}. Use 'clusteractors jobs' to retry or drop it.",
             var max => $"It is set aside as {job.Key}, and only the last {max} of that name are kept. Use 'clusteractors jobs' to retry or drop it.",
         };
-        room.Context.Monitor!.Stuck(room.Instance.Type, room.Instance.Key.Id, "finish", $"The job {name} is given up: {job.Problem!.TrimEnd('.')}. {fate}");
+        room.Context.Monitor.Stuck(room.Instance.Type, room.Instance.Key.Id, "finish", $"The job {name} is given up: {job.Problem!.TrimEnd('.')}. {fate}");
     }
 
     private static void Refuse(RoomDispatcher room, RoomRequest request, string reason) => room.Outbox.Answer(

@@ -108,7 +108,7 @@ internal static class KeyAnswers
 
         string Logged(string problem)
         {
-            room.Context.Monitor!.Failed(room.Instance.Type, room.Instance.Key.Id, "keys", problem);
+            room.Context.Monitor.Failed(room.Instance.Type, room.Instance.Key.Id, "keys", problem);
             return problem;
         }
     }

@@ -284,7 +284,7 @@ internal sealed class RoomDispatcher : IDisposable
         if (Instance.Problem is { } cause)
         {
             var problem = $"The stored state cannot be read, and is left unchanged: {cause}";
-            Context.Monitor!.Failed(Instance.Type, Instance.Key.Id, "read", problem);
+            Context.Monitor.Failed(Instance.Type, Instance.Key.Id, "read", problem);
             _mailbox.Close(RoomStatus.Unreadable, problem);
         }
         else if (Instance.Type.State is null && Instance.HasOnlyGarbage)
@@ -323,7 +323,7 @@ internal sealed class RoomDispatcher : IDisposable
         if (Outbox.Writing is null && _live.Storage!.Version == check.Version)
         {
             if (check.IsLoss)
-                Features.Context.Monitor!.Stuck(Instance.Type, Instance.Key.Id, "recheck", StaleRooms.Loss);
+                Context.Monitor.Stuck(Instance.Type, Instance.Key.Id, "recheck", StaleRooms.Loss);
             Discard(check.Problem);
         }
         else

@@ -144,7 +144,7 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
     /// <summary>For how many milliseconds a call can arrive after its first attempt.</summary>
     private long LongestCall => (long)_context.Options.CurrentCallTimeout.TotalMilliseconds + ReceiptMargin;
 
-    private RoomMonitor Monitor => _context.Monitor!;
+    private RoomMonitor Monitor => _context.Monitor;
 
     /// <summary>Lets its alarms fire and its jobs begin.</summary>
     public void Release()

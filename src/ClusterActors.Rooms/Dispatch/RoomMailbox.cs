@@ -86,7 +86,7 @@ internal sealed class RoomMailbox(RoomContext context, IRoomParent parent, Actio
         else
         {
             var problem = $"{_queue.Count} calls are waiting for the room, which is RoomOptions.MailboxSize.";
-            context.Monitor!.Failed(type, request.Room.Id, "enqueue", problem);
+            context.Monitor.Failed(type, request.Room.Id, "enqueue", problem);
             Recent.Refuse(request, RoomStatus.Overloaded, problem);
         }
     }

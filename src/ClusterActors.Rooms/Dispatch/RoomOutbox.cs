@@ -126,7 +126,7 @@ internal sealed class RoomOutbox(RoomContext context, RoomType type, RoomInstanc
     private void Release(HeldReply held)
     {
         if (held.Started != 0)
-            context.Monitor!.CallEnded(type, held.Started);
+            context.Monitor.CallEnded(type, held.Started);
         if (held.Reply.Status == RoomStatus.Done)
             held.Request.Nested?.Release();
         if (held.Reply.Status == RoomStatus.Forgotten)

@@ -30,7 +30,7 @@ internal sealed class TurnRunner(RoomContext context, RoomInstance instance, Liv
 
     private bool IsLate => _abandonAt != CheckTimer.Never;
 
-    private RoomMonitor Monitor => context.Monitor!;
+    private RoomMonitor Monitor => context.Monitor;
 
     public void Start(RoomTurn turn)
     {

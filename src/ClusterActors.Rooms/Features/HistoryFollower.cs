@@ -127,7 +127,7 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
             }
             catch (RoomException failure) when (failure.Error == RoomError.Timeout)
             {
-                Context.Monitor?.Failed(_type, Room.Id, "watch", $"{failure.Message} The watch waits.");
+                Context.MonitorOrNull?.Failed(_type, Room.Id, "watch", $"{failure.Message} The watch waits.");
             }
         }
     }
@@ -142,7 +142,7 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
             }
             catch (RoomException failure) when (RoomFeed.EndsByItself(failure))
             {
-                Context.Monitor?.Failed(_type, Room.Id, "watch", $"{failure.Message} The watch waits.");
+                Context.MonitorOrNull?.Failed(_type, Room.Id, "watch", $"{failure.Message} The watch waits.");
                 await Context.Clock.DelayAsync(AskPause, cancellation).ConfigureAwait(false);
             }
         }
@@ -250,7 +250,7 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
         }
     }
 
-    private void Report(string problem) => Context.Monitor?.Failed(_type, Room.Id, "entry", problem);
+    private void Report(string problem) => Context.MonitorOrNull?.Failed(_type, Room.Id, "entry", problem);
 
     private RoomException Deleted() =>
         Refusal($"The history of {Room} was deleted, or the reader has entry {_given} from another one. It now begins at entry {Log.First}.");

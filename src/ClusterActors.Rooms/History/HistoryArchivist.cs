@@ -70,7 +70,7 @@ internal sealed class HistoryArchivist(RoomContext context, SegmentStore segment
         }
         catch (Exception failure)
         {
-            context.Monitor!.Failed(instance.Type, instance.Key.Id, "history", $"{failure.Message} No entry is lost, and it is tried again.");
+            context.Monitor.Failed(instance.Type, instance.Key.Id, "history", $"{failure.Message} No entry is lost, and it is tried again.");
             await context.Clock.DelayAsync(RetryDelay).ConfigureAwait(false);
             return new Ended(null);
         }
@@ -79,7 +79,7 @@ internal sealed class HistoryArchivist(RoomContext context, SegmentStore segment
     private async Task EditAsync(HistoryLog log, IEnumerable<KeyValuePair<long, HistoryItem>> edits, CancellationToken cancellation)
     {
         foreach (var number in await segments.EditAsync(instance.Storage, log, edits, cancellation).ConfigureAwait(false))
-            context.Monitor!.Failed(instance.Type, instance.Key.Id, "entry", $"The store has lost entry {number}, so it cannot be replaced or erased.");
+            context.Monitor.Failed(instance.Type, instance.Key.Id, "entry", $"The store has lost entry {number}, so it cannot be replaced or erased.");
     }
 
     /// <summary>Reads the oldest entries until one is young enough, and returns the change that trims those before it.</summary>

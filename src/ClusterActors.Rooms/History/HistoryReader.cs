@@ -122,7 +122,7 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
     protected virtual void OnLost(string problem)
     {
         var failure = new RoomException(RoomError.UnreadableState, $"Cannot read the history of {room}. {problem}");
-        context.Monitor?.CallFailed(room.Type, room.Id, failure);
+        context.MonitorOrNull?.CallFailed(room.Type, room.Id, failure);
         throw failure;
     }
 

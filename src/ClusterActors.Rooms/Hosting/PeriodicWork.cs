@@ -19,7 +19,7 @@ internal static class PeriodicWork
     /// <param name="runtime">The worker's rooms.</param>
     /// <param name="probe">Watches their store; <see langword="null"/> if that is a part of this node.</param>
     public static PeriodicRunner Start(RoomRuntime runtime, StoreProbe? probe = null) =>
-        new(runtime.Clock, TasksOf(runtime, probe), runtime.Monitor!.PeriodicTaskFailed);
+        new(runtime.Clock, TasksOf(runtime, probe), runtime.Monitor.PeriodicTaskFailed);
 
     private static IEnumerable<PeriodicTask> TasksOf(RoomRuntime runtime, StoreProbe? probe)
     {

@@ -11,7 +11,7 @@ internal static class RoomHealthParts
     /// <summary>Has the jobs of a runtime watched, which must be attached.</summary>
     public static void AddTo(HealthWatch watch, RoomRuntime runtime)
     {
-        var (health, gate) = (runtime.Monitor!.Health, runtime.Node.Gate);
+        var (health, gate) = (runtime.Monitor.Health, runtime.Node.Gate);
         watch.Add("memory", () => runtime.Memory.Shortage is { } use ? $"rooms cannot start, because memory is short: {use}" : null);
         watch.Add("room store", () => runtime.Hosting.State.Outage);
         watch.Add("loads", () => Explain("no room can load", health.Loads.Problem));

@@ -61,7 +61,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
 
     public RoomNode Node => Context.Node;
 
-    public RoomMonitor? Monitor => Context.Monitor;
+    public RoomMonitor Monitor => Context.Monitor;
 
     public MemoryGuard Memory => Features.Memory;
 
@@ -134,6 +134,6 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     {
         Caller.Dispose();
         Features.Dispose();
-        Monitor?.Dispose();
+        Context.MonitorOrNull?.Dispose();
     }
 }

@@ -59,7 +59,7 @@ internal sealed class ThreadPoolGuard(RoomContext context, LeaseBoundWork jobs)
         if (ThreadPool.SetMinThreads(wanted, forIo))
             _raisedBy += wanted - minimum;
         _raisedUntil = Environment.TickCount64 + RaisedMilliseconds;
-        context.Monitor!.ThreadsBlocked(present);
+        context.Monitor.ThreadsBlocked(present);
     }
 
     private void Restore()

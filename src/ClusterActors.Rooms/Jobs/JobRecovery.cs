@@ -94,7 +94,7 @@ internal sealed class JobRecovery(RoomContext context, RoomClock clock)
             if (_failedListings > 0)
                 Problem = failure is OperationCanceledException ? "the store does not reply" : failure.Message;
             if (++_failedListings > QuietFailures && !stopping.IsCancellationRequested)
-                context.Monitor!.RecoveryFailed("list the rooms that have jobs", failure);
+                context.Monitor.RecoveryFailed("list the rooms that have jobs", failure);
         }
 
         if (TakeVisits() is { } visits)
@@ -179,7 +179,7 @@ internal sealed class JobRecovery(RoomContext context, RoomClock clock)
         }
         catch (Exception failure) when (!cancel.IsCancellationRequested)
         {
-            context.Monitor!.RecoveryFailed("start a room that has jobs", failure);
+            context.Monitor.RecoveryFailed("start a room that has jobs", failure);
             Revisit(visit.Room, visit.Marker);
         }
     }

@@ -76,7 +76,7 @@ internal sealed class JobRunner
     /// <summary>The jobs that are due and wait for others.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
 
-    private RoomMonitor Monitor => _context.Monitor!;
+    private RoomMonitor Monitor => _context.Monitor;
 
     /// <summary>Replaces the JSON contracts of the inputs after a hot reload.</summary>
     public void UseJson(RoomJson json)

@@ -78,7 +78,7 @@ internal sealed class ScheduleGuest(RoomContext context, JobRunner runner, Sched
         using var asServer = JobScope.Enter();
         var key = new RoomKey(ScheduleRoom.TypeName, schedule.Name);
         using var logScope = JobLogScope.Begin(context, key, ScheduleRoom.RunName);
-        using var activity = context.Monitor!.Traces.StartJob(key, ScheduleRoom.RunName, attempt: null, origin: null);
+        using var activity = context.Monitor.Traces.StartJob(key, ScheduleRoom.RunName, attempt: null, origin: null);
         try
         {
             cancel.ThrowIfCancellationRequested();
@@ -96,7 +96,7 @@ internal sealed class ScheduleGuest(RoomContext context, JobRunner runner, Sched
         }
     }
 
-    private void Warn(object problem) => context.Monitor!.Failed(context.Types.Of(typeof(ScheduleRoom)), schedule.Name, "job", problem);
+    private void Warn(object problem) => context.Monitor.Failed(context.Types.Of(typeof(ScheduleRoom)), schedule.Name, "job", problem);
 
     private ScheduleRoom.Release Failed(string claim, Exception failure)
     {

@@ -115,7 +115,7 @@ internal sealed class Schedules(RoomContext context, JobRunner runner, Func<stri
     public void Warn(string name, string problem)
     {
         if (context.Node.Gate.IsOpen)
-            context.Monitor!.Stuck(Type, name, "schedule", problem);
+            context.Monitor.Stuck(Type, name, "schedule", problem);
     }
 
     private ScheduleRoom.Offer OfferOf(Schedule schedule) => new(

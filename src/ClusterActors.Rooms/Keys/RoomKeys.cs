@@ -147,7 +147,7 @@ internal sealed class RoomKeys(RoomContext context, RoomType type, RoomKey room,
         }
         catch (Exception failure)
         {
-            context.Monitor!.Failed(type, room.Id, "keys", $"{failure.Message} No key is lost, and it is tried again with the next save.");
+            context.Monitor.Failed(type, room.Id, "keys", $"{failure.Message} No key is lost, and it is tried again with the next save.");
         }
     }
 
@@ -160,7 +160,7 @@ internal sealed class RoomKeys(RoomContext context, RoomType type, RoomKey room,
         }
         catch (Exception failure)
         {
-            context.Monitor!.Failed(type, room.Id, "keys", $"{failure.Message} An old copy of some keys stays in the store until it expires.");
+            context.Monitor.Failed(type, room.Id, "keys", $"{failure.Message} An old copy of some keys stays in the store until it expires.");
         }
     }
 }

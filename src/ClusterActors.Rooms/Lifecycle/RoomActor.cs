@@ -108,7 +108,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
                 break;
             case StopIfIdle stop when !HasWork && _live!.IdleFor >= stop.Time && _mailbox.Closed is null:
                 if (stop.IsEviction)
-                    _context.Monitor!.Evicted(_type!);
+                    _context.Monitor.Evicted(_type!);
                 _mailbox.Close(RoomStatus.Retry, "The room is stopping because it was idle.");
                 break;
             case StopRoom when !IsStopping:
@@ -162,7 +162,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
             return true;
         var problem = _features.Memory.Problem;
         if (status == RoomStatus.Overloaded)
-            _context.Monitor!.Failed(_type!, _id, "admit", problem);
+            _context.Monitor.Failed(_type!, _id, "admit", problem);
         _mailbox.Recent.Refuse(request, status, problem);
         return false;
     }
@@ -196,15 +196,15 @@ internal sealed class RoomActor : UntypedActor, IDisposable
             if (room is { Problem: null, Record.PublishedAt: not 0 })
                 await LostMessages.ReportAsync(_context, key, room.Record.PublishedAt).ConfigureAwait(false);
             if (room.State?.Unknown is { } member)
-                _context.Monitor!.KeepsUnknown(key, member);
-            _context.Monitor!.Health.Loads.Succeeded(key);
+                _context.Monitor.KeepsUnknown(key, member);
+            _context.Monitor.Health.Loads.Succeeded(key);
             return new LoadEnded(this, admission, room, null, keys);
         }
         catch (Exception failure)
         {
             // A room that may no longer act has stopped its own load.
             if (MayFence())
-                _context.Monitor!.Health.Loads.Failed(key, failure.Message, started);
+                _context.Monitor.Health.Loads.Failed(key, failure.Message, started);
             return new LoadEnded(this, admission, null, failure);
         }
 
@@ -225,7 +225,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         }
         else if (load.Failure is { } failure)
         {
-            _context.Monitor!.Failed(_type!, _id, "load", failure.Message);
+            _context.Monitor.Failed(_type!, _id, "load", failure.Message);
             if (OutOfMemory.HasCaused(failure))
                 _mailbox.Close(RoomStatus.Overloaded, $"The room cannot load its state. {OutOfMemory.Problem}", RoomReply.MemoryType);
             else
@@ -234,7 +234,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         else
         {
             var problem = _features.Memory.Problem;
-            _context.Monitor!.Failed(_type!, _id, "admit", problem);
+            _context.Monitor.Failed(_type!, _id, "admit", problem);
             _mailbox.Close(RoomStatus.Overloaded, problem);
         }
     }

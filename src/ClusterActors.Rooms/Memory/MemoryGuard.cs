@@ -191,7 +191,7 @@ internal sealed class MemoryGuard(RoomContext context) : IDisposable
         var idle = MemoryPressure.NeedsRelief(use) && _stopping.IsCompleted ? LongestIdle() : [];
         if (idle.Length > 0)
         {
-            context.Monitor!.StopsIdleRooms(use);
+            context.Monitor.StopsIdleRooms(use);
             _stopping = SubscribedRooms.StopAsync(context, idle, new StopIfIdle(MinIdleTime, IsEviction: true));
         }
 
@@ -210,7 +210,7 @@ internal sealed class MemoryGuard(RoomContext context) : IDisposable
     private void Change(MemoryPressure next, MemoryUse use)
     {
         if (next.IsExhausted != IsExhausted)
-            context.Monitor!.MemoryChanged(next.IsExhausted, use);
+            context.Monitor.MemoryChanged(next.IsExhausted, use);
         _pressure = next;
     }
 

@@ -67,7 +67,7 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
             return false;
         var isRefused = failure is RoomException { Error: RoomError.Refused };
         if (isRefused)
-            context.Monitor!.OneWayRefused(instance.Key, call, failure!.Message);
+            context.Monitor.OneWayRefused(instance.Key, call, failure!.Message);
         instance.Relations = failure is null || isRefused ? instance.Relations.WithoutOutgoing(call) : AfterFailure(call, began, failure);
         return true;
     }
@@ -119,7 +119,7 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
         {
             var problem = $"The one-way call {call.Call} to {call.Target} has waited for longer than KeyLifetime, through an outage or a restore. "
                 + "If its handler had begun before that, its calls to other rooms take effect again.";
-            context.Monitor!.Failed(instance.Type, instance.Key.Id, "keys", problem);
+            context.Monitor.Failed(instance.Type, instance.Key.Id, "keys", problem);
         }
 
         var now = context.Clock.Now;
@@ -143,7 +143,7 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
         {
             var waiting = instance.Relations.Outgoing.Count(each => each.Stream == call.Stream) - 1;
             var problem = $"{failure.Message} It is tried again in {(failed.RetryAt - now) / 1000} s. Calls that wait for it: {waiting}.";
-            context.Monitor!.SendFailed(instance.Type, instance.Key.Id, call, problem);
+            context.Monitor.SendFailed(instance.Type, instance.Key.Id, call, problem);
             return instance.Relations.WithFailed(call, failed);
         }
 
@@ -155,7 +155,7 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
     {
         var aside = failed.SetAside();
         _leaving.Add(call.Position);
-        context.Monitor!.SetAside(instance.Type, instance.Key.Id, aside, problem);
+        context.Monitor.SetAside(instance.Type, instance.Key.Id, aside, problem);
         return instance.Relations.WithSetAside(call, aside);
     }
 }

@@ -18,7 +18,7 @@ internal sealed class ActivityReports(string node, HubMetrics hubs, RoomFeatures
     {
         var now = Clock.Timestamp;
         var types = rooms?.Context.Types.All.Where(type => rooms.Schedules.IsShown(type.Counts)).ToList() ?? [];
-        var monitor = rooms?.Context.Monitor;
+        var monitor = rooms?.Context.MonitorOrNull;
         RecentError[] errors = [.. hubs.Errors.Read(now, node, request.WithDetails), .. monitor?.Errors.Read(now, node, request.WithDetails) ?? []];
         return new ActivityView(
             [node],

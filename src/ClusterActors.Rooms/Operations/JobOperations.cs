@@ -23,7 +23,7 @@ internal static class JobOperations
             return await ListAsync(operations, request, timeout.Token).ConfigureAwait(false);
         var view = await ObeyAsync(operations, order, request, timeout.Token).ConfigureAwait(false);
         operations.SetAside.Expire();
-        operations.Context.Monitor?.Ordered(request, view);
+        operations.Context.MonitorOrNull?.Ordered(request, view);
         return view;
     }
 

@@ -42,7 +42,7 @@ internal static class ProjectionOperations
             if (context.Hosting.State.Problem is { } problem)
                 throw new InvalidOperationException(problem);
             var pass = await projection.RebuildAsync(timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
-            context.Monitor!.Rebuilds(projection.Name, request.By);
+            context.Monitor.Rebuilds(projection.Name, request.By);
             return Describe(context, projection, pass);
         }
 

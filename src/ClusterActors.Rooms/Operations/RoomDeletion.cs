@@ -35,7 +35,7 @@ internal static class RoomDeletion
         finally
         {
             operations.Unregistered.Expire();
-            operations.Context.Monitor!.Deleted(request, count);
+            operations.Context.Monitor.Deleted(request, count);
         }
 
         async Task DeleteAsync(string id)

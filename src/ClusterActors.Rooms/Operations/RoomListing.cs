@@ -85,7 +85,7 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
     {
         var unreadable = rooms.Where(room => room.Problem is not null).ToDictionary(room => room.Id, room => room.Problem!, StringComparer.Ordinal);
         foreach (var (id, problem) in unreadable)
-            context.Monitor!.Failed(type, id, "read", problem);
+            context.Monitor.Failed(type, id, "read", problem);
         return new()
         {
             Rooms = [.. rooms.Where(room => room.Problem is null).Select(room => new ListedRoom<TState>(room.Id, (TState)room.State!))],

@@ -25,7 +25,7 @@ internal static class RoomReports
         var worker = new RoomWorker(node, hasLease, operations.Features.Overdue.Count, [.. types])
         {
             Problem = operations.Context.Hosting.State.Problem,
-            Held = operations.Context.Monitor is null ? null : operations.Context.Node.Gate.WhyHeld,
+            Held = operations.Context.MonitorOrNull is null ? null : operations.Context.Node.Gate.WhyHeld,
         };
         if (request.Deletes)
             return new RoomsView([worker], [], []) { Deleted = readsStore ? await DeleteAsync(operations, request).ConfigureAwait(false) : null };
@@ -98,7 +98,7 @@ internal static class RoomReports
     private static async Task<RoomSubscribers?> SubscribersAsync(RoomOperations operations, RoomKey key)
     {
         // The node has not started.
-        if (operations.Context.Monitor is null)
+        if (operations.Context.MonitorOrNull is null)
             return null;
         var members = await operations.Context.Node.Audience.MembersAsync(key, isCountOnly: false).ConfigureAwait(false);
         return new RoomSubscribers(

@@ -45,7 +45,7 @@ internal static class SetAsideCalls
             var room = new RoomKey(request.Type!, request.Id!);
             var count = await operations.Context.Caller.AskAsync<int>(room, new ResolveRequest(resolution), timeout.Token).ConfigureAwait(false);
             operations.SetAside.Expire();
-            operations.Context.Monitor!.Resolved(request, count);
+            operations.Context.Monitor.Resolved(request, count);
             return resolution is { Drops: false, IsConfirmed: false } && await CountUnconfirmedAsync(room).ConfigureAwait(false) is > 0 and var left
                 ? new ResolvedCalls(count, Unconfirmed(left), left)
                 : new ResolvedCalls(count);

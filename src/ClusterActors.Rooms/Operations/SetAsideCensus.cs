@@ -66,7 +66,7 @@ internal sealed class SetAsideCensus(RoomContext context)
         }
         catch (Exception failure)
         {
-            context.Monitor?.CensusFailed(failure);
+            context.MonitorOrNull?.CensusFailed(failure);
         }
     }
 }

@@ -58,7 +58,7 @@ internal sealed class UnregisteredTypes(RoomContext context)
         }
         catch (Exception failure)
         {
-            context.Monitor?.TypeSearchFailed(failure);
+            context.MonitorOrNull?.TypeSearchFailed(failure);
         }
     }
 

@@ -100,7 +100,7 @@ internal sealed class PassRunner(RoomContext context, Projection projection)
         if (!await TrySaveAsync(pass, pass with { EndedAt = context.Clock.Now, Removal = removal }).ConfigureAwait(false))
             return;
         if (pass.Delivered + pass.Failed > 0)
-            context.Monitor!.Projected(projection.Name, pass.Delivered, pass.Failed);
+            context.Monitor.Projected(projection.Name, pass.Delivered, pass.Failed);
         if (projection.Class.RemovesMissing && removal is not (RowRemoval.Done or RowRemoval.Forbidden))
             ReportKeptRows(removal, pass.FollowsRollback);
     }
@@ -115,7 +115,7 @@ internal sealed class PassRunner(RoomContext context, Projection projection)
             RowRemoval.EmptyStore => "because this fleet has no rooms. Check its settings, restore its backup, or clear the target yourself",
             _ => "and does so when all rooms are delivered and all workers have the projection",
         };
-        context.Monitor!.KeepsRows(projection.Name, reason, isExpected: removal == RowRemoval.Skipped && !followsRollback);
+        context.Monitor.KeepsRows(projection.Name, reason, isExpected: removal == RowRemoval.Skipped && !followsRollback);
     }
 
     private void NoteFailed(ProjectionPass pass, List<RoomCopy> failed)
@@ -154,7 +154,7 @@ internal sealed class PassRunner(RoomContext context, Projection projection)
 
         // The line comes first, because an attempt that fails may have taken effect.
         if (_announcedRemoval != pass.Version)
-            context.Monitor!.RemovesRows(projection.Name, pass.Version, pass.Delivered + pass.Failed);
+            context.Monitor.RemovesRows(projection.Name, pass.Version, pass.Delivered + pass.Failed);
         _announcedRemoval = pass.Version;
         await projection.RunAsync((scope, cancel) => projection.Class.RemoveMissingAsync(scope, pass.Version, cancel)).ConfigureAwait(false);
         return RowRemoval.Done;

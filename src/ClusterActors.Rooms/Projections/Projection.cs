@@ -209,7 +209,7 @@ internal sealed class Projection : IDisposable
     public void Report(string id, string purpose, Exception failure)
     {
         if (!Stopped.IsCancellationRequested)
-            _context.Monitor!.ProjectionFailed(_type, id, $"The projection {Name} cannot {purpose}, and tries again.", failure);
+            _context.Monitor.ProjectionFailed(_type, id, $"The projection {Name} cannot {purpose}, and tries again.", failure);
     }
 
     public void Dispose()
@@ -244,7 +244,7 @@ internal sealed class Projection : IDisposable
         Dictionary<string, string> unreadable = [];
         var rooms = ReadStates(delivery, unreadable);
         var error = rooms.Count == 0 ? null : await TryApplyAsync(delivery, rooms).ConfigureAwait(false);
-        _context.Monitor!.Health.NoteDelivery(Name, rooms.Select(room => new RoomKey(_type.Name, room.Copy.Id)), error, delivery.StartedAt);
+        _context.Monitor.Health.NoteDelivery(Name, rooms.Select(room => new RoomKey(_type.Name, room.Copy.Id)), error, delivery.StartedAt);
         if (delivery.Lane == Lane.Failing)
             await Task.WhenAll(delivery.Rooms.Where(copy => error is not null || unreadable.ContainsKey(copy.Id)).Select(RefreshAsync)).ConfigureAwait(false);
         With((queue, ledger) =>
@@ -283,7 +283,7 @@ internal sealed class Projection : IDisposable
     private async Task<string?> TryApplyAsync(Delivery delivery, List<(RoomCopy Copy, object? State)> rooms)
     {
         var origins = delivery.Rooms.SelectMany(room => room.Traces);
-        using var activity = _context.Monitor!.Traces.StartBatch(Class, delivery.Rooms.Count, origins, isRetry: delivery.Lane != Lane.Fresh);
+        using var activity = _context.Monitor.Traces.StartBatch(Class, delivery.Rooms.Count, origins, isRetry: delivery.Lane != Lane.Fresh);
         try
         {
             var states = rooms.Select(room => (room.Copy.Id, room.Copy.Version, room.State));

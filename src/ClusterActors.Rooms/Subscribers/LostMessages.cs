@@ -46,7 +46,7 @@ internal static class LostMessages
     public static Task ReportAsync(RoomContext context, RoomKey room, long publishedAt)
     {
         if (context.Types.Find(room.Type) is { } type)
-            context.Monitor!.Failed(type, room.Id, "publish", "Its last messages may be lost, so its subscribers are notified of a gap.");
+            context.Monitor.Failed(type, room.Id, "publish", "Its last messages may be lost, so its subscribers are notified of a gap.");
         var age = Math.Clamp(context.Clock.Now - publishedAt - Tolerances.ClockSkew, 0, int.MaxValue);
         return context.Node.Audience.ReportGapAsync(room, TimeSpan.FromMilliseconds(age));
     }

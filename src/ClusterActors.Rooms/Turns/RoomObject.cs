@@ -49,7 +49,7 @@ internal sealed class RoomObject(RoomContext context, RoomType type, string id)
         }
         catch (Exception failure)
         {
-            context.Monitor!.Failed(type, id, "dispose", failure);
+            context.Monitor.Failed(type, id, "dispose", failure);
         }
     }
 }

@@ -440,8 +440,8 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
         return RoomReply.Of(Request!, RoomStatus.Done);
     }
 
-    private RoomSpan? StartSpan() => Request is { } request ? context.Monitor!.Traces.StartCall(request)
-        : kind == TurnKind.Alarm ? context.Monitor!.Traces.StartAlarm(key, name, Record.Alarms[name])
+    private RoomSpan? StartSpan() => Request is { } request ? context.Monitor.Traces.StartCall(request)
+        : kind == TurnKind.Alarm ? context.Monitor.Traces.StartAlarm(key, name, Record.Alarms[name])
         : null;
 
     private async ValueTask EndScopeAsync(IServiceScope scope)
@@ -452,7 +452,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
         }
         catch (Exception failure)
         {
-            context.Monitor!.Failed(type, key.Id, "dispose", failure);
+            context.Monitor.Failed(type, key.Id, "dispose", failure);
         }
     }
 
@@ -474,7 +474,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
         {
             var problem = $"{this} has changed {member} without Save, so the change is lost at the next refusal, exception or move. "
                 + "Call Save(State), or keep a temporary value in a field of the room.";
-            context.Monitor!.Failed(type, key.Id, StateSnapshot.Operation, problem);
+            context.Monitor.Failed(type, key.Id, StateSnapshot.Operation, problem);
         }
     }
 

@@ -95,7 +95,7 @@ internal sealed class TurnAccess(RoomContext context, RoomType type, RoomTurn tu
         catch (Exception thrown)
         {
             var failure = ThrownExceptions.Readable(thrown, "The room");
-            context.Monitor!.Failed(type, turn.Key.Id, "access", failure);
+            context.Monitor.Failed(type, turn.Key.Id, "access", failure);
             var error = OutOfMemory.HasCaused(thrown) ? RoomError.Overloaded : RoomError.Failed;
             return new RoomException(error, $"The access rules of {turn.Key} threw {failure.GetType().Name}: {failure.Message}");
         }

@@ -52,7 +52,7 @@ internal sealed class TurnViews(RoomContext context, RoomType roomType, RoomTurn
                 return new TopicValue(json);
             var problem = $"The view of {turn.Key} has {json.Length} bytes; the limit is {maxBytes} (RoomOptions.MaxStateBytes). "
                 + "Show less, or keep a growing list in the history.";
-            context.Monitor!.Failed(roomType, turn.Key.Id, "view", problem);
+            context.Monitor.Failed(roomType, turn.Key.Id, "view", problem);
             return TopicValue.Of(new RoomException(RoomError.Refused, problem) { Code = "too-large" });
         }
         catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
@@ -62,7 +62,7 @@ internal sealed class TurnViews(RoomContext context, RoomType roomType, RoomTurn
         catch (Exception thrown)
         {
             var failure = ThrownExceptions.Readable(thrown, "The view");
-            context.Monitor!.Failed(roomType, turn.Key.Id, "view", failure);
+            context.Monitor.Failed(roomType, turn.Key.Id, "view", failure);
             var error = OutOfMemory.HasCaused(thrown) ? RoomError.Overloaded : RoomError.Failed;
             return TopicValue.Of(new RoomException(error, $"The view of {turn.Key} threw {failure.GetType().Name}: {failure.Message}"));
         }

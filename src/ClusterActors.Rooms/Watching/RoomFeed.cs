@@ -214,7 +214,7 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
     {
         var waits = failure is not null && EndsByItself(failure);
         if (waits)
-            context.Monitor!.Failed(context.Types.Find(room.Type)!, room.Id, "watch", $"{failure!.Message} Its {Watchers} watchers on this worker wait.");
+            context.Monitor.Failed(context.Types.Find(room.Type)!, room.Id, "watch", $"{failure!.Message} Its {Watchers} watchers on this worker wait.");
         else if (failure is not null)
             Fail(failure);
         _cancel.Cancel();

@@ -104,7 +104,7 @@ internal sealed class ProjectionRig : IAsyncDisposable
         });
         var runtime = Rooms.Runtime;
         var steps = Projection.Keeper.StepsEvery(TimeSpan.FromMilliseconds(10)).Select(step => step with { OnlyIf = () => runtime.Node.Gate.IsOpen });
-        _steps = new PeriodicRunner(runtime.Clock, steps, runtime.Monitor!.PeriodicTaskFailed);
+        _steps = new PeriodicRunner(runtime.Clock, steps, runtime.Monitor.PeriodicTaskFailed);
     }
 
     /// <summary>Ends the process without a further write.</summary>

@@ -108,7 +108,7 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
         Runtime = _services.GetRequiredService<RoomRuntime>();
         System = ActorSystem.Create("rooms", "akka { stdout-loglevel = OFF, loglevel = OFF, loggers = [] }");
         Runtime.Attach(new RoomNode(Store, this, clock ?? TimeProvider.System) { Gate = workGate ?? WorkGate.Open }, System, NodeMetrics.Of(System).Meter);
-        Runtime.Monitor!.OnFailure = (_, operation, _) => Failures.Enqueue(operation);
+        Runtime.Monitor.OnFailure = (_, operation, _) => Failures.Enqueue(operation);
         _parent = System.ActorOf(LocalRoomsActor.Props(Runtime.Features));
         Router = new LocalRoomsActor.Router(_parent);
         Runtime.Start(route?.Invoke(Router) ?? Router);

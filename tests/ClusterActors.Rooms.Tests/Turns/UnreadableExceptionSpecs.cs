@@ -89,6 +89,6 @@ public class UnreadableExceptionSpecs
         var failure = await Assert.ThrowsAnyAsync<Exception>(async () => await room.WaitForProjectionsAsync());
 
         Assert.Contains(text, failure.Message, StringComparison.Ordinal);
-        Assert.Equal(type, Assert.Single(runtime!.Monitor!.Errors.Read(Stopwatch.GetTimestamp(), "app-1", withDetails: false)).Type);
+        Assert.Equal(type, Assert.Single(runtime!.Monitor.Errors.Read(Stopwatch.GetTimestamp(), "app-1", withDetails: false)).Type);
     }
 }
