@@ -21,7 +21,7 @@ internal sealed class DueTimer(RoomNode node, LiveRoom live) : IDisposable
     public bool IsDue { get; set; }
 
     /// <summary>Sets <see cref="IsDue"/>, or the timer.</summary>
-    /// <param name="due">The next time, as in <see cref="Dispatch.RoomInstance.NextDue"/>.</param>
+    /// <param name="due">The next time, as in <see cref="Dispatch.LoadedRoom.NextDue"/>.</param>
     /// <param name="force">Whether to look at the clock even if that time has not changed.</param>
     public void Watch(long due, bool force)
     {

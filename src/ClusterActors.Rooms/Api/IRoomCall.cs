@@ -17,7 +17,7 @@ public interface IHandle<in TCall>
 {
     /// <summary>Handles a call. Nothing else runs in the room until it has completed. If it throws, nothing is saved or published.</summary>
     /// <param name="call">The call.</param>
-    /// <param name="cancel">Cancelled at the call's deadline, or when the instance is discarded.</param>
+    /// <param name="cancel">Cancelled at the call's deadline, or when the room's object is discarded.</param>
     ValueTask HandleAsync(TCall call, CancellationToken cancel);
 }
 

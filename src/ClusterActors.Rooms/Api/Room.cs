@@ -164,19 +164,19 @@ public abstract class Room
 
     /// <summary>Called before the first call or alarm of this object, with the state loaded. Start timers here.</summary>
     /// <remarks>If it throws, the waiting calls fail, and the next call tries again with a new object.</remarks>
-    /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the instance is discarded.</param>
+    /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the room's object is discarded.</param>
     protected virtual ValueTask OnStartAsync(CancellationToken cancel) => default;
 
     /// <summary>Called when an alarm is due. If it throws, it is called again after 1 s, then 2 s, and so on up to 5 minutes.</summary>
     /// <param name="name">The alarm's name. The alarm is no longer set; set it again to repeat it.</param>
-    /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the instance is discarded.</param>
+    /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the room's object is discarded.</param>
     protected virtual ValueTask OnAlarmAsync(string name, CancellationToken cancel) =>
         throw new NotSupportedException($"{GetType().Name} has the alarm \"{name}\" but does not override OnAlarmAsync.");
 
     /// <summary>Called when a timer is due. An exception is logged, and a periodic timer continues.</summary>
     /// <remarks>A room that overrides this method starts without a call while it has subscribers, also after a move or a crash.</remarks>
     /// <param name="name">The timer's name.</param>
-    /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the instance is discarded.</param>
+    /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the room's object is discarded.</param>
     protected virtual ValueTask OnTimerAsync(string name, CancellationToken cancel) =>
         throw new NotSupportedException($"{GetType().Name} has the timer \"{name}\" but does not override OnTimerAsync.");
 
@@ -184,7 +184,7 @@ public abstract class Room
     /// <remarks>If this method throws, it is called again after 1 s, then 2 s, and so on. The job does not run again.</remarks>
     /// <param name="name">The job's name.</param>
     /// <param name="error">The type and the message of the last exception, or another reason.</param>
-    /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the instance is discarded.</param>
+    /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the room's object is discarded.</param>
     protected virtual ValueTask OnJobFailedAsync(string name, string error, CancellationToken cancel) => default;
 
     /// <summary>
@@ -195,7 +195,7 @@ public abstract class Room
     /// A room that overrides this method or <see cref="OnUnsubscribedAsync"/> saves its <see cref="Subscribers"/>, at most 1,000.
     /// </remarks>
     /// <param name="subscriber">The client.</param>
-    /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the instance is discarded.</param>
+    /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the room's object is discarded.</param>
     protected virtual ValueTask OnSubscribedAsync(Subscriber subscriber, CancellationToken cancel) => default;
 
     /// <summary>Called when a subscriber has unsubscribed or disconnected, or its worker has died. If it throws, it is called again within a minute.</summary>

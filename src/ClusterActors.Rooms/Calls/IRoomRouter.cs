@@ -38,7 +38,7 @@ internal interface IRoomParent
 {
     /// <summary>
     /// Whether this worker is certainly still entitled to its rooms. Read on any thread before each call, alarm and timer,
-    /// so it must be cheap. When it is false, a room discards its instance and replies <see cref="RoomStatus.Retry"/>.
+    /// so it must be cheap. When it is false, a room closes and replies <see cref="RoomStatus.Retry"/>.
     /// </summary>
     bool MayAct { get; }
 

@@ -39,7 +39,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     // These attempts span more than half a second, and so outlast that.
     private const int MemoryRetries = 5;
 
-    // A room's next instance may have dropped a reply that is still on its way from the previous one.
+    // A room's next actor may have dropped a reply that is still on its way from the previous one.
     private const int LateReplyMilliseconds = 5000;
 
     // A poll that its room is holding is repeated only in case its reply gets lost. The loss of a worker repeats all calls.

@@ -22,9 +22,9 @@ internal sealed class CrashGuard(RoomDispatcher room, RoomMailbox mailbox)
     // An alarm that is this many milliseconds late may have run in a process that has ended.
     private const long SuspectAfter = 2000;
 
-    private readonly RoomInstance _instance = room.Instance;
+    private readonly LoadedRoom _loaded = room.Loaded;
 
-    // The turns that this instance has counted, and that have not run yet.
+    // The turns that this actor has counted, and that have not run yet.
     private readonly HashSet<string> _counted = [];
     private Task _written = Task.CompletedTask;
     private string? _running;
@@ -35,18 +35,18 @@ internal sealed class CrashGuard(RoomDispatcher room, RoomMailbox mailbox)
     /// <summary>Returns whether an alarm may fire now. Otherwise it is being counted, or has been postponed or set aside.</summary>
     public bool MayFire(string name)
     {
-        var alarms = _instance.Record.Alarms;
+        var alarms = _loaded.Record.Alarms;
         var key = UnfinishedTurn.KeyOfAlarm(name);
-        var isSuspect = room.Context.Node.Now - alarms[name].Due > SuspectAfter || _instance.Unfinished.ContainsKey(key);
+        var isSuspect = room.Context.Node.Now - alarms[name].Due > SuspectAfter || _loaded.Unfinished.ContainsKey(key);
         var verdict = isSuspect ? Judge(key, $"The alarm {name}") : Verdict.Run;
         if (verdict == Verdict.Pause)
         {
-            room.Change(_instance.Record with { Alarms = alarms.SetItem(name, alarms[name] with { Due = _instance.Unfinished[key].At }) });
+            room.Change(_loaded.Record with { Alarms = alarms.SetItem(name, alarms[name] with { Due = _loaded.Unfinished[key].At }) });
         }
         else if (verdict == Verdict.GiveUp)
         {
             Log("finish", $"The alarm {name} is set aside. {UnfinishedTurn.Problem} Use 'clusteractors jobs' to retry or drop it.");
-            room.Change(_instance.Record with { Alarms = alarms.SetItem(name, Alarm.SetAside), Unfinished = _instance.Unfinished.Remove(key) });
+            room.Change(_loaded.Record with { Alarms = alarms.SetItem(name, Alarm.SetAside), Unfinished = _loaded.Unfinished.Remove(key) });
         }
 
         return verdict == Verdict.Run;
@@ -71,7 +71,7 @@ internal sealed class CrashGuard(RoomDispatcher room, RoomMailbox mailbox)
         if (_running is not { } key)
             return;
         _running = null;
-        _instance.Unfinished = _instance.Unfinished.Remove(key);
+        _loaded.Unfinished = _loaded.Unfinished.Remove(key);
         room.Outbox.RequestWrite();
     }
 
@@ -84,19 +84,19 @@ internal sealed class CrashGuard(RoomDispatcher room, RoomMailbox mailbox)
             return Verdict.Run;
         }
 
-        switch (_instance.Unfinished.GetValueOrDefault(key))
+        switch (_loaded.Unfinished.GetValueOrDefault(key))
         {
             case { Runs: >= UnfinishedTurn.MaxCrashes }:
                 return Verdict.GiveUp;
             case { IsPaused: false } crashed:
                 Log("crash", $"{description} is held back, because it may kill its process. Runs in a row that did not end: {crashed.Runs}.");
-                _instance.Unfinished = _instance.Unfinished.SetItem(key, crashed.Paused(now, Random.Shared.NextDouble()));
+                _loaded.Unfinished = _loaded.Unfinished.SetItem(key, crashed.Paused(now, Random.Shared.NextDouble()));
                 room.Outbox.RequestWrite();
                 return Verdict.Pause;
             case { } paused when now < paused.At:
                 return Verdict.Pause;
             default:
-                _instance.Unfinished = UnfinishedTurn.Begun(_instance.Unfinished, key, now);
+                _loaded.Unfinished = UnfinishedTurn.Begun(_loaded.Unfinished, key, now);
                 _counted.Add(key);
                 room.Outbox.RequestWrite();
                 _written = room.Outbox.Durable;
@@ -104,5 +104,5 @@ internal sealed class CrashGuard(RoomDispatcher room, RoomMailbox mailbox)
         }
     }
 
-    private void Log(string operation, string problem) => room.Context.Monitor.Stuck(_instance.Type, _instance.Key.Id, operation, problem);
+    private void Log(string operation, string problem) => room.Context.Monitor.Stuck(_loaded.Type, _loaded.Key.Id, operation, problem);
 }

@@ -16,7 +16,7 @@ namespace ClusterActors.Rooms.Dispatch;
 internal static class FailedCalls
 {
     /// <summary>Returns the reply with the effects that this run and the earlier ones may have had, as far as the room knows of them.</summary>
-    public static RoomReply Describe(RoomContext context, RoomInstance room, RoomRequest request, RoomReply reply)
+    public static RoomReply Describe(RoomContext context, LoadedRoom room, RoomRequest request, RoomReply reply)
     {
         // The sender of a one-way call with effects sets it aside for an operator, which is too high a price for a mere doubt.
         var mayHaveCalled = request.Body is OneWayRequest ? CanAwait(room, request) : request.Body is HandlerRequest;
@@ -30,7 +30,7 @@ internal static class FailedCalls
 
     /// <summary>Stores what a later call with the same key must know of a turn that has failed.</summary>
     /// <returns>The reply to send, and whether the record has changed.</returns>
-    public static (RoomReply Reply, bool ChangesRecord) Keep(RoomContext context, RoomInstance room, RoomTurn turn, RoomReply reply)
+    public static (RoomReply Reply, bool ChangesRecord) Keep(RoomContext context, LoadedRoom room, RoomTurn turn, RoomReply reply)
     {
         if (turn is { Refusal: null, Request: { } failed } && KeepAttempt(room, failed))
             return (reply, true);
@@ -52,10 +52,10 @@ internal static class FailedCalls
         return (reply, true);
     }
 
-    /// <summary>Stores that an attempt of a one-way call has failed, if an earlier instance of its sender may have sent it too.</summary>
+    /// <summary>Stores that an attempt of a one-way call has failed, if an earlier actor of its sender may have sent it too.</summary>
     /// <remarks>The sender can set the call aside now. If the other copy then took effect, an operator's retry would be the second time.</remarks>
     /// <returns>Whether the record has changed.</returns>
-    public static bool KeepAttempt(RoomInstance room, RoomRequest request)
+    public static bool KeepAttempt(LoadedRoom room, RoomRequest request)
     {
         if (request is not { IsResend: true, Body: OneWayRequest { Envelope.Attempt: > 0 and var attempt } call })
             return false;
@@ -64,7 +64,7 @@ internal static class FailedCalls
     }
 
     /// <summary>Returns the reply to a copy of an attempt that <see cref="KeepAttempt"/> has stored; <see langword="null"/> for any other one.</summary>
-    public static RoomReply? ReplyToCopy(RoomInstance room, RoomRequest request, CallPosition call)
+    public static RoomReply? ReplyToCopy(LoadedRoom room, RoomRequest request, CallPosition call)
     {
         if (!room.Relations.HasFailed(call, request.Body.Envelope?.Attempt ?? 0))
             return null;
@@ -74,7 +74,7 @@ internal static class FailedCalls
 
     /// <summary>Stores the round for the next run of a key whose call was refused or has failed. See <see cref="ReadRounds"/>.</summary>
     /// <returns>Whether the record has changed.</returns>
-    private static bool KeepNextRound(RoomContext context, RoomInstance room, CallKey key, bool beginsAfresh)
+    private static bool KeepNextRound(RoomContext context, LoadedRoom room, CallKey key, bool beginsAfresh)
     {
         var now = context.Node.Now;
         var stored = room.HasKeys ? room.Keys.Table.Get(ReadRounds.KeyOfRound(key).Id, now) : null;
@@ -87,12 +87,12 @@ internal static class FailedCalls
         return true;
     }
 
-    private static bool CanAwait(RoomInstance room, RoomRequest request) => request.Body is HandlerRequest call && room.Type.MethodsByName[call.Name].CanAwait;
+    private static bool CanAwait(LoadedRoom room, RoomRequest request) => request.Body is HandlerRequest call && room.Type.MethodsByName[call.Name].CanAwait;
 
     /// <summary>Returns the entry that shows that a call with a key has failed after it may have had effects. No call has that entry's key.</summary>
     private static CallKey MarkOf(CallKey key) => new(KeyOrigin.Attempts, ~key.Id, Fingerprint: 0, Session: null);
 
-    private static KeyStatus StatusOfMark(RoomContext context, RoomInstance room, RoomRequest request) =>
+    private static KeyStatus StatusOfMark(RoomContext context, LoadedRoom room, RoomRequest request) =>
         room.HasKeys && request.Body.Envelope?.Key is { Origin: KeyOrigin.Given } key
             ? room.Keys.Table.Find(MarkOf(key), context.Node.Now, out _)
             : KeyStatus.New;

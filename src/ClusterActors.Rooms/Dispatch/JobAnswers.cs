@@ -15,10 +15,10 @@ internal static class JobAnswers
     {
         var runner = room.Features.Jobs;
         var now = room.Context.Node.Now;
-        var jobs = room.Instance.Jobs.WithRunning(now, (name, job) => runner.IsExecuting(job) ? job.Leaving(runner.LeaveDeadline) : Crashed(name, job));
-        if (jobs == room.Instance.Jobs)
+        var jobs = room.Loaded.Jobs.WithRunning(now, (name, job) => runner.IsExecuting(job) ? job.Leaving(runner.LeaveDeadline) : Crashed(name, job));
+        if (jobs == room.Loaded.Jobs)
             return;
-        room.Instance.Jobs = jobs;
+        room.Loaded.Jobs = jobs;
         room.Outbox.RequestWrite();
 
         Job Crashed(string name, Job job)
@@ -31,7 +31,7 @@ internal static class JobAnswers
             else if (crashed.Crashes > 1)
             {
                 var problem = $"The job {name} is held back. {crashed.LastError} It is given up after {Job.MaxCrashes}.";
-                room.Context.Monitor.Stuck(room.Instance.Type, room.Instance.Key.Id, "crash", problem);
+                room.Context.Monitor.Stuck(room.Loaded.Type, room.Loaded.Key.Id, "crash", problem);
             }
 
             return crashed;
@@ -40,7 +40,7 @@ internal static class JobAnswers
 
     public static void Begin(RoomDispatcher room, RoomRequest request, long run)
     {
-        var jobs = room.Instance.Jobs;
+        var jobs = room.Loaded.Jobs;
         var now = room.Context.Node.Now;
         if (jobs.FindRun(run) is (var name, { } job) && job.PhaseAt(now) is JobPhase.Waiting or JobPhase.Running)
             Answer(room, request, RoomReply.WithNumber(request, job.Attempt + 1), jobs.SetItem(name, job.Begun(now)));
@@ -50,7 +50,7 @@ internal static class JobAnswers
 
     public static void Complete(RoomDispatcher room, RoomRequest request, JobAttempt attempt)
     {
-        var jobs = room.Instance.Jobs;
+        var jobs = room.Loaded.Jobs;
         if (!TryRefuse(room, request, attempt))
             Answer(room, request, RoomReply.Of(request, RoomStatus.Done), jobs.Remove(jobs.FindRun(attempt.Run).Key));
     }
@@ -60,16 +60,16 @@ internal static class JobAnswers
     {
         if (TryRefuse(room, request, attempt))
             return;
-        var (name, job) = room.Instance.Jobs.FindRun(attempt.Run);
-        var failed = job!.Failed(room.Context.Node.Now, error, room.Features.Jobs.PolicyOf(room.Instance.Key, job), isPermanent);
+        var (name, job) = room.Loaded.Jobs.FindRun(attempt.Run);
+        var failed = job!.Failed(room.Context.Node.Now, error, room.Features.Jobs.PolicyOf(room.Loaded.Key, job), isPermanent);
         if (failed.IsGivenUp)
             LogGivenUp(room, name, failed);
-        Answer(room, request, RoomReply.Of(request, RoomStatus.Done), room.Instance.Jobs.SetItem(name, failed));
+        Answer(room, request, RoomReply.Of(request, RoomStatus.Done), room.Loaded.Jobs.SetItem(name, failed));
     }
 
     public static void Note(RoomDispatcher room, RoomRequest request, AttemptReport report)
     {
-        var jobs = room.Instance.Jobs;
+        var jobs = room.Loaded.Jobs;
         var attempt = new JobAttempt(report.Run, report.Attempt);
         var done = RoomReply.Of(request, RoomStatus.Done);
         var (name, job) = jobs.FindRun(report.Run);
@@ -86,7 +86,7 @@ internal static class JobAnswers
     /// <summary>Refuses a request if its attempt is not the current one of its job.</summary>
     public static bool TryRefuse(RoomDispatcher room, RoomRequest request, JobAttempt attempt)
     {
-        var (name, job) = room.Instance.Jobs.FindRun(attempt.Run);
+        var (name, job) = room.Loaded.Jobs.FindRun(attempt.Run);
         if (job?.IsCurrent(attempt.Number) == true)
             return false;
         Refuse(room, request, job is null or { IsGivenUp: true } ? HasEnded : $"Attempt {attempt.Number} of the job {name} has ended.");
@@ -96,7 +96,7 @@ internal static class JobAnswers
     /// <summary>Refuses a request unless its job is <see cref="JobPhase.GivenUp"/>.</summary>
     public static bool TryRefuseUnlessGivenUp(RoomDispatcher room, RoomRequest request, long run)
     {
-        if (room.Instance.Jobs.FindRun(run).Value is { IsGivenUp: true, IsSetAside: false })
+        if (room.Loaded.Jobs.FindRun(run).Value is { IsGivenUp: true, IsSetAside: false })
             return false;
         Refuse(room, request, HasEnded);
         return true;
@@ -105,22 +105,22 @@ internal static class JobAnswers
     /// <summary>Sets a job aside that was given up, without running the room's code, which has killed too many processes.</summary>
     public static void SetAside(RoomDispatcher room, RoomRequest request, long run)
     {
-        var (name, job) = room.Instance.Jobs.FindRun(run);
+        var (name, job) = room.Loaded.Jobs.FindRun(run);
         var problem = $"The job {name} is set aside without OnJobFailedAsync. {UnfinishedTurn.Problem}";
-        room.Context.Monitor.Stuck(room.Instance.Type, room.Instance.Key.Id, "finish", problem);
-        var jobs = room.Instance.Jobs.WithSetAside(name, room.Features.Jobs.PolicyOf(room.Instance.Key, job!).MaxSetAside);
+        room.Context.Monitor.Stuck(room.Loaded.Type, room.Loaded.Key.Id, "finish", problem);
+        var jobs = room.Loaded.Jobs.WithSetAside(name, room.Features.Jobs.PolicyOf(room.Loaded.Key, job!).MaxSetAside);
         Answer(room, request, RoomReply.Of(request, RoomStatus.Done), jobs);
     }
 
     private static void LogGivenUp(RoomDispatcher room, string name, Job job)
     {
-        var fate = room.Features.Jobs.PolicyOf(room.Instance.Key, job).MaxSetAside switch
+        var fate = room.Features.Jobs.PolicyOf(room.Loaded.Key, job).MaxSetAside switch
         {
             0 => "It is dropped, because JobOptions.MaxSetAside is 0.",
             int.MaxValue => $"It is set aside as {job.Key}. Use 'clusteractors jobs' to retry or drop it.",
             var max => $"It is set aside as {job.Key}, and only the last {max} of that name are kept. Use 'clusteractors jobs' to retry or drop it.",
         };
-        room.Context.Monitor.Stuck(room.Instance.Type, room.Instance.Key.Id, "finish", $"The job {name} is given up: {job.Problem!.TrimEnd('.')}. {fate}");
+        room.Context.Monitor.Stuck(room.Loaded.Type, room.Loaded.Key.Id, "finish", $"The job {name} is given up: {job.Problem!.TrimEnd('.')}. {fate}");
     }
 
     private static void Refuse(RoomDispatcher room, RoomRequest request, string reason) => room.Outbox.Answer(
@@ -128,10 +128,10 @@ internal static class JobAnswers
 
     private static void Answer(RoomDispatcher room, RoomRequest request, RoomReply reply, ImmutableDictionary<string, Job> jobs)
     {
-        if (!jobs.Keys.All(room.Instance.Jobs.ContainsKey) || jobs.Count != room.Instance.Jobs.Count)
+        if (!jobs.Keys.All(room.Loaded.Jobs.ContainsKey) || jobs.Count != room.Loaded.Jobs.Count)
             room.MarkViewsStale();
-        var isChanged = jobs != room.Instance.Jobs;
-        room.Instance.Jobs = jobs;
+        var isChanged = jobs != room.Loaded.Jobs;
+        room.Loaded.Jobs = jobs;
         room.Outbox.Answer(request, reply, isChanged);
     }
 }

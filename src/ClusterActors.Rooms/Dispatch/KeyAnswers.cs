@@ -20,9 +20,9 @@ internal static class KeyAnswers
     /// <summary>Answers a call that must not run because of its key.</summary>
     public static bool TryAnswer(RoomDispatcher room, RoomRequest request)
     {
-        if (request.Body.Envelope is not { Key: { } key } envelope || !room.Instance.HasKeys)
+        if (request.Body.Envelope is not { Key: { } key } envelope || !room.Loaded.HasKeys)
             return false;
-        var table = room.Instance.Keys.Table;
+        var table = room.Loaded.Keys.Table;
         var now = room.Context.Node.Now;
         foreach (var id in envelope.Released)
             table.Release(id, EndOfAttempts(room.Context, request));
@@ -45,7 +45,7 @@ internal static class KeyAnswers
     /// <param name="turn">The turn.</param>
     /// <param name="changesRecord">Whether the turn has changed the record.</param>
     /// <returns>Whether the record has changed, by the turn or by its key.</returns>
-    public static bool Use(RoomContext context, RoomInstance room, RoomTurn turn, bool changesRecord)
+    public static bool Use(RoomContext context, LoadedRoom room, RoomTurn turn, bool changesRecord)
     {
         if (turn.Request is not { } request)
             return changesRecord;
@@ -65,7 +65,7 @@ internal static class KeyAnswers
         return changesRecord || isUsed;
     }
 
-    private static bool TryAdd(RoomContext context, RoomInstance room, RoomRequest request, CallKey key, RoomReply reply)
+    private static bool TryAdd(RoomContext context, LoadedRoom room, RoomRequest request, CallKey key, RoomReply reply)
     {
         var now = context.Node.Now;
         if (!key.IsRequired && room.Keys.Table.Find(key, now, out _) == KeyStatus.Full)
@@ -90,7 +90,7 @@ internal static class KeyAnswers
             case KeyStatus.Superseded:
                 return Unknown(RoomStatus.Failed, "The call has arrived after its sender had stopped waiting for it, and the room no longer has its key.");
             case KeyStatus.Lost:
-                var until = DateTimeOffset.FromUnixTimeMilliseconds(room.Instance.Keys.Table.LostUntil).ToString("u", CultureInfo.InvariantCulture);
+                var until = DateTimeOffset.FromUnixTimeMilliseconds(room.Loaded.Keys.Table.LostUntil).ToString("u", CultureInfo.InvariantCulture);
                 return Unknown(RoomStatus.Unreadable, Logged($"The store has lost keys of the room, so it accepts no new key until they expire at {until}."));
             case KeyStatus.Full when key.Origin == KeyOrigin.Given:
                 return Refusal(FullCode, Logged(
@@ -108,7 +108,7 @@ internal static class KeyAnswers
 
         string Logged(string problem)
         {
-            room.Context.Monitor.Failed(room.Instance.Type, room.Instance.Key.Id, "keys", problem);
+            room.Context.Monitor.Failed(room.Loaded.Type, room.Loaded.Key.Id, "keys", problem);
             return problem;
         }
     }

@@ -13,7 +13,7 @@ namespace ClusterActors.Rooms.Dispatch;
 internal static class RequestAnswers
 {
     /// <summary>Whether a request is answered ahead of the running and the queued calls.</summary>
-    public static bool GoesAhead(RoomInstance room, RequestBody body) => body switch
+    public static bool GoesAhead(LoadedRoom room, RequestBody body) => body switch
     {
         ForcedDeleteRequest or WatchRequest => true,
         StartRequest => !NeedsObject(room, body),
@@ -22,7 +22,7 @@ internal static class RequestAnswers
     };
 
     /// <summary>Whether the user's object must start first, although the request runs none of its code.</summary>
-    public static bool NeedsObject(RoomInstance room, RequestBody body) => body switch
+    public static bool NeedsObject(LoadedRoom room, RequestBody body) => body switch
     {
         WakeRequest => room.MustStart,
 
@@ -46,7 +46,7 @@ internal static class RequestAnswers
     };
 
     /// <summary>Returns the key for the <see cref="CrashGuard"/> if the fleet repeats a request by itself, and a run may have killed a process.</summary>
-    public static string? SuspectKey(RoomInstance room, RoomRequest request) => request.Body switch
+    public static string? SuspectKey(LoadedRoom room, RoomRequest request) => request.Body switch
     {
         OneWayRequest call when request.IsResend || (!room.Unfinished.IsEmpty && room.Unfinished.ContainsKey(KeyOf(call))) => KeyOf(call),
         JobGivenUpRequest givenUp => string.Create(CultureInfo.InvariantCulture, $"job:{givenUp.Run:x}"),
@@ -62,15 +62,15 @@ internal static class RequestAnswers
             return;
         }
 
-        FailedCalls.KeepAttempt(room.Instance, request);
+        FailedCalls.KeepAttempt(room.Loaded, request);
         var reply = RoomReply.Of(request, RoomStatus.Failed, UnfinishedTurn.Problem) with { ErrorType = RoomReply.CrashType };
         room.Outbox.Answer(request, reply, changesRecord: true);
     }
 
     private static bool TryAnswerByKey(RoomDispatcher room, RoomRequest request)
     {
-        if (room.Instance.HasKeys)
-            KeyAliases.Resolve(request, room.Instance.Keys.Table, room.Context.Node.Now);
+        if (room.Loaded.HasKeys)
+            KeyAliases.Resolve(request, room.Loaded.Keys.Table, room.Context.Node.Now);
         return KeyAnswers.TryAnswer(room, request);
     }
 
@@ -85,8 +85,8 @@ internal static class RequestAnswers
                 room.Watchers.Accept(request, watch.Poll);
                 break;
             case WakeRequest wake:
-                // The write proves that this is the current instance, so the scanner may remove the entry afterwards.
-                room.Instance.ForgetIndexEntry(wake.Token, room.IsBusy);
+                // The write proves that this is the room's current actor, so the scanner may remove the entry afterwards.
+                room.Loaded.ForgetIndexEntry(wake.Token, room.IsBusy);
                 room.Outbox.RequestWrite();
                 room.Acknowledge(request);
                 break;
@@ -94,7 +94,7 @@ internal static class RequestAnswers
                 room.Acknowledge(request);
                 break;
             case EndOfStreamRequest end:
-                room.Instance.Relations = room.Instance.Relations.WithEnded(end.Last, request.SentAt);
+                room.Loaded.Relations = room.Loaded.Relations.WithEnded(end.Last, request.SentAt);
                 room.Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);
                 break;
             case DeleteRequest delete:
@@ -142,11 +142,11 @@ internal static class RequestAnswers
 
     private static bool TryAnswerRepetition(RoomDispatcher room, RoomRequest request, CallPosition position)
     {
-        var hasReceived = room.Instance.Relations.HasReceived(position, request.SentAt);
+        var hasReceived = room.Loaded.Relations.HasReceived(position, request.SentAt);
         var reply = hasReceived switch
         {
             true => RoomReply.Of(request, RoomStatus.Done),
-            false => FailedCalls.ReplyToCopy(room.Instance, request, position),
+            false => FailedCalls.ReplyToCopy(room.Loaded, request, position),
             null => RoomReply.Of(request, RoomStatus.Failed, "The attempt is too old to tell whether it is a repetition."),
         };
         if (reply is not null)
@@ -156,7 +156,7 @@ internal static class RequestAnswers
 
     private static bool TryAnswerSubscribed(RoomDispatcher room, RoomRequest request, Subscription subscription)
     {
-        if (room.Instance.Relations.FindSubscription(subscription.ConnectionId) is not { } existing)
+        if (room.Loaded.Relations.FindSubscription(subscription.ConnectionId) is not { } existing)
             return false;
         if (existing.Ticket >= subscription.Ticket)
         {
@@ -171,7 +171,7 @@ internal static class RequestAnswers
 
     private static bool TryAnswerUnsubscribed(RoomDispatcher room, RoomRequest request, Subscription subscription)
     {
-        if (room.Instance.Relations.Subscriptions.Contains(subscription))
+        if (room.Loaded.Relations.Subscriptions.Contains(subscription))
             return false;
         room.Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: false);
         return true;
@@ -179,8 +179,8 @@ internal static class RequestAnswers
 
     private static void Resume(RoomDispatcher room, RoomRequest request, long token)
     {
-        // The write proves that this is the current instance, so the marker may be removed afterwards.
-        var isNamed = room.Instance.Record.Marker?.Token == token;
+        // The write proves that this is the room's current actor, so the marker may be removed afterwards.
+        var isNamed = room.Loaded.Record.Marker?.Token == token;
         if (!isNamed && token != WakeRequest.NoEntry)
             room.Outbox.RequestWrite();
         room.Outbox.Hold(new HeldReply(request, RoomReply.WithNumber(request, isNamed ? 1 : 0) with { IsRecorded = true }));
@@ -188,13 +188,13 @@ internal static class RequestAnswers
 
     private static void Project(RoomDispatcher room, RoomRequest request, long token)
     {
-        if (room.Instance.Projected is not { } projected)
+        if (room.Loaded.Projected is not { } projected)
         {
             room.Refuse(request, RoomStatus.Unknown, "The room's worker has no projection for it. Call AddRoomProjection on every worker.");
             return;
         }
 
-        // The write proves that this is the current instance, and has a marker of its own. The other one may be removed afterwards.
+        // The write proves that this is the room's current actor, and has a marker of its own. The other one may be removed afterwards.
         var holds = projected.Holds(token);
         if (!holds)
         {
@@ -207,14 +207,14 @@ internal static class RequestAnswers
 
     private static void Resolve(RoomDispatcher room, RoomRequest request, Resolution resolution)
     {
-        var (relations, count) = room.Instance.Relations.Resolved(resolution, call => NestedEffects.WouldRepeat(room.Context, call));
-        room.Instance.Relations = relations;
+        var (relations, count) = room.Loaded.Relations.Resolved(resolution, call => NestedEffects.WouldRepeat(room.Context, call));
+        room.Loaded.Relations = relations;
         room.Outbox.Answer(request, RoomReply.WithNumber(request, count), changesRecord: count > 0);
     }
 
     private static void Decide(RoomDispatcher room, RoomRequest request, WorkDecision decision)
     {
-        var (record, result) = decision.ApplyTo(room.Instance.Record, room.Context.Node.Now, call => NestedEffects.WouldRepeat(room.Context, call));
+        var (record, result) = decision.ApplyTo(room.Loaded.Record, room.Context.Node.Now, call => NestedEffects.WouldRepeat(room.Context, call));
         if (result.Count > 0)
             room.Change(record);
         var json = JsonSerializer.SerializeToUtf8Bytes(result, RoomRelations.Format);

@@ -55,7 +55,7 @@ internal sealed class RoomBatch : INoSerializationVerificationNeeded, IDeadLette
     /// <summary>Whether the room must wait for the write before it runs more turns.</summary>
     public bool IsFull => _bytes >= MaxBytes;
 
-    /// <summary>Completes when the write is committed. It is cancelled if the instance is discarded first.</summary>
+    /// <summary>Completes when the write is committed. It is cancelled if the write fails or is given up.</summary>
     public Task Durable => _durable.Task;
 
     /// <summary>The record that is written.</summary>

@@ -11,15 +11,15 @@ namespace ClusterActors.Rooms.Dispatch;
 /// What a room does beside its turns, because its durable record says so: it delivers one-way calls, checks its subscribers, stores its
 /// history and runs its jobs. It belongs to one <see cref="Lifecycle.RoomActor"/>, and is created when the record first needs it.
 /// </summary>
-internal sealed class RoomChores(RoomFeatures features, RoomInstance instance, IActorRef actor) : IDisposable
+internal sealed class RoomChores(RoomFeatures features, LoadedRoom room, IActorRef actor) : IDisposable
 {
-    private readonly RoomCourier _courier = new(features.Context, instance, actor);
-    private readonly HistoryArchivist _archivist = new(features.Context, features.Segments, instance, actor);
+    private readonly RoomCourier _courier = new(features.Context, room, actor);
+    private readonly HistoryArchivist _archivist = new(features.Context, features.Segments, room, actor);
     private bool _isBusy;
 
-    public SubscriberCheck Subscribers { get; } = new(features.Context, features.Subscriptions, instance, actor);
+    public SubscriberCheck Subscribers { get; } = new(features.Context, features.Subscriptions, room, actor);
 
-    public RunningJobs Jobs { get; } = new(features.Context, features.Jobs, instance, actor);
+    public RunningJobs Jobs { get; } = new(features.Context, features.Jobs, room, actor);
 
     /// <summary>Whether the room must stay in memory for work that has begun.</summary>
     public bool IsRunning => _archivist.IsRunning || Jobs.IsRunning;
@@ -58,14 +58,14 @@ internal sealed class RoomChores(RoomFeatures features, RoomInstance instance, I
         var isSending = _courier.Continue();
         Subscribers.Continue();
         _archivist.Continue();
-        if (!instance.IsHeld)
+        if (!room.IsHeld)
             Jobs.Continue();
-        var history = instance.History;
-        var committed = instance.Committed.History;
+        var history = room.History;
+        var committed = room.Committed.History;
         SetBusy(isSending || _archivist.IsRunning || ((history.IsInUse || committed.IsInUse) && !ReferenceEquals(history, committed)));
     }
 
-    /// <summary>Stops the work. The room's next instance repeats it.</summary>
+    /// <summary>Stops the work. The room's next actor repeats it.</summary>
     public void Dispose()
     {
         _courier.Dispose();

@@ -40,25 +40,25 @@ internal sealed class RoomDispatcher : IDisposable
     // The latest time that the room has seen. The maximum makes it check its times, as after a load.
     private long _latest = long.MaxValue;
 
-    public RoomDispatcher(RoomFeatures features, RoomInstance instance, LiveRoom live, RoomMailbox mailbox, IRoomParent parent)
+    public RoomDispatcher(RoomFeatures features, LoadedRoom loaded, LiveRoom live, RoomMailbox mailbox, IRoomParent parent)
     {
         Features = features;
-        Instance = instance;
+        Loaded = loaded;
         _mailbox = mailbox;
         _parent = parent;
         _live = live;
         _actor = live.Actor;
-        Outbox = new RoomOutbox(Context, instance.Type, instance, mailbox.Recent);
-        _turns = new TurnRunner(Context, instance, live, mailbox, Outbox);
+        Outbox = new RoomOutbox(Context, loaded.Type, loaded, mailbox.Recent);
+        _turns = new TurnRunner(Context, loaded, live, mailbox, Outbox);
         _cycles = new CycleCheck(Context.Clock);
         _due = new DueTimer(Context.Node, live);
         if (Context.Node.Gate.IsOpen)
-            instance.Release();
+            loaded.Release();
         else
             _waitForGate = Context.Node.Gate.NotifyWhenOpen(live.Actor);
         if (mailbox.Waiting.Any(request => request.Body is WakeRequest))
             _answerWakesAt = Context.Clock.Now + WakeTimeout;
-        if (instance.Problem is null && instance.Type.State is not null)
+        if (loaded.Problem is null && loaded.Type.State is not null)
         {
             Recover();
             mailbox.AnswerOutOfOrder(request => request.Body is WatchRequest && TryAnswerWithoutTurn(request));
@@ -72,12 +72,12 @@ internal sealed class RoomDispatcher : IDisposable
 
     public RoomContext Context => Features.Context;
 
-    public RoomInstance Instance { get; }
+    public LoadedRoom Loaded { get; }
 
     public RoomOutbox Outbox { get; }
 
     /// <summary>The watchers, which are created on first use.</summary>
-    public RoomWatchers Watchers => _watchers ??= new RoomWatchers(Instance.Type, _mailbox.Recent, Context.Clock);
+    public RoomWatchers Watchers => _watchers ??= new RoomWatchers(Loaded.Type, _mailbox.Recent, Context.Clock);
 
     /// <summary>Whether a turn is running, or an alarm or a timer waits for its turn.</summary>
     public bool IsBusy => _turns.Current is not null || _due.IsDue;
@@ -86,22 +86,22 @@ internal sealed class RoomDispatcher : IDisposable
     public bool IsQuiet => _turns.Current is null && Outbox.IsEmpty;
 
     /// <summary>Whether the room must stay in memory although no call arrives.</summary>
-    public bool HasWork => !IsQuiet || Instance.Relations.NeedsWake || _chores is { IsRunning: true } || _watchers is { IsEmpty: false };
+    public bool HasWork => !IsQuiet || Loaded.Relations.NeedsWake || _chores is { IsRunning: true } || _watchers is { IsEmpty: false };
 
     /// <summary>When <see cref="Check"/> is due, as in <see cref="RoomClock.Now"/>.</summary>
     public long NextCheck => Math.Min(Math.Min(_turns.NextCheck, _cycles.NextDue), _mailbox.Closed is null ? NextCheckWhileOpen : CheckTimer.Never);
 
-    private long NextCheckWhileOpen => Math.Min(Math.Min(_answerWakesAt, Instance.ConfirmMessagesAt), _watchers?.NextCheck ?? CheckTimer.Never);
+    private long NextCheckWhileOpen => Math.Min(Math.Min(_answerWakesAt, Loaded.ConfirmMessagesAt), _watchers?.NextCheck ?? CheckTimer.Never);
 
     private CrashGuard Guard => _guard ??= new CrashGuard(this, _mailbox);
 
     private bool CanBeginTurn => _turns.Current is null
         && (_due.IsDue || _mailbox.Next is not null || WatchersNeedTurn)
-        && !Outbox.IsFull && !Instance.History.IsLagging && _guard is not { IsWriting: true };
+        && !Outbox.IsFull && !Loaded.History.IsLagging && _guard is not { IsWriting: true };
 
     /// <summary>Whether there are views to compute, or timers to start for the watchers.</summary>
     private bool WatchersNeedTurn => _watchers is { IsEmpty: false }
-        && (_watchers.HasStaleViews || Instance is { IsStarted: false, IsDeleted: false, Type.IsStartedBySubscribers: true });
+        && (_watchers.HasStaleViews || Loaded is { IsStarted: false, IsDeleted: false, Type.IsStartedBySubscribers: true });
 
     /// <summary>Handles a message that one of the room's parts has sent to its actor.</summary>
     public void Receive(object message)
@@ -122,7 +122,7 @@ internal sealed class RoomDispatcher : IDisposable
                 _mailbox.Close(RoomStatus.Retry, WorkGate.ImportProblem);
                 break;
             case WorkGate.Opened:
-                Instance.Release();
+                Loaded.Release();
                 WatchNextDue(force: true);
                 break;
             case DueTimer.Elapsed:
@@ -136,7 +136,7 @@ internal sealed class RoomDispatcher : IDisposable
     }
 
     /// <summary>Answers an admitted request if it must not wait for the running and the queued calls.</summary>
-    public bool TryAnswerAhead(RoomRequest request) => RequestAnswers.GoesAhead(Instance, request.Body) && _mailbox.MayAct() && TryAnswerWithoutTurn(request);
+    public bool TryAnswerAhead(RoomRequest request) => RequestAnswers.GoesAhead(Loaded, request.Body) && _mailbox.MayAct() && TryAnswerWithoutTurn(request);
 
     /// <summary>Replies to a repeatable request once the earlier changes are durable. It needs no receipt.</summary>
     public void Acknowledge(RoomRequest request) => Outbox.Hold(new HeldReply(request, RoomReply.Of(request, RoomStatus.Done) with { IsRecorded = true }));
@@ -150,7 +150,7 @@ internal sealed class RoomDispatcher : IDisposable
     public void Delete(RoomRequest request, bool isForced)
     {
         _turns.AbandonForDeletion();
-        Instance.Delete(isForced);
+        Loaded.Delete(isForced);
         WatchNextDue(force: false);
         Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);
         MarkViewsStale();
@@ -159,7 +159,7 @@ internal sealed class RoomDispatcher : IDisposable
     /// <summary>Replaces the record between two turns, and has it written.</summary>
     public void Change(RoomRecord record)
     {
-        Instance.Record = record;
+        Loaded.Record = record;
         WatchNextDue(force: true);
         MarkViewsStale();
         Outbox.RequestWrite();
@@ -168,8 +168,8 @@ internal sealed class RoomDispatcher : IDisposable
     /// <summary>Has the watched views computed again, after a change that they may show.</summary>
     public void MarkViewsStale()
     {
-        if (Instance is { Type.WatchOnlyIfExists: true, IsEmpty: true })
-            _watchers?.EndViews(RoomFeeds.NotFound(Instance.Key), Outbox.Durable);
+        if (Loaded is { Type.WatchOnlyIfExists: true, IsEmpty: true })
+            _watchers?.EndViews(RoomFeeds.NotFound(Loaded.Key), Outbox.Durable);
         else
             _watchers?.MarkStale();
     }
@@ -194,7 +194,7 @@ internal sealed class RoomDispatcher : IDisposable
     /// <summary>Runs turns and starts writes until the room has to wait.</summary>
     public void Continue()
     {
-        if (_mailbox.Closed is null && (Instance.Problem is not null || Instance.Type.State is null))
+        if (_mailbox.Closed is null && (Loaded.Problem is not null || Loaded.Type.State is null))
             ServeWithoutCode();
         FollowClock();
         do
@@ -207,7 +207,7 @@ internal sealed class RoomDispatcher : IDisposable
         }
         while (TryWriteImmediately());
         if (_watchers is { IsEmpty: false } && _mailbox.MayAct())
-            _watchers.Continue(Instance.Committed.History);
+            _watchers.Continue(Loaded.Committed.History);
         if (_mailbox.Closed is not null)
             LetGo();
     }
@@ -227,19 +227,19 @@ internal sealed class RoomDispatcher : IDisposable
             _mailbox.AnswerOutOfOrder(request => request.Body is WakeRequest { Token: not WakeRequest.NoEntry } && TryAnswerWithoutTurn(request));
         }
 
-        if (now >= Instance.ConfirmMessagesAt)
+        if (now >= Loaded.ConfirmMessagesAt)
             ConfirmMessages();
     }
 
-    /// <summary>Has the next instance start without a call, if there are jobs to run, one-way calls to deliver or subscribers to serve.</summary>
+    /// <summary>Has the next actor start without a call, if there are jobs to run, one-way calls to deliver or subscribers to serve.</summary>
     public void PrepareMove()
     {
-        Instance.IsMoving = true;
+        Loaded.IsMoving = true;
         _chores?.Jobs.Cancel();
-        if (Instance.MustContinue)
+        if (Loaded.MustContinue)
             Outbox.RequestWrite();
-        if (_parent.MovesRooms && Instance is { IsStarted: true, Type.IsStartedBySubscribers: true })
-            _ = SubscribedRooms.RestartAsync(Context, Instance.Key);
+        if (_parent.MovesRooms && Loaded is { IsStarted: true, Type.IsStartedBySubscribers: true })
+            _ = SubscribedRooms.RestartAsync(Context, Loaded.Key);
     }
 
     /// <summary>Replies to all requests that are in progress when the actor stops.</summary>
@@ -258,44 +258,44 @@ internal sealed class RoomDispatcher : IDisposable
         _waitForGate.Unregister();
         _due.Dispose();
         _chores?.Dispose();
-        if (Instance.Type.State is not null && Instance.Problem is null && MayStrandJobs(Context.Node.Now))
-            Features.Recovery.Revisit(Instance.Key);
+        if (Loaded.Type.State is not null && Loaded.Problem is null && MayStrandJobs(Context.Node.Now))
+            Features.Recovery.Revisit(Loaded.Key);
         if (_turns.Current is { } turn)
-            Instance.Abandon(turn);
-        Instance.Dispose();
+            Loaded.Abandon(turn);
+        Loaded.Dispose();
     }
 
-    /// <summary>Ends the attempts that the previous instance has left open, and adds the marker to a record of version 0.9.</summary>
+    /// <summary>Ends the attempts that the previous actor has left open, and adds the marker to a record of version 0.9.</summary>
     private void Recover()
     {
-        if (!Instance.Jobs.IsEmpty)
+        if (!Loaded.Jobs.IsEmpty)
             JobAnswers.Recover(this);
-        if (IndexEntry.WorkMarker.For(Instance.Record)?.Due != Instance.Record.Marker?.Due)
+        if (IndexEntry.WorkMarker.For(Loaded.Record)?.Due != Loaded.Record.Marker?.Due)
             Outbox.RequestWrite();
     }
 
     // After a failed write, either record may be the stored one.
-    private bool MayStrandJobs(long now) => !Instance.Committed.WakesForJobs(now) || !Instance.Record.WakesForJobs(now);
+    private bool MayStrandJobs(long now) => !Loaded.Committed.WakesForJobs(now) || !Loaded.Record.WakesForJobs(now);
 
     /// <summary>Answers what needs neither the state nor the room's code, because one of them is missing. It refuses the rest.</summary>
     private void ServeWithoutCode()
     {
         _mailbox.AnswerOutOfOrder(request => request.Body.Kind == RequestKind.Delete && TryAnswerWithoutTurn(request));
-        if (Instance.Problem is { } cause)
+        if (Loaded.Problem is { } cause)
         {
             var problem = $"The stored state cannot be read, and is left unchanged: {cause}";
-            Context.Monitor.Failed(Instance.Type, Instance.Key.Id, "read", problem);
+            Context.Monitor.Failed(Loaded.Type, Loaded.Key.Id, "read", problem);
             _mailbox.Close(RoomStatus.Unreadable, problem);
         }
-        else if (Instance.Type.State is null && Instance.HasOnlyGarbage)
+        else if (Loaded.Type.State is null && Loaded.HasOnlyGarbage)
         {
             _mailbox.AnswerOutOfOrder(request => request.Body is WakeRequest && TryAnswerWithoutTurn(request));
             while (_mailbox.Next is not null)
                 _mailbox.Recent.Refuse(_mailbox.Dequeue(), RoomStatus.Unknown, RoomMailbox.NotRegistered);
         }
-        else if (Instance.Type.State is null)
+        else if (Loaded.Type.State is null)
         {
-            _mailbox.AnswerOutOfOrder(request => request.Body is WakeRequest && !Instance.NeedsWake && TryAnswerWithoutTurn(request));
+            _mailbox.AnswerOutOfOrder(request => request.Body is WakeRequest && !Loaded.NeedsWake && TryAnswerWithoutTurn(request));
             _mailbox.Close(RoomStatus.Unknown, RoomMailbox.NotRegistered);
         }
     }
@@ -308,10 +308,10 @@ internal sealed class RoomDispatcher : IDisposable
         {
             _latest = Math.Max(_latest, now);
         }
-        else if (_turns.Current is null && Instance is { Problem: null, Type.State: not null } && _mailbox.MayAct())
+        else if (_turns.Current is null && Loaded is { Problem: null, Type.State: not null } && _mailbox.MayAct())
         {
             _latest = now;
-            if (Instance.FollowClock())
+            if (Loaded.FollowClock())
                 Outbox.RequestWrite();
             WatchNextDue(force: true);
         }
@@ -323,7 +323,7 @@ internal sealed class RoomDispatcher : IDisposable
         if (Outbox.Writing is null && _live.Storage!.Version == check.Version)
         {
             if (check.IsLoss)
-                Context.Monitor.Stuck(Instance.Type, Instance.Key.Id, "recheck", StaleRooms.Loss);
+                Context.Monitor.Stuck(Loaded.Type, Loaded.Key.Id, "recheck", StaleRooms.Loss);
             Discard(check.Problem);
         }
         else
@@ -336,11 +336,11 @@ internal sealed class RoomDispatcher : IDisposable
 
     private void ServeChores()
     {
-        if ((_chores is not null || Instance.MustContinue || Instance.History.IsInUse) && _mailbox.MayAct())
-            (_chores ??= new RoomChores(Features, Instance, _actor)).Continue();
+        if ((_chores is not null || Loaded.MustContinue || Loaded.History.IsInUse) && _mailbox.MayAct())
+            (_chores ??= new RoomChores(Features, Loaded, _actor)).Continue();
     }
 
-    /// <summary>Leaves the watchers and the jobs of a room that has closed to its next instance.</summary>
+    /// <summary>Leaves the watchers and the jobs of a room that has closed to its next actor.</summary>
     private void LetGo()
     {
         _watchers?.Close(_mailbox.Closed!);
@@ -352,31 +352,31 @@ internal sealed class RoomDispatcher : IDisposable
         // Alarms and timers take turns with calls, so that neither can starve the other. A deletion makes them pointless.
         var next = _mailbox.Next;
         var request = _due.IsDue && !_lastTurnWasDue && next?.Body.Kind != RequestKind.Delete ? null : next;
-        if (Instance.IsStarted && _watchers is { HasStaleViews: true })
+        if (Loaded.IsStarted && _watchers is { HasStaleViews: true })
         {
-            _turns.Start(Instance.NewViewTurn(_watchers.TakeStale(), Outbox.Durable));
+            _turns.Start(Loaded.NewViewTurn(_watchers.TakeStale(), Outbox.Durable));
         }
-        else if (request is not null && !RequestAnswers.NeedsObject(Instance, request.Body) && TryAnswerWithoutTurn(request))
+        else if (request is not null && !RequestAnswers.NeedsObject(Loaded, request.Body) && TryAnswerWithoutTurn(request))
         {
             _mailbox.Dequeue();
             _lastTurnWasDue = false;
         }
-        else if (!Instance.IsStarted)
+        else if (!Loaded.IsStarted)
         {
-            _turns.Start(Instance.NewTurn(null, next?.Callers ?? [], Outbox.Durable));
+            _turns.Start(Loaded.NewTurn(null, next?.Callers ?? [], Outbox.Durable));
         }
         else if (request is null)
         {
-            if (Instance.DueAlarm is { } alarm && !Guard.MayFire(alarm))
+            if (Loaded.DueAlarm is { } alarm && !Guard.MayFire(alarm))
                 return;
             _due.IsDue = false;
             _lastTurnWasDue = true;
-            _turns.Start(Instance.NewDueTurn(Outbox.Durable));
+            _turns.Start(Loaded.NewDueTurn(Outbox.Durable));
         }
-        else if (RequestAnswers.SuspectKey(Instance, request) is not { } key || Guard.MayRun(request, key))
+        else if (RequestAnswers.SuspectKey(Loaded, request) is not { } key || Guard.MayRun(request, key))
         {
             _lastTurnWasDue = false;
-            _turns.Start(Instance.NewTurn(_mailbox.Dequeue(), request.Callers, Outbox.Durable));
+            _turns.Start(Loaded.NewTurn(_mailbox.Dequeue(), request.Callers, Outbox.Durable));
         }
     }
 
@@ -385,7 +385,7 @@ internal sealed class RoomDispatcher : IDisposable
         if (request.Body.IsRepeatable)
             return RequestAnswers.TryAnswer(this, request);
         var now = Context.Clock.Now;
-        if (Instance.FindReceipt(request, now) is { } known)
+        if (Loaded.FindReceipt(request, now) is { } known)
             Outbox.Hold(new HeldReply(request, known));
         else if (Tolerances.HasExpired(request.Deadline, now))
             Refuse(request, RoomStatus.Retry, "The deadline had passed on the clock of the room's worker. If this repeats, check the clocks.");
@@ -409,14 +409,14 @@ internal sealed class RoomDispatcher : IDisposable
     private void WatchNextDue(bool force)
     {
         if (_mailbox.Closed is null)
-            _due.Watch(Instance.NextDue, force);
+            _due.Watch(Loaded.NextDue, force);
     }
 
     private void ConfirmMessages()
     {
-        if (Instance.ConfirmMessagesAt == CheckTimer.Never || _turns.IsDiscarded || !_parent.MayAct)
+        if (Loaded.ConfirmMessagesAt == CheckTimer.Never || _turns.IsDiscarded || !_parent.MayAct)
             return;
-        Instance.ConfirmMessages();
+        Loaded.ConfirmMessages();
         Outbox.RequestWrite();
     }
 

@@ -15,9 +15,9 @@ namespace ClusterActors.Rooms.Dispatch;
 /// </summary>
 /// <param name="context">The worker's rooms.</param>
 /// <param name="type">The room type.</param>
-/// <param name="instance">Writes the batches.</param>
+/// <param name="room">Writes the batches.</param>
 /// <param name="recent">Learns of each reply that leaves.</param>
-internal sealed class RoomOutbox(RoomContext context, RoomType type, RoomInstance instance, RecentCalls recent)
+internal sealed class RoomOutbox(RoomContext context, RoomType type, LoadedRoom room, RecentCalls recent)
 {
     private RoomBatch? _open;
 
@@ -56,7 +56,7 @@ internal sealed class RoomOutbox(RoomContext context, RoomType type, RoomInstanc
         reply = request.WithEffects(reply);
         if (changesRecord || request.IsResend)
         {
-            reply = instance.Receipts.Record(request, reply);
+            reply = room.Receipts.Record(request, reply);
             RequestWrite();
         }
 
@@ -80,7 +80,7 @@ internal sealed class RoomOutbox(RoomContext context, RoomType type, RoomInstanc
             return false;
         Writing = batch;
         _open = null;
-        var commit = instance.CommitAsync(batch);
+        var commit = room.CommitAsync(batch);
         if (commit.IsCompleted)
             return true;
         batch.SendAfter(commit.AsTask(), actor);
@@ -94,7 +94,7 @@ internal sealed class RoomOutbox(RoomContext context, RoomType type, RoomInstanc
         Writing = null;
         if (batch.Outcome == BatchOutcome.Committed)
         {
-            instance.Committed = batch.Record ?? instance.Committed;
+            room.Committed = batch.Record ?? room.Committed;
             foreach (var reply in batch.Replies)
                 Release(reply);
         }
@@ -110,7 +110,7 @@ internal sealed class RoomOutbox(RoomContext context, RoomType type, RoomInstanc
         }
 
         if (batch.HasLostMessages || batch is { Outcome: BatchOutcome.Unknown, Publications.Count: > 0 })
-            _ = LostMessages.RestartAsync(context, instance.Key);
+            _ = LostMessages.RestartAsync(context, room.Key);
     }
 
     /// <summary>Drops the changes whose write has not begun.</summary>

@@ -11,7 +11,7 @@ namespace ClusterActors.Rooms.Dispatch;
 /// The rules need a started object, and its start or its timers may save. In a room that does not exist, those changes are written only when the
 /// first caller or reader is admitted. Nothing can have seen them before.
 /// </remarks>
-internal sealed class RoomVisits(RoomInstance instance, LiveRoom live, RoomOutbox outbox)
+internal sealed class RoomVisits(LoadedRoom room, LiveRoom live, RoomOutbox outbox)
 {
     /// <summary>How many milliseconds a room stays after its load if it admits no visitor. It bounds the loads that repeated refusals cause.</summary>
     public const long Linger = 1000;
@@ -50,7 +50,7 @@ internal sealed class RoomVisits(RoomInstance instance, LiveRoom live, RoomOutbo
     public bool TryPostponeWrite()
     {
         // One-way calls and jobs begin only when they are durable, and the room would wait for them for ever.
-        if (_stage == Stage.Established || instance.MustContinue)
+        if (_stage == Stage.Established || room.MustContinue)
             return false;
         _stage = Stage.Unwritten;
         return true;

@@ -12,17 +12,17 @@ namespace ClusterActors.Rooms.Dispatch;
 /// <summary>Runs one turn of a room at a time, cancels it at its deadline, and applies or drops its changes.</summary>
 /// <remarks>It belongs to one <see cref="Lifecycle.RoomActor"/>.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and abandoned code may still use its token.")]
-internal sealed class TurnRunner(RoomContext context, RoomInstance instance, LiveRoom live, RoomMailbox mailbox, RoomOutbox outbox)
+internal sealed class TurnRunner(RoomContext context, LoadedRoom room, LiveRoom live, RoomMailbox mailbox, RoomOutbox outbox)
 {
     private const string WasLate = "The room was still running the call at its deadline.";
 
-    private readonly RoomVisits? _visits = instance.Type.HasRules ? new RoomVisits(instance, live, outbox) : null;
+    private readonly RoomVisits? _visits = room.Type.HasRules ? new RoomVisits(room, live, outbox) : null;
     private CancellationTokenSource _cancel = new();
     private long _abandonAt = CheckTimer.Never;
 
     public RoomTurn? Current { get; private set; }
 
-    /// <summary>Whether the instance can no longer be trusted, so that the changes of its turn are dropped.</summary>
+    /// <summary>Whether the room in memory can no longer be trusted, so that the changes of its turn are dropped.</summary>
     public bool IsDiscarded { get; private set; }
 
     /// <summary>When <see cref="CancelIfLate"/> is due, as in <see cref="RoomClock.Now"/>.</summary>
@@ -46,7 +46,7 @@ internal sealed class TurnRunner(RoomContext context, RoomInstance instance, Liv
             return null;
         if (IsLate)
             return turn;
-        Monitor.Stuck(instance.Type, instance.Key.Id, OperationOf(turn), $"{turn} is still running at its deadline, and is cancelled.");
+        Monitor.Stuck(room.Type, room.Key.Id, OperationOf(turn), $"{turn} is still running at its deadline, and is cancelled.");
         _abandonAt = now + Tolerances.GracePeriod;
         _ = _cancel.CancelAsync();
         return null;
@@ -57,7 +57,7 @@ internal sealed class TurnRunner(RoomContext context, RoomInstance instance, Liv
         var wasLate = IsLate;
         Release();
         if (isAbandoned)
-            instance.Abandon(turn);
+            room.Abandon(turn);
         if (IsDiscarded)
         {
             if (turn.Request is { } request)
@@ -77,7 +77,7 @@ internal sealed class TurnRunner(RoomContext context, RoomInstance instance, Liv
         if (failure is not null)
             EndFailed(turn, failure, wasLate);
         else if (turn.Kind != TurnKind.View)
-            outbox.Add(turn, changesRecord: KeyAnswers.Use(context, instance, turn, instance.Apply(turn)) && _visits?.TryPostponeWrite() != true);
+            outbox.Add(turn, changesRecord: KeyAnswers.Use(context, room, turn, room.Apply(turn)) && _visits?.TryPostponeWrite() != true);
     }
 
     public void AbandonForDeletion()
@@ -86,7 +86,7 @@ internal sealed class TurnRunner(RoomContext context, RoomInstance instance, Liv
             return;
         _ = _cancel.CancelAsync();
         Release();
-        instance.Abandon(turn);
+        room.Abandon(turn);
         if (turn.Request is { } request)
             mailbox.Recent.Refuse(request, RoomStatus.Retry, "The room was deleted while the call was running.");
     }
@@ -113,9 +113,9 @@ internal sealed class TurnRunner(RoomContext context, RoomInstance instance, Liv
         // The cancellation has been reported already.
         var isCancelled = wasLate && failure is OperationCanceledException;
         if (failure is RefusedException { Status: RoomStatus.Retry })
-            Monitor.Stuck(instance.Type, instance.Key.Id, OperationOf(turn), failure.Message);
+            Monitor.Stuck(room.Type, room.Key.Id, OperationOf(turn), failure.Message);
         else if (!isCancelled && turn.Refusal is null)
-            Monitor.Failed(instance.Type, instance.Key.Id, OperationOf(turn), failure);
+            Monitor.Failed(room.Type, room.Key.Id, OperationOf(turn), failure);
         var (status, type, problem) = failure switch
         {
             RefusedException invalid => (invalid.Status, null, failure.Message),
@@ -129,7 +129,7 @@ internal sealed class TurnRunner(RoomContext context, RoomInstance instance, Liv
             return;
         }
 
-        if (instance.Revert(turn, wasLate))
+        if (room.Revert(turn, wasLate))
             outbox.RequestWrite();
         if (turn.Request is not { } request)
             return;
@@ -148,7 +148,7 @@ internal sealed class TurnRunner(RoomContext context, RoomInstance instance, Liv
 
     private void AnswerFailed(RoomTurn turn, RoomRequest request, RoomReply reply)
     {
-        reply = FailedCalls.Describe(context, instance, request, reply);
+        reply = FailedCalls.Describe(context, room, request, reply);
 
         // A user without access must not be able to fill the room or to make it write, not even with a resend. See PendingCall.
         if (turn.Access is { HasAdmitted: false })
@@ -157,7 +157,7 @@ internal sealed class TurnRunner(RoomContext context, RoomInstance instance, Liv
             return;
         }
 
-        (reply, var changesRecord) = FailedCalls.Keep(context, instance, turn, reply);
+        (reply, var changesRecord) = FailedCalls.Keep(context, room, turn, reply);
         outbox.Answer(request, reply with { IsDenial = turn.Refusal is { IsDenial: true } }, changesRecord, turn.Started);
     }
 }

@@ -37,7 +37,7 @@ internal sealed record ArchiveStep(HistoryLog Log, long Durable)
     {
         var saved = log.Id == committed.Id ? committed : HistoryLog.Empty;
 
-        // A trim can move the start of the first segment. If that trim were lost, the next instance would not find the segment.
+        // A trim can move the start of the first segment. If that trim were lost, the next actor would not find the segment.
         var segments = log.Origin > Math.Max(saved.Origin, log.Archived) ? [] : log.SegmentsToWrite();
         return new(log, saved.Last)
         {

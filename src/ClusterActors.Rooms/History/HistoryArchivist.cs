@@ -12,7 +12,7 @@ namespace ClusterActors.Rooms.History;
 /// <see cref="Lifecycle.RoomActor"/>.
 /// </summary>
 /// <remarks>It takes one step at a time, so a segment is never removed before its write has ended. Each step is safe to repeat.</remarks>
-internal sealed class HistoryArchivist(RoomContext context, SegmentStore segments, IRoomInstance instance, IActorRef actor)
+internal sealed class HistoryArchivist(RoomContext context, SegmentStore segments, ILoadedRoom room, IActorRef actor)
 {
     /// <summary>Tells the room's actor how a step changes the log; <see langword="null"/> if it has failed.</summary>
     public sealed record Ended(Func<HistoryLog, HistoryLog>? Change) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -24,10 +24,10 @@ internal sealed class HistoryArchivist(RoomContext context, SegmentStore segment
     /// <summary>Starts a step if there is work.</summary>
     public void Continue()
     {
-        var log = instance.History;
+        var log = room.History;
         if (IsRunning || !log.IsInUse)
             return;
-        var step = ArchiveStep.Next(log, instance.Committed.History, context.Node.Now);
+        var step = ArchiveStep.Next(log, room.Committed.History, context.Node.Now);
         IsRunning = step.HasWork;
         if (IsRunning)
             RunAsync(step).PipeTo(actor);
@@ -38,7 +38,7 @@ internal sealed class HistoryArchivist(RoomContext context, SegmentStore segment
     {
         IsRunning = false;
         if (ended.Change is { } change)
-            instance.History = change(instance.History);
+            room.History = change(room.History);
         return ended.Change is not null;
     }
 
@@ -48,14 +48,14 @@ internal sealed class HistoryArchivist(RoomContext context, SegmentStore segment
         {
             using var timeout = context.Clock.NewTimeout(context.Options.CurrentCallTimeout);
             var store = segments;
-            var writes = store.WriteAsync(instance.Storage, step.Segments, timeout.Token);
-            var removals = step.Garbage.Select(block => store.RemoveAsync(instance.Key, block, timeout.Token));
+            var writes = store.WriteAsync(room.Storage, step.Segments, timeout.Token);
+            var removals = step.Garbage.Select(block => store.RemoveAsync(room.Key, block, timeout.Token));
             var edits = step.Edits.GroupBy(edit => HistoryLog.BlockOf(edit.Key)).Select(block => EditAsync(step.Log, block, timeout.Token));
             await Task.WhenAll(removals.Concat(edits).Append(writes)).ConfigureAwait(false);
 
             // The copy must have the edits that this step has made.
             if (step.EndsPurge)
-                await store.BeginSegmentAtAsync(instance.Storage, step.Log, step.Log.NextOrigin, timeout.Token).ConfigureAwait(false);
+                await store.BeginSegmentAtAsync(room.Storage, step.Log, step.Log.NextOrigin, timeout.Token).ConfigureAwait(false);
             var trim = step.Trims ? await FindExpiredAsync(step.Log, step.Durable).ConfigureAwait(false) : null;
             return new Ended(log =>
             {
@@ -70,7 +70,7 @@ internal sealed class HistoryArchivist(RoomContext context, SegmentStore segment
         }
         catch (Exception failure)
         {
-            context.Monitor.Failed(instance.Type, instance.Key.Id, "history", $"{failure.Message} No entry is lost, and it is tried again.");
+            context.Monitor.Failed(room.Type, room.Key.Id, "history", $"{failure.Message} No entry is lost, and it is tried again.");
             await context.Clock.DelayAsync(RetryDelay).ConfigureAwait(false);
             return new Ended(null);
         }
@@ -78,15 +78,15 @@ internal sealed class HistoryArchivist(RoomContext context, SegmentStore segment
 
     private async Task EditAsync(HistoryLog log, IEnumerable<KeyValuePair<long, HistoryItem>> edits, CancellationToken cancellation)
     {
-        foreach (var number in await segments.EditAsync(instance.Storage, log, edits, cancellation).ConfigureAwait(false))
-            context.Monitor.Failed(instance.Type, instance.Key.Id, "entry", $"The store has lost entry {number}, so it cannot be replaced or erased.");
+        foreach (var number in await segments.EditAsync(room.Storage, log, edits, cancellation).ConfigureAwait(false))
+            context.Monitor.Failed(room.Type, room.Key.Id, "entry", $"The store has lost entry {number}, so it cannot be replaced or erased.");
     }
 
     /// <summary>Reads the oldest entries until one is young enough, and returns the change that trims those before it.</summary>
     /// <remarks>An entry from the future was appended under a wrong clock. Its age is unknown, but it expires no later than the entries after it.</remarks>
     private async Task<Func<HistoryLog, HistoryLog>> FindExpiredAsync(HistoryLog log, long durable)
     {
-        var cursor = new HistoryCursor(segments, instance.Key);
+        var cursor = new HistoryCursor(segments, room.Key);
         var now = context.Node.Now;
         var first = log.First;
         var next = first;

@@ -88,7 +88,7 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
         if (Allowed.Covers(needed))
             return items;
 
-        // The history has been deleted meanwhile, or the answer is from an instance that does not know yet that it has been replaced.
+        // The history has been deleted meanwhile, or the answer is from an actor that does not know yet that it has been replaced.
         await context.Clock.DelayAsync(AskAgainDelay, cancellation).ConfigureAwait(false);
         Log = await ReadLogAsync(cancellation).ConfigureAwait(false);
         return [];

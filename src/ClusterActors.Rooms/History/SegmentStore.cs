@@ -8,10 +8,10 @@ namespace ClusterActors.Rooms.History;
 
 /// <summary>Keeps the segments of histories as <see cref="SegmentRecords"/>. Thread-safe.</summary>
 /// <remarks>
-/// A write can arrive long after its instance was replaced, and must not bring back an entry that was erased or removed meanwhile:
+/// A write can arrive long after its actor was replaced, and must not bring back an entry that was erased or removed meanwhile:
 /// <list type="number">
 /// <item>The writer claims the segment: it reads the version of its record, or creates one without entries.</item>
-/// <item>It checks that it still is the room's current instance. Any later instance therefore finds the claim.</item>
+/// <item>It checks that it still is the room's current actor. Any later actor therefore finds the claim.</item>
 /// <item>It writes the entries only if the record has that version. Writing or removing the segment changes the version.</item>
 /// </list>
 /// </remarks>
@@ -29,7 +29,7 @@ internal sealed class SegmentStore(RoomContext context)
     // Replacements can make a segment grow. Beyond this size, it is halved before it is changed again.
     private const int MaxBytes = 256 * 1024;
 
-    private const string Contended = "Another instance of the room is writing its history.";
+    private const string Contended = "The room is also running elsewhere, and writes its history there.";
 
     private static readonly HistorySegment None = new("", 0, []);
 
@@ -47,7 +47,7 @@ internal sealed class SegmentStore(RoomContext context)
         return _reading.GetOrAdd(key, read => new(() => ReadOnceAsync(read))).Value;
     }
 
-    /// <exception cref="RoomReplacedException">Another instance of the room has started. No entry was written then.</exception>
+    /// <exception cref="RoomReplacedException">Another actor of the room has started. No entry was written then.</exception>
     public async Task WriteAsync(RoomStorage room, IReadOnlyCollection<HistorySegment> segments, CancellationToken cancellation)
     {
         if (segments.Count == 0)
@@ -64,7 +64,7 @@ internal sealed class SegmentStore(RoomContext context)
     /// <param name="edits">The edits by the numbers of their entries, in ascending order.</param>
     /// <param name="cancellation">Stops waiting.</param>
     /// <returns>The numbers of the entries that the store has lost.</returns>
-    /// <exception cref="RoomReplacedException">Another instance of the room has started.</exception>
+    /// <exception cref="RoomReplacedException">Another actor of the room has started.</exception>
     public async Task<List<long>> EditAsync(
         RoomStorage room, HistoryLog log, IEnumerable<KeyValuePair<long, HistoryItem>> edits, CancellationToken cancellation)
     {
@@ -91,7 +91,7 @@ internal sealed class SegmentStore(RoomContext context)
             await ReplaceAsync(SegmentRecords.KeyOf(room.Key, log.Id, start), JsonOf(edited), version, cancellation).ConfigureAwait(false);
         }
 
-        // A later instance may have trimmed or deleted those entries.
+        // A later actor may have trimmed or deleted those entries.
         if (lost.Count > 0)
             await room.RequireCurrentAsync(cancellation).ConfigureAwait(false);
         return lost;

@@ -115,7 +115,7 @@ internal sealed class RoomContracts(IReadOnlyCollection<Assembly> assemblies)
         }
         catch (ReflectionTypeLoadException partly)
         {
-            // A type that cannot be loaded has no instances either.
+            // A type that cannot be loaded has no objects either.
             return partly.Types.OfType<Type>();
         }
     }

@@ -140,7 +140,7 @@ internal sealed class KeyTable
     }
 
     /// <summary>Lets the key of a nested call expire early, because its outer call will not run again.</summary>
-    /// <remarks>That causes no write, so the room's next instance may keep the key for its whole lifetime.</remarks>
+    /// <remarks>That causes no write, so the room's next actor may keep the key for its whole lifetime.</remarks>
     public void Release(UInt128 id, long expires)
     {
         if (!_byPlace.TryGetValue(id, out var used) || used.Key.Origin == KeyOrigin.Given)

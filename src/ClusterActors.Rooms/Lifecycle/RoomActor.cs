@@ -18,17 +18,17 @@ using ClusterActors.Rooms.Types;
 namespace ClusterActors.Rooms.Lifecycle;
 
 /// <summary>
-/// Hosts one instance of a room from its load to its stop. The first request names the room and starts the load. Requests wait in a
+/// Hosts a room from its load to its stop. The first request names the room and starts the load. Requests wait in a
 /// <see cref="RoomMailbox"/>, and a <see cref="RoomDispatcher"/> serves them once the room is loaded.
 /// </summary>
 /// <remarks>
-/// The actor never loads twice. When it is idle or its instance can no longer be trusted, it closes: it tells all callers
+/// The actor never loads twice. When it is idle or its memory can no longer be trusted, it closes: it tells all callers
 /// to retry and asks its parent to stop it. The next request starts a new actor.
 /// </remarks>
 internal sealed class RoomActor : UntypedActor, IDisposable
 {
     /// <summary>It has no admission if the <see cref="MemoryGuard"/> has refused the load.</summary>
-    private sealed record LoadEnded(RoomActor Owner, MemoryGuard.Admission? Admission, LoadedRoom? Room, Exception? Failure, RoomKeys? Keys = null)
+    private sealed record LoadEnded(RoomActor Owner, MemoryGuard.Admission? Admission, LoadResult? Room, Exception? Failure, RoomKeys? Keys = null)
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record CheckDue : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -220,8 +220,8 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         {
             _loadedAt = _context.Clock.Now;
             _live!.Storage = room.Storage;
-            var instance = new RoomInstance(_features, _type!, new RoomKey(_type!.Name, _id), room, load.Keys);
-            _room = new RoomDispatcher(_features, instance, _live, _mailbox, _parent);
+            var loaded = new LoadedRoom(_features, _type!, new RoomKey(_type!.Name, _id), room, load.Keys);
+            _room = new RoomDispatcher(_features, loaded, _live, _mailbox, _parent);
         }
         else if (load.Failure is { } failure)
         {
@@ -262,8 +262,8 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     /// <returns>Whether it has ended. Otherwise the actor gets a message when it has.</returns>
     private bool TryEndObject()
     {
-        _room?.Instance.Dispose();
-        if (_room?.Instance.ObjectEnded is not { IsCompleted: false } ended)
+        _room?.Loaded.Dispose();
+        if (_room?.Loaded.ObjectEnded is not { IsCompleted: false } ended)
             return true;
         ended.PipeTo(Self, success: () => Check);
         return false;

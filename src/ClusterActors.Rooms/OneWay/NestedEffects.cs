@@ -23,10 +23,10 @@ internal static class NestedEffects
         return call.EffectsSince != 0 && context.Node.Now + attempt >= call.EffectsSince + lifetime;
     }
 
-    /// <summary>Returns whether those rooms have forgotten the calls of an attempt that the end of an instance may have interrupted.</summary>
+    /// <summary>Returns whether those rooms have forgotten the calls of an attempt that the end of an actor may have interrupted.</summary>
     /// <param name="context">The worker's rooms.</param>
-    /// <param name="call">A call that the room's previous instance may have sent.</param>
-    /// <param name="endedAt">About when that instance has ended.</param>
+    /// <param name="call">A call that the room's previous actor may have sent.</param>
+    /// <param name="endedAt">About when that actor has ended.</param>
     public static bool MayRepeatAfterOutage(RoomContext context, OneWayCall call, long endedAt) =>
         call.RetryAt == 0 && CanAwait(context, call) && WouldRepeat(context, call with { EffectsSince = endedAt });
 

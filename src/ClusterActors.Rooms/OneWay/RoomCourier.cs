@@ -13,7 +13,7 @@ namespace ClusterActors.Rooms.OneWay;
 /// <see cref="Lifecycle.RoomActor"/>.
 /// </summary>
 /// <remarks>The time of a retry is in the record, and the alarm index wakes the room for it.</remarks>
-internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, IActorRef actor) : IDisposable
+internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorRef actor) : IDisposable
 {
     /// <summary>Tells the room's actor how a delivery that began at a time has ended.</summary>
     public sealed record Ended(RoomCourier Owner, OneWayCall Call, long Began, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -28,11 +28,11 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
     // the write were lost, the target would take the earlier one for a repetition, and drop it.
     private readonly List<CallPosition> _leaving = [];
 
-    // The calls that the room's previous instance may have sent.
-    private readonly HashSet<OneWayCall> _inherited = [.. instance.Committed.Relations.Heads];
+    // The calls that the room's previous actor may have sent.
+    private readonly HashSet<OneWayCall> _inherited = [.. room.Committed.Relations.Heads];
 
-    // That instance had the alarm index wake it every few seconds for those calls.
-    private readonly long _inheritedAt = instance.Committed.Indexed?.Due ?? 0;
+    // That actor had the alarm index wake it every few seconds for those calls.
+    private readonly long _inheritedAt = room.Committed.Indexed?.Due ?? 0;
 
     private bool MaySetAside => context.Options.MaxSendAttempts != int.MaxValue;
 
@@ -40,11 +40,11 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
     /// <returns>Whether any call is due or not durable yet.</returns>
     public bool Continue()
     {
-        var committed = instance.Committed.Relations.Outgoing;
-        if (instance.Relations.Outgoing.IsEmpty)
+        var committed = room.Committed.Relations.Outgoing;
+        if (room.Relations.Outgoing.IsEmpty)
             return !committed.IsEmpty;
         var now = context.Node.Now;
-        var due = instance.Relations.Heads.Where(call => call.RetryAt <= now).ToList();
+        var due = room.Relations.Heads.Where(call => call.RetryAt <= now).ToList();
         _leaving.RemoveAll(position => !committed.Exists(call => !call.IsEnd && call.Position == position));
         foreach (var call in due.Where(call => !_sending.Contains(call.Stream) && !_leaving.Exists(each => each.Stream == call.Stream)).Intersect(committed))
         {
@@ -55,7 +55,7 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
                 SendAsync(call).PipeTo(actor, success: _ => new Ended(this, call, now, null), failure: failure => new Ended(this, call, now, failure));
         }
 
-        return due.Count > 0 || instance.Relations.Outgoing != committed;
+        return due.Count > 0 || room.Relations.Outgoing != committed;
     }
 
     /// <summary>Removes a call that its target has handled or refused. A call that has failed gets another attempt, or is set aside.</summary>
@@ -67,8 +67,8 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
             return false;
         var isRefused = failure is RoomException { Error: RoomError.Refused };
         if (isRefused)
-            context.Monitor.OneWayRefused(instance.Key, call, failure!.Message);
-        instance.Relations = failure is null || isRefused ? instance.Relations.WithoutOutgoing(call) : AfterFailure(call, began, failure);
+            context.Monitor.OneWayRefused(room.Key, call, failure!.Message);
+        room.Relations = failure is null || isRefused ? room.Relations.WithoutOutgoing(call) : AfterFailure(call, began, failure);
         return true;
     }
 
@@ -78,11 +78,11 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
     {
         if (!TryEndSending(late.Call))
             return false;
-        instance.Relations = SetAside(late.Call, late.Call, $"{late.Call.Problem} {OneWayCall.RepeatProblem}".TrimStart());
+        room.Relations = SetAside(late.Call, late.Call, $"{late.Call.Problem} {OneWayCall.RepeatProblem}".TrimStart());
         return true;
     }
 
-    /// <summary>Stops the attempts. The room's next instance repeats them.</summary>
+    /// <summary>Stops the attempts. The room's next actor repeats them.</summary>
     public void Dispose() => _ = _stop.CancelAsync();
 
     /// <summary>Whether the call itself may be at fault, and has certainly had no effect. An outage ends by itself, and sets no call aside.</summary>
@@ -93,7 +93,7 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
     private bool TryEndSending(OneWayCall call)
     {
         _sending.Remove(call.Stream);
-        return instance.Relations.Outgoing.Contains(call);
+        return room.Relations.Outgoing.Contains(call);
     }
 
     private RequestBody RequestOf(OneWayCall call)
@@ -104,7 +104,7 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
         // The target finds the key from the position, unless this call or an earlier one of its stream has been set aside.
         var request = new OneWayRequest(new SerializedCall(call.Call, call.Json), call.Position);
         var origin = call.Origin ?? call.Position;
-        var oldest = instance.Relations.OldestRepeatable(origin);
+        var oldest = room.Relations.OldestRepeatable(origin);
         return request.In(new Requests.Envelope(Caller.None, IsRequired: false)
         {
             Key = call.Origin is null && oldest == call.Sequence ? null : KeyHashes.OfStream(origin, oldest),
@@ -119,7 +119,7 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
         {
             var problem = $"The one-way call {call.Call} to {call.Target} has waited for longer than KeyLifetime, through an outage or a restore. "
                 + "If its handler had begun before that, its calls to other rooms take effect again.";
-            context.Monitor.Failed(instance.Type, instance.Key.Id, "keys", problem);
+            context.Monitor.Failed(room.Type, room.Key.Id, "keys", problem);
         }
 
         var now = context.Clock.Now;
@@ -141,21 +141,21 @@ internal sealed class RoomCourier(RoomContext context, IRoomInstance instance, I
         var isFatal = failure is RoomException { ExceptionType: RoomReply.CrashType } && MaySetAside;
         if (!counts || (!isFatal && failed.Failures < context.Options.MaxSendAttempts))
         {
-            var waiting = instance.Relations.Outgoing.Count(each => each.Stream == call.Stream) - 1;
+            var waiting = room.Relations.Outgoing.Count(each => each.Stream == call.Stream) - 1;
             var problem = $"{failure.Message} It is tried again in {(failed.RetryAt - now) / 1000} s. Calls that wait for it: {waiting}.";
-            context.Monitor.SendFailed(instance.Type, instance.Key.Id, call, problem);
-            return instance.Relations.WithFailed(call, failed);
+            context.Monitor.SendFailed(room.Type, room.Key.Id, call, problem);
+            return room.Relations.WithFailed(call, failed);
         }
 
         // The target only remembers the stream for longer.
-        return call.IsEnd ? instance.Relations.WithoutOutgoing(call) : SetAside(call, failed, failure.Message);
+        return call.IsEnd ? room.Relations.WithoutOutgoing(call) : SetAside(call, failed, failure.Message);
     }
 
     private RoomRelations SetAside(OneWayCall call, OneWayCall failed, string problem)
     {
         var aside = failed.SetAside();
         _leaving.Add(call.Position);
-        context.Monitor.SetAside(instance.Type, instance.Key.Id, aside, problem);
-        return instance.Relations.WithSetAside(call, aside);
+        context.Monitor.SetAside(room.Type, room.Key.Id, aside, problem);
+        return room.Relations.WithSetAside(call, aside);
     }
 }

@@ -2,7 +2,7 @@ using ClusterActors.Protocol.Rooms;
 
 namespace ClusterActors.Rooms.Operations;
 
-/// <summary>Deletes rooms for an operator. Each room's own actor does it, so that a live instance ends too. None of its code runs.</summary>
+/// <summary>Deletes rooms for an operator. Each room's own actor does it, so that a live object ends too. None of its code runs.</summary>
 internal static class RoomDeletion
 {
     /// <summary>How long one request may take.</summary>

@@ -2,7 +2,7 @@ namespace ClusterActors.Rooms.Projections;
 
 internal enum MarkerPhase
 {
-    /// <summary>A room's instance saves under it.</summary>
+    /// <summary>A room's actor saves under it.</summary>
     Open,
 
     /// <summary>No further save begins under it. It is removed when its last one is delivered.</summary>
@@ -14,7 +14,7 @@ internal enum MarkerPhase
     /// <summary>A later marker of the room covers all that this one does.</summary>
     Superseded,
 
-    /// <summary>The queue was full, so a sweep must find it. The instance still saves under it.</summary>
+    /// <summary>The queue was full, so a sweep must find it. The actor still saves under it.</summary>
     Untracked,
 }
 
@@ -69,7 +69,7 @@ internal sealed class MarkerLedger(long lifetime)
 
     public bool Contains(AlarmEntry entry) => _byRoom.TryGetValue(entry.Room.Id, out var markers) && markers.Exists(marker => marker.Entry == entry);
 
-    /// <summary>Begins a save under an instance's marker, unless the instance needs a new one.</summary>
+    /// <summary>Begins a save under an actor's marker, unless the actor needs a new one.</summary>
     public static bool TryBeginSave(Marker marker)
     {
         marker.IsWriting = marker.Phase is MarkerPhase.Open or MarkerPhase.Untracked;
@@ -91,7 +91,7 @@ internal sealed class MarkerLedger(long lifetime)
         if (marker.Phase is not (MarkerPhase.Open or MarkerPhase.Closed))
             return;
 
-        // The write has succeeded, so every instance that had a marker before this one is fenced off.
+        // The write has succeeded, so every actor that had a marker before this one is fenced off.
         var markers = _byRoom[marker.Entry.Room.Id];
         for (var index = 0; markers[index] != marker; index++)
             markers[index].Phase = MarkerPhase.Superseded;

@@ -6,7 +6,7 @@ using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Projections;
 
-/// <summary>Connects the saves of a room's instance to its projections. It belongs to that instance, which has one write at a time.</summary>
+/// <summary>Connects the saves of a room's actor to its projections. It belongs to that actor, which has one write at a time.</summary>
 internal sealed class ProjectedRoom(string id, Projection[] projections, RoomClock clock)
 {
     /// <summary>One write that changes the state.</summary>
@@ -31,7 +31,7 @@ internal sealed class ProjectedRoom(string id, Projection[] projections, RoomClo
             _traces = [.. _traces.TakeLast(RoomCopy.MaxTraces - 1), origin];
     }
 
-    /// <summary>Whether this instance saves under a marker, and its worker will remove that.</summary>
+    /// <summary>Whether this actor saves under a marker, and its worker will remove that.</summary>
     public bool Holds(long token) => Array.Exists(_markers, marker => marker is { Phase: MarkerPhase.Open } && marker.Entry.Token == token);
 
     /// <summary>Makes the next write deliver the room even if its state is the same.</summary>

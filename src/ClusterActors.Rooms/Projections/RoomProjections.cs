@@ -25,7 +25,7 @@ internal sealed class RoomProjections : IDisposable
 
     public IReadOnlyList<Projection> All { get; }
 
-    /// <summary>Returns the link for a new instance of a room; <see langword="null"/> if its type has no projection.</summary>
+    /// <summary>Returns the link for a new actor of a room; <see langword="null"/> if its type has no projection.</summary>
     public ProjectedRoom? Connect(RoomKey room) =>
         _byType.TryGetValue(room.Type, out var projections) ? new ProjectedRoom(room.Id, projections, _context.Clock) : null;
 

@@ -7,7 +7,7 @@ namespace ClusterActors.Rooms.Records;
 /// <summary>The part of a history that is in the room's record. The names of all members are part of the stored format.</summary>
 /// <remarks>
 /// New entries are saved in <see cref="Recent"/>, together with the state. Once they are durable, they are copied to segments, and then
-/// dropped from the record. A segment ends at the end of a block of 64 numbers, or with the entry that brings it to 8 KiB. Any instance
+/// dropped from the record. A segment ends at the end of a block of 64 numbers, or with the entry that brings it to 8 KiB. Any actor
 /// therefore cuts the same segments, and a reader finds an entry by going from the start of its block to each next segment.
 /// <para>
 /// Trimmed entries become garbage in whole blocks. Those that are left in the first block are purged: the rest of their segment is copied

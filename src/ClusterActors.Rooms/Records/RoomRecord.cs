@@ -89,7 +89,7 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>Whether the record is needed only as a fence and for its receipts and keys.</summary>
     public bool Expires => IsEmpty && !Relations.IsInUse && !History.IsInUse;
 
-    /// <summary>Whether the next instance must start right after a move.</summary>
+    /// <summary>Whether the room's next actor must start right after a move.</summary>
     public bool MustContinue => Relations.NeedsWake || HasActiveJobs;
 
     /// <summary>Whether the room needs an entry in the alarm index.</summary>
@@ -115,7 +115,7 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <remarks>An entry that is too early is kept until it is due, so that postponing an alarm costs no further write.</remarks>
     /// <param name="now">The current time.</param>
     /// <param name="recheckAt">When to wake the room for an alarm that is due already. The past means immediately.</param>
-    /// <param name="isMoving">Whether the instance is stopping, so that the next one must take over its work.</param>
+    /// <param name="isMoving">Whether the room's actor is stopping, so that the next one must take over its work.</param>
     public RoomRecord Reindexed(long now, long recheckAt, bool isMoving = false)
     {
         if (!NeedsWake)

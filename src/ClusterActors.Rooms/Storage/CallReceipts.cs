@@ -9,7 +9,7 @@ namespace ClusterActors.Rooms.Storage;
 /// <param name="ResentAt">The latest <see cref="RoomRequest.SentAt"/> of a resend that has run in this slot; 0 if none has.</param>
 internal readonly record struct Receipt(RoomReply Reply, long SentAt, long ResentAt)
 {
-    /// <summary>Counts the receipts that this instance has recorded; 0 for one that it has loaded.</summary>
+    /// <summary>Counts the receipts that this actor has recorded; 0 for one that it has loaded.</summary>
     public long Number { get; init; }
 
     /// <summary>Whether the reply is still stored. Otherwise the receipt only shows that the call has run.</summary>

@@ -7,7 +7,7 @@ namespace ClusterActors.Rooms.Storage;
 /// <summary>Corrects the times up to which a room has forgotten calls and streams, if a clock that was ahead has put them into the future.</summary>
 /// <remarks>
 /// The room refuses requests from before those times, because they may be repetitions. Without a correction, that would be all requests. A request that
-/// really is from before them is one of two kinds: its deadline has passed, or it bears a wrong time too. This instance goes on refusing the latter.
+/// really is from before them is one of two kinds: its deadline has passed, or it bears a wrong time too. This actor goes on refusing the latter.
 /// It belongs to one <see cref="Lifecycle.RoomActor"/>.
 /// </remarks>
 internal sealed class ForgottenCalls

@@ -12,7 +12,7 @@ internal static class ReserveRules
     public static IRoomStore Using(this IRoomStore store, ReserveUse reserve) =>
         reserve != ReserveUse.None && store is IBuiltInRoomStore builtIn ? builtIn.WithReserve(reserve) : store;
 
-    /// <summary>For the write that fences off earlier instances.</summary>
+    /// <summary>For the write that fences off the room's earlier actors.</summary>
     /// <param name="first">The request for which the room is loaded.</param>
     /// <param name="record">The stored record.</param>
     public static ReserveUse ForLoad(RequestKind first, RoomRecord record) => first switch

@@ -4,24 +4,24 @@ using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Storage;
 
-/// <summary>A room's record as an instance found it, after that instance has fenced off all earlier ones.</summary>
-/// <param name="Storage">Writes the later records of the instance.</param>
+/// <summary>A room's record as an actor found it, after that actor has fenced off all earlier ones.</summary>
+/// <param name="Storage">Writes the later records of the actor.</param>
 /// <param name="Record">The record.</param>
 /// <param name="Receipts">Its receipts.</param>
 /// <param name="State">The deserialized state; <see langword="null"/> for the initial state.</param>
-internal sealed record LoadedRoom(RoomStorage Storage, RoomRecord Record, CallReceipts Receipts, LoadedState? State)
+internal sealed record LoadResult(RoomStorage Storage, RoomRecord Record, CallReceipts Receipts, LoadedState? State)
 {
     /// <summary>Why the record or its state cannot be read. Nothing was written then, and only a deletion may be.</summary>
     public string? Problem { get; init; }
 }
 
-/// <summary>Another instance of a room has started, so that this one must not write any more.</summary>
-internal sealed class RoomReplacedException() : Exception("Another instance of the room has started.");
+/// <summary>Another actor of a room has started, so that this one must not write any more.</summary>
+internal sealed class RoomReplacedException() : Exception("The room has started again, on this or another instance.");
 
-/// <summary>One instance's right to write a room's record. It lasts until another instance starts. Use it for one write at a time.</summary>
+/// <summary>One actor's right to write a room's record. It lasts until another actor starts. Use it for one write at a time.</summary>
 internal sealed class RoomStorage
 {
-    /// <summary>The version of this instance's last write, and the number of its writes.</summary>
+    /// <summary>The version of this actor's last write, and the number of its writes.</summary>
     private sealed record Written(string Version, long Count);
 
     private const int MaxFenceAttempts = 3;
@@ -44,14 +44,14 @@ internal sealed class RoomStorage
 
     public RoomKey Key { get; }
 
-    /// <summary>The version of the record that this instance has written last. Any thread may read it.</summary>
+    /// <summary>The version of the record that this actor has written last. Any thread may read it.</summary>
     public string Version => _written.Version;
 
     /// <summary>Whether that record is empty, and can expire. Any thread may read it.</summary>
     public bool Expires => _expires;
 
-    /// <summary>Reads a record and writes it back unchanged. A save that an earlier instance still has in flight then fails.</summary>
-    public static async Task<LoadedRoom> LoadAsync(
+    /// <summary>Reads a record and writes it back unchanged. A save that an earlier actor still has in flight then fails.</summary>
+    public static async Task<LoadResult> LoadAsync(
         IRoomStore store, RoomKey room, StateFormat? format, RequestKind first, Func<bool> mayAct, CancellationToken cancellation)
     {
         for (var attempt = 0; attempt < MaxFenceAttempts; attempt++)
@@ -59,20 +59,20 @@ internal sealed class RoomStorage
             var stored = await store.ReadAsync(room, cancellation).ConfigureAwait(false);
             var (record, receipts, state, problem) = Parse(stored, format);
             if (problem is not null)
-                return new LoadedRoom(new RoomStorage(store, room, stored!.Version, expires: false), record, receipts, null) { Problem = problem };
+                return new LoadResult(new RoomStorage(store, room, stored!.Version, expires: false), record, receipts, null) { Problem = problem };
             if (!mayAct())
                 throw new InvalidOperationException("This worker may have been removed from the cluster.");
             var json = stored?.Json ?? RoomRecordJson.Write(record, receipts);
             var fencing = store.Using(ReserveRules.ForLoad(first, record));
             if (await fencing.TryWriteAsync(room, json, stored?.Version, LifetimeOf(record), cancellation).ConfigureAwait(false) is { } version)
-                return new LoadedRoom(new RoomStorage(store, room, version, record.Expires), record, receipts, state);
+                return new LoadResult(new RoomStorage(store, room, version, record.Expires), record, receipts, state);
         }
 
-        throw new InvalidOperationException("Another instance of the room keeps writing its state.");
+        throw new InvalidOperationException("The room is still running elsewhere, and keeps writing its state.");
     }
 
     /// <summary>Writes a record.</summary>
-    /// <returns>False if another instance has started. Nothing was written then.</returns>
+    /// <returns>False if another actor has started. Nothing was written then.</returns>
     public Task<bool> TryWriteAsync(RoomRecord record, ReadOnlyMemory<byte> json, ReserveUse reserve, CancellationToken cancellation)
     {
         var write = WriteAsync(record, json, _store.Using(reserve), cancellation);
@@ -80,9 +80,9 @@ internal sealed class RoomStorage
         return write;
     }
 
-    /// <summary>Makes sure that no other instance had started when this was called. Thread-safe.</summary>
-    /// <remarks>If it overlaps with a write, it can also throw for the current instance.</remarks>
-    /// <exception cref="RoomReplacedException">The stored record is not this instance's.</exception>
+    /// <summary>Makes sure that no other actor had started when this was called. Thread-safe.</summary>
+    /// <remarks>If it overlaps with a write, it can also throw for the current actor.</remarks>
+    /// <exception cref="RoomReplacedException">The stored record is not this actor's.</exception>
     public async Task RequireCurrentAsync(CancellationToken cancellation)
     {
         var before = _written;

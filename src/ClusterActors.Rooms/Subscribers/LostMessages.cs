@@ -7,8 +7,8 @@ namespace ClusterActors.Rooms.Subscribers;
 
 /// <summary>Makes sure that subscribers learn of messages that a room has committed and may not have sent.</summary>
 /// <remarks>
-/// A write whose calls have published sets <see cref="RoomRecord.PublishedAt"/>. The instance clears it when it stops, or has not
-/// published for <see cref="Quiet"/>. An instance that finds it set reports a gap, so it is enough to start the room again.
+/// A write whose calls have published sets <see cref="RoomRecord.PublishedAt"/>. The actor clears it when it stops, or has not
+/// published for <see cref="Quiet"/>. An actor that finds it set reports a gap, so it is enough to start the room again.
 /// </remarks>
 internal static class LostMessages
 {
@@ -17,7 +17,7 @@ internal static class LostMessages
 
     private const int MaxChecks = 16;
 
-    /// <summary>Starts a room whose instance has failed. If that fails too, it reports the gap itself. It never throws.</summary>
+    /// <summary>Starts a room whose actor has failed. If that fails too, it reports the gap itself. It never throws.</summary>
     public static async Task RestartAsync(RoomContext context, RoomKey room)
     {
         var failedAt = context.Clock.Now;

@@ -9,7 +9,7 @@ namespace ClusterActors.Rooms.Subscribers;
 /// Ends the subscriptions whose worker has not done so, because it has died or could not reach the room. It asks the workers for the
 /// members of the room's group. It also ends those that the room has removed. It belongs to one <see cref="Lifecycle.RoomActor"/>.
 /// </summary>
-internal sealed class SubscriberCheck(RoomContext context, LocalSubscriptions subscriptions, IRoomInstance instance, IActorRef actor)
+internal sealed class SubscriberCheck(RoomContext context, LocalSubscriptions subscriptions, ILoadedRoom room, IActorRef actor)
 {
     /// <summary>Asks a room to check its subscribers.</summary>
     public sealed record Requested : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -32,7 +32,7 @@ internal sealed class SubscriberCheck(RoomContext context, LocalSubscriptions su
     public void Continue()
     {
         // A subscriber is in the group only after the commit of its subscription.
-        var relations = instance.Committed.Relations;
+        var relations = room.Committed.Relations;
         if (_isRunning || relations.Subscriptions.IsEmpty || context.Node.Now < _due)
             return;
         _isRunning = true;
@@ -49,11 +49,11 @@ internal sealed class SubscriberCheck(RoomContext context, LocalSubscriptions su
 
     private async Task<bool> RunAsync(RoomRelations relations)
     {
-        var (gone, isComplete) = await context.Node.Audience.FindGoneAsync(instance.Key, relations.Subscriptions).ConfigureAwait(false);
+        var (gone, isComplete) = await context.Node.Audience.FindGoneAsync(room.Key, relations.Subscriptions).ConfigureAwait(false);
         await Parallel.ForEachAsync(
             gone.Union(relations.Subscriptions.Where(relations.IsRemoved)),
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrent },
-            (subscription, _) => new(subscriptions.EndAsync(instance.Key, subscription))).ConfigureAwait(false);
+            (subscription, _) => new(subscriptions.EndAsync(room.Key, subscription))).ConfigureAwait(false);
         if (!isComplete)
             await context.Clock.DelayAsync(RepeatDelay).ConfigureAwait(false);
         return isComplete;

@@ -36,7 +36,7 @@ internal sealed class LiveRoom(IActorRef actor, RoomClock clock)
     /// <summary>The time since the last call or alarm.</summary>
     public TimeSpan IdleFor => TimeSpan.FromMilliseconds(clock.Uptime - Volatile.Read(ref _lastUsed));
 
-    /// <summary>When the next alarm or timer is due, as in <see cref="Dispatch.RoomInstance.NextDue"/>.</summary>
+    /// <summary>When the next alarm or timer is due, as in <see cref="Dispatch.LoadedRoom.NextDue"/>.</summary>
     public long NextDue
     {
         get => Volatile.Read(ref _nextDue);

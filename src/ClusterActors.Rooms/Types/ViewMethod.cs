@@ -25,7 +25,7 @@ internal sealed class ViewMethod(Type room, Type type)
         && !MayUseParameter(code);
 
     /// <summary>Returns a viewer's view as JSON. It throws what the room's code throws.</summary>
-    public byte[] Write(Room instance, string? viewer, PublishedJson json) => _write(instance, viewer, json);
+    public byte[] Write(Room room, string? viewer, PublishedJson json) => _write(room, viewer, json);
 
     private static byte[] WriteAs<TView>(Room room, string? viewer, PublishedJson json) => json.WriteView(((IRoomView<TView>)room).View(viewer));
 

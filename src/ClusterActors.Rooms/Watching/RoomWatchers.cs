@@ -235,7 +235,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         }
     }
 
-    /// <summary>Refuses the held polls, which then go to the room's next instance.</summary>
+    /// <summary>Refuses the held polls, which then go to the room's next actor.</summary>
     public void Close(RoomReply reply)
     {
         foreach (var held in _feeds.Values.Select(feed => feed.Held).OfType<RoomRequest>())

@@ -15,7 +15,7 @@ internal sealed class TopicVersion(long number, TopicValue value)
 
     public TopicValue Value => value;
 
-    /// <summary>Rises each time that the feed begins again, for example with another instance of the room; 0 before the first value.</summary>
+    /// <summary>Rises each time that the feed begins again, for example with another actor of the room; 0 before the first value.</summary>
     public long Generation { get; init; }
 
     /// <summary>The value of <see cref="Topics.History"/>.</summary>

@@ -53,7 +53,7 @@ internal static class WatchReply
     private const long NumberMark = 0;
 
     /// <summary>Writes the first of the changes, and as many more as fit.</summary>
-    /// <param name="sender">A random number for the room's side of the feed. Two instances of a room can both answer a feed's first poll.</param>
+    /// <param name="sender">A random number for the room's side of the feed. Two actors of a room can both answer a feed's first poll.</param>
     /// <param name="number">Counts the replies to one poll from 1; <see langword="null"/> if the poll has no credit.</param>
     /// <param name="changes">The changes.</param>
     /// <param name="written">What the feed then has of each topic that was written.</param>

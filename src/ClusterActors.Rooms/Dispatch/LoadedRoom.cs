@@ -19,7 +19,7 @@ namespace ClusterActors.Rooms.Dispatch;
 /// A loaded room: the user's object, its timers, and its record with the changes of all completed turns, whether or not they
 /// are written yet. It belongs to one <see cref="Lifecycle.RoomActor"/>.
 /// </summary>
-internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey key, LoadedRoom loaded, RoomKeys? keys) : IRoomInstance, IDisposable
+internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey key, LoadResult load, RoomKeys? keys) : ILoadedRoom, IDisposable
 {
     // The system's timers are a few milliseconds late, so a short period needs to catch up. Ticks that are later than this are skipped.
     private const long MaxCatchUp = 100 * TimeSpan.TicksPerMillisecond;
@@ -35,9 +35,9 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
 
     private readonly RoomContext _context = features.Context;
     private readonly ForgottenCalls _forgotten = new();
-    private RoomRecord _record = loaded.Record;
-    private object? _loadedState = loaded.State?.Value;
-    private StateLayout? _layout = loaded.State?.Layout;
+    private RoomRecord _record = load.Record;
+    private object? _loadedState = load.State?.Value;
+    private StateLayout? _layout = load.State?.Layout;
     private ImmutableDictionary<string, RoomTimer> _timers = NoTimers;
     private RoomObject? _object;
     private RoomKeys? _keys = keys;
@@ -47,13 +47,13 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
 
     public RoomType Type => type;
 
-    public RoomStorage Storage { get; } = loaded.Storage;
+    public RoomStorage Storage { get; } = load.Storage;
 
     /// <summary>Its link to the projections of its type; <see langword="null"/> if there are none.</summary>
     public ProjectedRoom? Projected { get; } = features.Projections.Connect(key);
 
     /// <summary>Why the stored room cannot be read. Until it is deleted, nothing else may run or be written.</summary>
-    public string? Problem { get; private set; } = loaded.Problem;
+    public string? Problem { get; private set; } = load.Problem;
 
     /// <summary>Completes when the user's last object has been disposed of. It never fails.</summary>
     public Task ObjectEnded { get; private set; } = Task.CompletedTask;
@@ -109,18 +109,18 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
     /// <summary>Whether the room was deleted, and the segments of its history are yet to be removed. That needs none of its code.</summary>
     public bool HasOnlyGarbage => _record is { IsEmpty: true, MustContinue: false, History.IsInUse: true };
 
-    public RoomRecord Committed { get; set; } = loaded.Record;
+    public RoomRecord Committed { get; set; } = load.Record;
 
-    /// <summary>Whether the next write makes the alarm index wake the room's next instance immediately.</summary>
+    /// <summary>Whether the next write makes the alarm index wake the room's next actor immediately.</summary>
     public bool IsMoving { get; set; }
 
     /// <summary>Whether the room was loaded with subscribers, and its object has yet to start, so that its timers run for them.</summary>
-    public bool MustStart { get; private set; } = !loaded.Record.Relations.Subscriptions.IsEmpty && loaded.Problem is null && type.State is not null;
+    public bool MustStart { get; private set; } = !load.Record.Relations.Subscriptions.IsEmpty && load.Problem is null && type.State is not null;
 
     /// <summary>When <see cref="ConfirmMessages"/> is due, as in <see cref="RoomClock.Now"/>; <see cref="long.MaxValue"/> if it is not needed.</summary>
     public long ConfirmMessagesAt => _record.PublishedAt == 0 || Problem is not null ? long.MaxValue : _record.PublishedAt + LostMessages.Quiet;
 
-    public CallReceipts Receipts { get; } = loaded.Receipts;
+    public CallReceipts Receipts { get; } = load.Receipts;
 
     /// <summary>The keys that its calls have used, whether or not they are written yet. They are created on first use.</summary>
     public RoomKeys Keys => _keys ??= new RoomKeys(_context, type, key, new KeyTable());
@@ -370,7 +370,7 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
             if (joins is not null)
                 await Task.WhenAll(joins).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-            // The messages of the next instance take another route, and must not overtake these.
+            // The messages of the next actor take another route, and must not overtake these.
             if (handsOver)
                 await _context.Clock.WaitAsync(_context.Node.Audience.FlushAsync(), FlushTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -410,7 +410,7 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
             Jobs = _record.Jobs,
         };
 
-    /// <summary>Records that the running attempts were cancelled, so that the next instance waits for them and counts no crash.</summary>
+    /// <summary>Records that the running attempts were cancelled, so that the next actor waits for them and counts no crash.</summary>
     private void HandOverJobs()
     {
         var now = _context.Node.Now;
@@ -474,7 +474,7 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
             }
 
             outcome = BatchOutcome.Rejected;
-            problem = "Another instance of the room has started.";
+            problem = "The room has started again, on this or another instance.";
         }
         catch (Exception failure)
         {
@@ -483,7 +483,7 @@ internal sealed class RoomInstance(RoomFeatures features, RoomType type, RoomKey
             if (failure is FleetStoreException { MayHaveHappened: false })
                 outcome = BatchOutcome.Rejected;
 
-            // A store can also run out of memory after it has sent the record. Only the next instance can tell then.
+            // A store can also run out of memory after it has sent the record. Only the next actor can tell then.
             if (lacksMemory && outcome == BatchOutcome.Rejected)
                 outcome = BatchOutcome.OutOfMemory;
             Monitor.Health.Saves.Failed(key, failure.Message, started);

@@ -6,7 +6,7 @@ using ClusterActors.Rooms.Types;
 namespace ClusterActors.Rooms.Context;
 
 /// <summary>A loaded room, as the features see it that work beside its turns. Use it only in the room's actor.</summary>
-internal interface IRoomInstance
+internal interface ILoadedRoom
 {
     RoomKey Key { get; }
 
