@@ -2,13 +2,11 @@ using System.Collections.Immutable;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.Keys;
-using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
-using ClusterActors.Rooms.Telemetry;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Turns;
 using ClusterActors.Rooms.Types;
@@ -30,7 +28,6 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
     // How long the index waits for a room that is busy with an alarm. After a crash, that alarm is late by up to this much.
     private const long RecheckDelay = 15_000;
 
-    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
     private static readonly ImmutableDictionary<string, RoomTimer> NoTimers = ImmutableDictionary.Create<string, RoomTimer>(StringComparer.Ordinal);
 
     private readonly RoomContext _context = features.Context;
@@ -57,12 +54,6 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
 
     /// <summary>Completes when the user's last object has been disposed of. It never fails.</summary>
     public Task ObjectEnded { get; private set; } = Task.CompletedTask;
-
-    /// <inheritdoc cref="RoomRecord.IsEmpty"/>
-    public bool IsEmpty => _record.IsEmpty;
-
-    /// <inheritdoc cref="RoomRecord.NeedsWake"/>
-    public bool NeedsWake => _record.NeedsWake;
 
     public RoomRelations Relations
     {
@@ -103,16 +94,10 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
     /// <summary>The name of the alarm that is due next; <see langword="null"/> if a timer comes first. Something must be due.</summary>
     public string? DueAlarm => FirstAlarm == NextDue && _record.FirstDue is var first ? FirstOf(_record.Alarms.Where(alarm => alarm.Value.Due == first)) : null;
 
-    /// <inheritdoc cref="RoomRecord.MustContinue"/>
-    public bool MustContinue => _record.MustContinue;
-
     /// <summary>Whether the room was deleted, and the segments of its history are yet to be removed. That needs none of its code.</summary>
     public bool HasOnlyGarbage => _record is { IsEmpty: true, MustContinue: false, History.IsInUse: true };
 
     public RoomRecord Committed { get; set; } = load.Record;
-
-    /// <summary>Whether the next write makes the alarm index wake the room's next actor immediately.</summary>
-    public bool IsMoving { get; set; }
 
     /// <summary>Whether the room was loaded with subscribers, and its object has yet to start, so that its timers run for them.</summary>
     public bool MustStart { get; private set; } = !load.Record.Relations.Subscriptions.IsEmpty && load.Problem is null && type.State is not null;
@@ -144,8 +129,6 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
     /// <summary>For how many milliseconds a call can arrive after its first attempt.</summary>
     private long LongestCall => (long)_context.Options.CurrentCallTimeout.TotalMilliseconds + ReceiptMargin;
 
-    private RoomMonitor Monitor => _context.Monitor;
-
     /// <summary>Lets its alarms fire and its jobs begin.</summary>
     public void Release()
     {
@@ -153,7 +136,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
         FindNextDue();
     }
 
-    /// <summary>Returns the reply to a request that has run or may have, or <see langword="null"/> if it is new.</summary>
+    /// <summary>Returns the reply to a request that has run or may have (R8), or <see langword="null"/> if it is new.</summary>
     /// <param name="request">The request.</param>
     /// <param name="now">The value of <see cref="RoomClock.Now"/>.</param>
     public RoomReply? FindReceipt(RoomRequest request, long now)
@@ -209,7 +192,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
         return NewTurn(TurnKind.Timer, name, null, [], earlierSaves);
     }
 
-    /// <summary>Applies the changes of a turn that has completed.</summary>
+    /// <summary>Applies the changes of a turn that has completed (R5).</summary>
     /// <returns>Whether the record has changed.</returns>
     public bool Apply(RoomTurn turn)
     {
@@ -250,7 +233,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
         return changesRecord || changesRelations;
     }
 
-    /// <summary>Drops the changes of a turn that has thrown. Its alarm, if it has one, is set again.</summary>
+    /// <summary>Drops the changes of a turn that has thrown (R5). Its alarm, if it has one, is set again.</summary>
     /// <param name="turn">The turn.</param>
     /// <param name="wasLate">Whether it was still running at its deadline.</param>
     /// <returns>Whether the record has changed.</returns>
@@ -258,7 +241,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
     {
         if (turn.RestoreFailure is { } failure)
         {
-            Monitor.Failed(type, key.Id, "read", failure);
+            _context.Monitor.Failed(type, key.Id, "read", failure);
             Dispose();
         }
 
@@ -306,7 +289,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
         FindNextDue();
     }
 
-    /// <summary>Stops relying on an index entry that a scanner is about to remove.</summary>
+    /// <summary>Stops relying on an index entry that a scanner is about to remove (R12).</summary>
     /// <param name="token">The entry.</param>
     /// <param name="isBusy">Whether alarms that are due have to wait. The next entry then lets the room finish first.</param>
     public void ForgetIndexEntry(long token, bool isBusy)
@@ -317,68 +300,25 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
             _record = _record with { Indexed = null };
     }
 
-    /// <summary>Makes the next write show that the messages of all earlier writes have been sent.</summary>
+    /// <summary>Makes the next write show that the messages of all earlier writes have been sent (R10).</summary>
     public void ConfirmMessages() => _record = _record with { PublishedAt = 0 };
 
-    /// <summary>Writes the record as it is now, and then publishes the batch's messages. It never throws.</summary>
-    /// <remarks>Further turns may run meanwhile, so no field that they change is used after the first await.</remarks>
-    public async ValueTask CommitAsync(RoomBatch batch)
+    /// <summary>Completes the <see cref="Record"/> for the write that the <see cref="RoomCommitter"/> is about to begin.</summary>
+    /// <param name="isMoving">Whether the alarm index must wake the room's next actor immediately.</param>
+    /// <param name="hasMessages">Whether messages are published after the write. The record then notes that they may be lost (R10).</param>
+    /// <returns>The save that the projections have begun; <see langword="null"/> if the write does not concern them.</returns>
+    public ProjectedRoom.Save? PrepareWrite(bool isMoving, bool hasMessages)
     {
-        var handsOver = IsMoving && !Relations.Subscriptions.IsEmpty;
-        if (batch.NeedsWrite)
-        {
-            var before = _record;
-            if (IsMoving)
-                HandOverJobs();
-            Relations = Relations.Trimmed(_context.Clock.Now);
-            _record = _record.Reindexed(_context.Node.Now, _recheckAt, IsMoving).Marked();
-            if (batch.Publications.Exists(publication => publication.Joins is null))
-                _record = _record with { PublishedAt = _context.Clock.Now };
-            if (_keys is not null)
-                _record = _record with { Keys = _keys.Save(Committed.Keys) };
-            Receipts.Trim(_context.Clock.Now - LongestCall);
-            var projected = Projected?.Begin(_record, Committed);
-            batch.Record = _record = projected?.Record ?? _record;
-            var started = _context.Clock.Timestamp;
-            var buffer = new RecordBuffer();
-            var isWritten = await TryWriteAsync(batch, _record, buffer, before, projected).ConfigureAwait(false);
-            if (isWritten)
-                buffer.Dispose();
-            if (projected is not null)
-                Projected!.End(projected, isWritten);
-            if (batch.Traces is { } calls)
-                Monitor.Traces.RecordSave(key.Type, calls, _context.Clock.UtcNow - _context.Clock.Since(started), batch.Problem);
-            if (!isWritten)
-                return;
-        }
-
-        batch.Commit();
-        try
-        {
-            List<Task>? joins = null;
-            foreach (var publication in batch.Publications)
-            {
-                if (publication.Joins == true)
-                    (joins ??= []).Add(_context.Node.Audience.AddAsync(key, publication.Recipient!));
-                else if (publication.Joins == false)
-                    _context.Node.Audience.Remove(key, publication.Recipient!);
-                else if (!await _context.Node.Audience.PublishAsync(key, publication).ConfigureAwait(false))
-                    throw new InvalidOperationException("The node has stopped.");
-            }
-
-            // The worker of a client that could not be added notices that from the reply, and reports it.
-            if (joins is not null)
-                await Task.WhenAll(joins).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-            // The messages of the next actor take another route, and must not overtake these.
-            if (handsOver)
-                await _context.Clock.WaitAsync(_context.Node.Audience.FlushAsync(), FlushTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-        catch (Exception failure)
-        {
-            batch.HasLostMessages = true;
-            Monitor.Failed(type, key.Id, "publish", failure.Message);
-        }
+        Relations = Relations.Trimmed(_context.Clock.Now);
+        _record = _record.Reindexed(_context.Node.Now, _recheckAt, isMoving).Marked();
+        if (hasMessages)
+            _record = _record with { PublishedAt = _context.Clock.Now };
+        if (_keys is not null)
+            _record = _record with { Keys = _keys.Save(Committed.Keys) };
+        Receipts.Trim(_context.Clock.Now - LongestCall);
+        var projected = Projected?.Begin(_record, Committed);
+        _record = projected?.Record ?? _record;
+        return projected;
     }
 
     /// <summary>Ends the user's object with its timers and services.</summary>
@@ -410,13 +350,6 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
             Jobs = _record.Jobs,
         };
 
-    /// <summary>Records that the running attempts were cancelled, so that the next actor waits for them and counts no crash.</summary>
-    private void HandOverJobs()
-    {
-        var now = _context.Node.Now;
-        Jobs = Jobs.WithRunning(now, (_, job) => features.Jobs.IsExecuting(job) ? job.Leaving(features.Jobs.LeaveDeadline) : job.Released(now, job.Attempt));
-    }
-
     private bool ApplyHistoryAndJobs(RoomTurn turn)
     {
         var history = turn.Change(History);
@@ -425,7 +358,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
             return false;
         _record = _record with { History = history, Jobs = turn.Jobs };
         if (turn.Appended > 0)
-            Monitor.Appended(type, turn.Appended);
+            _context.Monitor.Appended(type, turn.Appended);
 
         // The limits of an empty history need no write of their own, if each start sets them.
         return changesJobs || history.IsInUse || turn.Kind != TurnKind.Start;
@@ -440,89 +373,4 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
     }
 
     private void FindNextDue() => NextDue = Math.Min(FirstAlarm, _timers.IsEmpty ? long.MaxValue : _timers.Min(timer => timer.Value.Due));
-
-    private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, RecordBuffer buffer, RoomRecord before, ProjectedRoom.Save? projected)
-    {
-        var timeout = _context.Timeouts.After(_context.Options.CurrentCallTimeout);
-        var outcome = BatchOutcome.Rejected;
-        var reserve = ReserveRules.ForSave(Committed, record);
-        var started = _context.Clock.Uptime;
-        string problem;
-        try
-        {
-            RoomRecordJson.Write(buffer, record, Receipts, type.HasRules);
-
-            // An application's own store may keep the bytes, and any store may still read them after a failure.
-            var json = _context.Node.Store is IBuiltInRoomStore ? buffer.Written : buffer.Written.ToArray();
-            if (_keys is not null)
-                await _keys.Written.ConfigureAwait(false);
-
-            // The store cannot write two keys at once. An entry without its alarm is harmless, so the entry comes first.
-            if (record.Indexed != before.Indexed || record.Marker != before.Marker)
-                await Task.WhenAll(AddAsync(record.Indexed, before.Indexed), AddAsync(record.Marker, before.Marker)).ConfigureAwait(false);
-            if (projected is { Added: not null })
-                await projected.AddMarkersAsync(_context.Node.Store.Using(reserve), timeout).ConfigureAwait(false);
-            outcome = BatchOutcome.Unknown;
-            if (await Storage.TryWriteAsync(record, json, reserve, timeout).ConfigureAwait(false))
-            {
-                if (before.Indexed is { } entry && entry != record.Indexed)
-                    _ = RemoveIndexEntryAsync(entry);
-                if (before.Marker is { } marker && marker != record.Marker)
-                    _ = RemoveIndexEntryAsync(marker);
-                Monitor.Health.Saves.Succeeded(key);
-                return true;
-            }
-
-            outcome = BatchOutcome.Rejected;
-            problem = "The room has started again, on this or another instance.";
-        }
-        catch (Exception failure)
-        {
-            var lacksMemory = OutOfMemory.HasCaused(failure);
-            problem = $"The room cannot save: {(lacksMemory ? OutOfMemory.Problem : failure.Message)}";
-            if (failure is FleetStoreException { MayHaveHappened: false })
-                outcome = BatchOutcome.Rejected;
-
-            // A store can also run out of memory after it has sent the record. Only the next actor can tell then.
-            if (lacksMemory && outcome == BatchOutcome.Rejected)
-                outcome = BatchOutcome.OutOfMemory;
-            Monitor.Health.Saves.Failed(key, failure.Message, started);
-        }
-
-        Monitor.Failed(type, key.Id, "save", problem);
-        if (record.Marker != before.Marker)
-        {
-            RecheckMarker(record.Marker);
-            RecheckMarker(before.Marker);
-        }
-
-        batch.Fail(outcome, problem);
-        return false;
-
-        Task AddAsync(IndexPosition? added, IndexPosition? old) => added is null || added == old
-            ? Task.CompletedTask
-            : _context.Node.Store.Using(reserve).AddAlarmAsync(AlarmIndex.EntryOf(key, added), timeout);
-    }
-
-    /// <summary>Has a marker removed later, unless the stored record turns out to name it.</summary>
-    private void RecheckMarker(IndexPosition? position)
-    {
-        if (position is not null && AlarmIndex.EntryOf(key, position) is var entry && IndexEntry.Of(entry) is IndexEntry.WorkMarker)
-            features.Recovery.Revisit(key, entry);
-    }
-
-    private async Task RemoveIndexEntryAsync(IndexPosition position)
-    {
-        try
-        {
-            using var timeout = _context.Clock.NewTimeout(_context.Options.CurrentCallTimeout);
-            await _context.Node.Store.RemoveAlarmAsync(AlarmIndex.EntryOf(key, position), timeout.Token).ConfigureAwait(false);
-        }
-        catch (Exception failure)
-        {
-            // The scanner removes an ordinary entry when it is due.
-            RecheckMarker(position);
-            Monitor.IndexFailed("remove an entry from the alarm index", failure);
-        }
-    }
 }

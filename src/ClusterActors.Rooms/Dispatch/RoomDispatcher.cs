@@ -26,6 +26,7 @@ internal sealed class RoomDispatcher : IDisposable
     private readonly RoomMailbox _mailbox;
     private readonly IRoomParent _parent;
     private readonly IActorRef _actor;
+    private readonly RoomCommitter _committer;
     private readonly TurnRunner _turns;
     private readonly DueTimer _due;
     private readonly CancellationTokenRegistration _waitForGate;
@@ -48,7 +49,8 @@ internal sealed class RoomDispatcher : IDisposable
         _parent = parent;
         _live = live;
         _actor = live.Actor;
-        Outbox = new RoomOutbox(Context, loaded.Type, loaded, mailbox.Recent);
+        _committer = new RoomCommitter(features, loaded);
+        Outbox = new RoomOutbox(Context, loaded, _committer, mailbox.Recent);
         _turns = new TurnRunner(Context, loaded, live, mailbox, Outbox);
         _cycles = new CycleCheck(Context.Clock);
         _due = new DueTimer(Context.Node, live);
@@ -168,7 +170,7 @@ internal sealed class RoomDispatcher : IDisposable
     /// <summary>Has the watched views computed again, after a change that they may show.</summary>
     public void MarkViewsStale()
     {
-        if (Loaded is { Type.WatchOnlyIfExists: true, IsEmpty: true })
+        if (Loaded is { Type.WatchOnlyIfExists: true, Record.IsEmpty: true })
             _watchers?.EndViews(RoomFeeds.NotFound(Loaded.Key), Outbox.Durable);
         else
             _watchers?.MarkStale();
@@ -234,9 +236,9 @@ internal sealed class RoomDispatcher : IDisposable
     /// <summary>Has the next actor start without a call, if there are jobs to run, one-way calls to deliver or subscribers to serve.</summary>
     public void PrepareMove()
     {
-        Loaded.IsMoving = true;
+        _committer.IsMoving = true;
         _chores?.Jobs.Cancel();
-        if (Loaded.MustContinue)
+        if (Loaded.Record.MustContinue)
             Outbox.RequestWrite();
         if (_parent.MovesRooms && Loaded is { IsStarted: true, Type.IsStartedBySubscribers: true })
             _ = SubscribedRooms.RestartAsync(Context, Loaded.Key);
@@ -295,7 +297,7 @@ internal sealed class RoomDispatcher : IDisposable
         }
         else if (Loaded.Type.State is null)
         {
-            _mailbox.AnswerOutOfOrder(request => request.Body is WakeRequest && !Loaded.NeedsWake && TryAnswerWithoutTurn(request));
+            _mailbox.AnswerOutOfOrder(request => request.Body is WakeRequest && !Loaded.Record.NeedsWake && TryAnswerWithoutTurn(request));
             _mailbox.Close(RoomStatus.Unknown, RoomMailbox.NotRegistered);
         }
     }
@@ -336,7 +338,7 @@ internal sealed class RoomDispatcher : IDisposable
 
     private void ServeChores()
     {
-        if ((_chores is not null || Loaded.MustContinue || Loaded.History.IsInUse) && _mailbox.MayAct())
+        if ((_chores is not null || Loaded.Record.MustContinue || Loaded.History.IsInUse) && _mailbox.MayAct())
             (_chores ??= new RoomChores(Features, Loaded, _actor)).Continue();
     }
 

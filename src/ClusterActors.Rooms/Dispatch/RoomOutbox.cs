@@ -5,7 +5,6 @@ using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Turns;
-using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Dispatch;
 
@@ -14,10 +13,10 @@ namespace ClusterActors.Rooms.Dispatch;
 /// that complete meanwhile. It belongs to one <see cref="Lifecycle.RoomActor"/>.
 /// </summary>
 /// <param name="context">The worker's rooms.</param>
-/// <param name="type">The room type.</param>
-/// <param name="room">Writes the batches.</param>
+/// <param name="room">The room.</param>
+/// <param name="committer">Writes the batches.</param>
 /// <param name="recent">Learns of each reply that leaves.</param>
-internal sealed class RoomOutbox(RoomContext context, RoomType type, LoadedRoom room, RecentCalls recent)
+internal sealed class RoomOutbox(RoomContext context, LoadedRoom room, RoomCommitter committer, RecentCalls recent)
 {
     private RoomBatch? _open;
 
@@ -80,7 +79,7 @@ internal sealed class RoomOutbox(RoomContext context, RoomType type, LoadedRoom 
             return false;
         Writing = batch;
         _open = null;
-        var commit = room.CommitAsync(batch);
+        var commit = committer.CommitAsync(batch);
         if (commit.IsCompleted)
             return true;
         batch.SendAfter(commit.AsTask(), actor);
@@ -126,7 +125,7 @@ internal sealed class RoomOutbox(RoomContext context, RoomType type, LoadedRoom 
     private void Release(HeldReply held)
     {
         if (held.Started != 0)
-            context.Monitor.CallEnded(type, held.Started);
+            context.Monitor.CallEnded(room.Type, held.Started);
         if (held.Reply.Status == RoomStatus.Done)
             held.Request.Nested?.Release();
         if (held.Reply.Status == RoomStatus.Forgotten)

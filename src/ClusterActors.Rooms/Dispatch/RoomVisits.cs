@@ -50,7 +50,7 @@ internal sealed class RoomVisits(LoadedRoom room, LiveRoom live, RoomOutbox outb
     public bool TryPostponeWrite()
     {
         // One-way calls and jobs begin only when they are durable, and the room would wait for them for ever.
-        if (_stage == Stage.Established || room.MustContinue)
+        if (_stage == Stage.Established || room.Record.MustContinue)
             return false;
         _stage = Stage.Unwritten;
         return true;

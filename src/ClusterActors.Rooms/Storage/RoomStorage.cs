@@ -16,7 +16,10 @@ internal sealed record LoadResult(RoomStorage Storage, RoomRecord Record, CallRe
 }
 
 /// <summary>Another actor of a room has started, so that this one must not write any more.</summary>
-internal sealed class RoomReplacedException() : Exception("The room has started again, on this or another instance.");
+internal sealed class RoomReplacedException() : Exception(Problem)
+{
+    public const string Problem = "The room has started again, on this or another instance.";
+}
 
 /// <summary>One actor's right to write a room's record. It lasts until another actor starts. Use it for one write at a time.</summary>
 internal sealed class RoomStorage
