@@ -16,8 +16,12 @@ namespace ClusterActors.Rooms.Dispatch;
 
 /// <summary>
 /// Decides what a loaded room does next. It runs one turn at a time. While a write is in flight it runs further turns, which share the
-/// next write. Replies and published messages wait for the write of their turn and of all earlier ones. It belongs to one <see cref="Lifecycle.RoomActor"/>.
+/// next write (R5). Replies and published messages wait for the write of their turn and of all earlier ones (R7).
 /// </summary>
+/// <remarks>
+/// It belongs to one <see cref="Lifecycle.RoomActor"/>, which is running as long as the mailbox is open. Any check of the lease can close
+/// the mailbox (R2). From then on, the dispatcher only finishes its turn and its writes.
+/// </remarks>
 internal sealed class RoomDispatcher : IDisposable
 {
     // A scanner wakes only a few rooms at a time, so it waits no longer than this for a room's code.
@@ -91,7 +95,7 @@ internal sealed class RoomDispatcher : IDisposable
     public bool HasWork => !IsQuiet || Loaded.Relations.NeedsWake || _chores is { IsRunning: true } || _watchers is { IsEmpty: false };
 
     /// <summary>When <see cref="Check"/> is due, as in <see cref="RoomClock.Now"/>.</summary>
-    public long NextCheck => Math.Min(Math.Min(_turns.NextCheck, _cycles.NextDue), _mailbox.Closed is null ? NextCheckWhileOpen : CheckTimer.Never);
+    public long NextCheck => Math.Min(Math.Min(_turns.NextCheck, _cycles.NextDue), _mailbox.IsOpen ? NextCheckWhileOpen : CheckTimer.Never);
 
     private long NextCheckWhileOpen => Math.Min(Math.Min(_answerWakesAt, Loaded.ConfirmMessagesAt), _watchers?.NextCheck ?? CheckTimer.Never);
 
@@ -116,7 +120,7 @@ internal sealed class RoomDispatcher : IDisposable
             case RoomBatch batch when batch == Outbox.Writing:
                 EndWrite();
                 break;
-            case StaleRooms.Recheck check when _mailbox.Closed is null:
+            case StaleRooms.Recheck check when _mailbox.IsOpen:
                 Recheck(check);
                 break;
             case WorkGate.ImportBegun when _mailbox.MayAct():
@@ -131,7 +135,7 @@ internal sealed class RoomDispatcher : IDisposable
                 WatchNextDue(force: true);
                 break;
             default:
-                if (_chores?.Receive(message, isOpen: _mailbox.Closed is null) == true)
+                if (_chores?.Receive(message, isOpen: _mailbox.IsOpen) == true)
                     Outbox.RequestWrite();
                 break;
         }
@@ -196,21 +200,22 @@ internal sealed class RoomDispatcher : IDisposable
     /// <summary>Runs turns and starts writes until the room has to wait.</summary>
     public void Continue()
     {
-        if (_mailbox.Closed is null && (Loaded.Problem is not null || Loaded.Type.State is null))
+        if (_mailbox.IsOpen && (Loaded.Problem is not null || Loaded.Type.State is null))
             ServeWithoutCode();
         FollowClock();
         do
         {
+            // The lease is checked before each turn (R2).
             while (CanBeginTurn && _mailbox.MayAct())
                 RunNext();
-            if (_mailbox.Closed is not null && IsQuiet)
+            if (!_mailbox.IsOpen && IsQuiet)
                 ConfirmMessages();
             ServeChores();
         }
         while (TryWriteImmediately());
         if (_watchers is { IsEmpty: false } && _mailbox.MayAct())
             _watchers.Continue(Loaded.Committed.History);
-        if (_mailbox.Closed is not null)
+        if (!_mailbox.IsOpen)
             LetGo();
     }
 
@@ -249,7 +254,7 @@ internal sealed class RoomDispatcher : IDisposable
     {
         Discard(problem);
         if (_turns.Current?.Request is { } request)
-            _mailbox.Recent.Refuse(request, _mailbox.Closed!);
+            _mailbox.Recent.Refuse(request, _mailbox.Refusal);
         Outbox.Interrupt();
         LetGo();
     }
@@ -279,7 +284,7 @@ internal sealed class RoomDispatcher : IDisposable
     // After a failed write, either record may be the stored one.
     private bool MayStrandJobs(long now) => !Loaded.Committed.WakesForJobs(now) || !Loaded.Record.WakesForJobs(now);
 
-    /// <summary>Answers what needs neither the state nor the room's code, because one of them is missing. It refuses the rest.</summary>
+    /// <summary>Answers what needs neither the state nor the room's code, because one of them is missing. It refuses the rest (R1).</summary>
     private void ServeWithoutCode()
     {
         _mailbox.AnswerOutOfOrder(request => request.Body.Kind == RequestKind.Delete && TryAnswerWithoutTurn(request));
@@ -319,7 +324,7 @@ internal sealed class RoomDispatcher : IDisposable
         }
     }
 
-    /// <summary>Closes if another writer has replaced the record. If the room has written too, only its next write can tell.</summary>
+    /// <summary>Closes if another writer has replaced the record (R18). If the room has written too, only its next write can tell.</summary>
     private void Recheck(StaleRooms.Recheck check)
     {
         if (Outbox.Writing is null && _live.Storage!.Version == check.Version)
@@ -345,7 +350,7 @@ internal sealed class RoomDispatcher : IDisposable
     /// <summary>Leaves the watchers and the jobs of a room that has closed to its next actor.</summary>
     private void LetGo()
     {
-        _watchers?.Close(_mailbox.Closed!);
+        _watchers?.Close(_mailbox.Refusal);
         _chores?.Jobs.Cancel();
     }
 
@@ -401,7 +406,7 @@ internal sealed class RoomDispatcher : IDisposable
         _turns.End(turn, isAbandoned);
         if (!_turns.IsDiscarded)
             _guard?.EndTurn();
-        if (turn.Kind == TurnKind.View && _mailbox.Closed is null)
+        if (turn.Kind == TurnKind.View && _mailbox.IsOpen)
             _watchers!.Hold(isAbandoned ? TurnViews.Abandoned(turn) : turn.Views!, turn.Record.History, Outbox.Durable);
         else if (turn.Kind != TurnKind.View && turn.Access is not { HasOnlyAsked: true })
             MarkViewsStale();
@@ -410,7 +415,7 @@ internal sealed class RoomDispatcher : IDisposable
 
     private void WatchNextDue(bool force)
     {
-        if (_mailbox.Closed is null)
+        if (_mailbox.IsOpen)
             _due.Watch(Loaded.NextDue, force);
     }
 
@@ -437,7 +442,7 @@ internal sealed class RoomDispatcher : IDisposable
         Outbox.EndWrite();
     }
 
-    /// <summary>Closes, and drops the running turn and all changes whose write has not begun.</summary>
+    /// <summary>Closes, and drops the running turn and all changes whose write has not begun (R3).</summary>
     private void Discard(string problem)
     {
         _mailbox.Close(RoomStatus.Retry, problem);

@@ -16,27 +16,31 @@ internal sealed class RoomMailbox(RoomContext context, IRoomParent parent, Actio
     public const string NotRegistered = "The room type is not registered on the room's worker. Start a worker that calls AddRoom for it.";
 
     private readonly Queue<RoomRequest> _queue = new(1);
+    private volatile RoomReply? _refusal;
     private bool _hasEntered;
 
     public RecentCalls Recent { get; } = new(context.Clock);
 
-    /// <summary>The reply to all further requests; <see langword="null"/> while the mailbox is open. Read on any thread.</summary>
-    public RoomReply? Closed { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+    /// <summary>Whether it still accepts requests. A closed mailbox never opens again. Read on any thread.</summary>
+    public bool IsOpen => _refusal is null;
+
+    /// <summary>The reply to all requests once the mailbox has closed.</summary>
+    public RoomReply Refusal => _refusal ?? throw new InvalidOperationException("The mailbox is open.");
 
     public IEnumerable<RoomRequest> Waiting => _queue;
 
     /// <summary>The request that has waited longest.</summary>
     public RoomRequest? Next => _queue.TryPeek(out var request) ? request : null;
 
-    /// <summary>Returns whether the room may work. It closes the mailbox if this worker is no longer entitled to the room.</summary>
-    /// <remarks>During an import, no room loads. One that has entered is stopped by a message instead, so that it can prepare its next start.</remarks>
+    /// <summary>Returns whether the room may work. It closes the mailbox if this worker is no longer entitled to the room (R2).</summary>
+    /// <remarks>During an import, no room loads (R19). One that has entered is stopped by a message instead, so that it can prepare its next start.</remarks>
     public bool MayAct()
     {
-        if (Closed is null && !parent.MayAct)
+        if (IsOpen && !parent.MayAct)
             Close(RoomStatus.Retry, parent.InactiveReason);
         else if (!_hasEntered && context.Node.Gate.IsImporting)
             Close(RoomStatus.Retry, WorkGate.ImportProblem);
-        return Closed is null;
+        return IsOpen;
     }
 
     /// <summary>Counts the loaded room as running until <see cref="Leave"/>. It closes the mailbox instead if an import has begun.</summary>
@@ -61,7 +65,7 @@ internal sealed class RoomMailbox(RoomContext context, IRoomParent parent, Actio
     {
         if (Recent.TryBegin(request) is { } known)
             ReplyToDuplicate(request, known, outbox);
-        else if (Closed is not null)
+        else if (!IsOpen)
             RefuseAsClosed(request);
         else if (!type!.Handles(request.Body))
             Recent.Refuse(request, RoomStatus.Unknown, type.State is null ? NotRegistered : DoesNotHandle(type));
@@ -75,7 +79,7 @@ internal sealed class RoomMailbox(RoomContext context, IRoomParent parent, Actio
     /// <summary>Queues an admitted request, or refuses it if too many are waiting.</summary>
     public void Enqueue(RoomRequest request, RoomType type)
     {
-        if (Closed is not null)
+        if (!IsOpen)
         {
             RefuseAsClosed(request);
         }
@@ -107,9 +111,9 @@ internal sealed class RoomMailbox(RoomContext context, IRoomParent parent, Actio
     /// <summary>Refuses the queued requests and all later ones. The running turn and the writes continue.</summary>
     public void Close(RoomStatus status, string problem, string? errorType = null)
     {
-        if (Closed is not null)
+        if (!IsOpen)
             return;
-        Closed = RoomReply.Of(default(RoomCallId), status, problem) with { ErrorType = errorType };
+        _refusal = RoomReply.Of(default(RoomCallId), status, problem) with { ErrorType = errorType };
         onClosed();
         while (_queue.TryDequeue(out var request))
             RefuseAsClosed(request);
@@ -123,9 +127,9 @@ internal sealed class RoomMailbox(RoomContext context, IRoomParent parent, Actio
         {
             request.ReplyTo!.OnReply(known);
         }
-        else if (Closed is { } closed)
+        else if (!IsOpen)
         {
-            request.ReplyTo!.OnReply(closed with { Id = request.Id });
+            request.ReplyTo!.OnReply(Refusal with { Id = request.Id });
         }
         else
         {
@@ -136,5 +140,5 @@ internal sealed class RoomMailbox(RoomContext context, IRoomParent parent, Actio
 
     // The next actor can delete a room, whatever keeps this one from running it.
     private void RefuseAsClosed(RoomRequest request) =>
-        Recent.Refuse(request, request.Body.Kind == RequestKind.Delete ? Closed! with { Status = RoomStatus.Retry } : Closed!);
+        Recent.Refuse(request, request.Body.Kind == RequestKind.Delete ? Refusal with { Status = RoomStatus.Retry } : Refusal);
 }

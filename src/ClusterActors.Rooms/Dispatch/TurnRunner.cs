@@ -9,7 +9,7 @@ using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Dispatch;
 
-/// <summary>Runs one turn of a room at a time, cancels it at its deadline, and applies or drops its changes.</summary>
+/// <summary>Runs one turn of a room at a time, cancels it at its deadline, and applies or drops its changes (R5).</summary>
 /// <remarks>It belongs to one <see cref="Lifecycle.RoomActor"/>.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and abandoned code may still use its token.")]
 internal sealed class TurnRunner(RoomContext context, LoadedRoom room, LiveRoom live, RoomMailbox mailbox, RoomOutbox outbox)
@@ -22,7 +22,7 @@ internal sealed class TurnRunner(RoomContext context, LoadedRoom room, LiveRoom 
 
     public RoomTurn? Current { get; private set; }
 
-    /// <summary>Whether the room in memory can no longer be trusted, so that the changes of its turn are dropped.</summary>
+    /// <summary>Whether the room in memory can no longer be trusted, so that the changes of its turn are dropped (R3).</summary>
     public bool IsDiscarded { get; private set; }
 
     /// <summary>When <see cref="CancelIfLate"/> is due, as in <see cref="RoomClock.Now"/>.</summary>
@@ -61,7 +61,7 @@ internal sealed class TurnRunner(RoomContext context, LoadedRoom room, LiveRoom 
         if (IsDiscarded)
         {
             if (turn.Request is { } request)
-                mailbox.Recent.Refuse(request, mailbox.Closed!);
+                mailbox.Recent.Refuse(request, mailbox.Refusal);
             return;
         }
 

@@ -22,11 +22,32 @@ namespace ClusterActors.Rooms.Lifecycle;
 /// <see cref="RoomMailbox"/>, and a <see cref="RoomDispatcher"/> serves them once the room is loaded.
 /// </summary>
 /// <remarks>
-/// The actor never loads twice. When it is idle or its memory can no longer be trusted, it closes: it tells all callers
-/// to retry and asks its parent to stop it. The next request starts a new actor.
+/// The actor passes through each <see cref="State"/> at most once, in their order, and can skip any. It therefore never loads twice (R3 in
+/// <c>docs/contribute/room-rules.md</c>). Once it has closed, it tells all callers to retry, and their next request starts a new actor.
 /// </remarks>
 internal sealed class RoomActor : UntypedActor, IDisposable
 {
+    private enum State
+    {
+        /// <summary>The actor does not know its room. The first request names it.</summary>
+        New,
+
+        /// <summary>The record is being read and fenced (R1). Requests wait until <see cref="LoadEnded"/> arrives.</summary>
+        Loading,
+
+        /// <summary>The dispatcher serves the requests, until the room is idle, loses its lease (R2), fails to write (R3) or is told to stop.</summary>
+        Running,
+
+        /// <summary>The mailbox refuses all requests, while the running turn and the writes continue. The actor has asked for <see cref="StopRoom"/>.</summary>
+        Closed,
+
+        /// <summary>The mailbox is closed, and the actor stops when its turn, its writes and its object have ended, or after a grace period.</summary>
+        Stopping,
+
+        /// <summary>The actor receives no more messages.</summary>
+        Stopped,
+    }
+
     /// <summary>It has no admission if the <see cref="MemoryGuard"/> has refused the load.</summary>
     private sealed record LoadEnded(RoomActor Owner, MemoryGuard.Admission? Admission, LoadResult? Room, Exception? Failure, RoomKeys? Keys = null)
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -36,6 +57,8 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     // How many milliseconds memory stays set aside for a first call. That call may itself wait for rooms that need the memory to start.
     private const long FirstCallTime = 1000;
 
+    private const string WasIdle = "The room is stopping because it was idle.";
+
     private static readonly CheckDue Check = new();
 
     private readonly RoomContext _context;
@@ -43,10 +66,11 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     private readonly IRoomParent _parent;
     private readonly RoomMailbox _mailbox;
     private readonly CheckTimer _checks;
+    private State _state = State.New;
     private RoomType? _type;
     private string _id = "";
     private LiveRoom? _live;
-    private RoomDispatcher? _room;
+    private RoomDispatcher? _dispatcher;
     private Task<LoadEnded>? _load;
     private MemoryGuard.Admission? _admission;
     private long _stopAt = CheckTimer.Never;
@@ -61,17 +85,17 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         _checks = new CheckTimer(_context.Clock, Self, Check);
     }
 
-    private bool IsStopping => _stopAt != CheckTimer.Never;
+    private bool HasWork => _mailbox.Next is not null || (_dispatcher?.HasWork ?? true);
 
-    private bool HasWork => _mailbox.Next is not null || _room is not { HasWork: false };
+    private bool IsQuiet => _dispatcher?.IsQuiet ?? true;
 
     private long AdmissionEndsAt => _admission is null ? CheckTimer.Never : _loadedAt + FirstCallTime;
 
     /// <summary>When a room with access rules stops, because it has admitted no visitor and has nothing else to do.</summary>
     private long UnvisitedAt =>
-        _type is { HasRules: true } && _live is { WasUsed: false } && _mailbox is { Closed: null, Next: null } && _room is { HasWork: false }
-            ? _loadedAt + RoomVisits.Linger
-            : CheckTimer.Never;
+        _state == State.Running && _type!.HasRules && !_live!.WasUsed && !HasWork ? _loadedAt + RoomVisits.Linger : CheckTimer.Never;
+
+    private long NextCheck => Math.Min(Math.Min(_stopAt, UnvisitedAt), Math.Min(AdmissionEndsAt, _dispatcher?.NextCheck ?? CheckTimer.Never));
 
     public static Props Props(RoomFeatures features, IRoomParent parent) => Akka.Actor.Props.CreateBy(new RoomActorProducer(features, parent));
 
@@ -89,76 +113,84 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         _admission?.Dispose();
         if (_load is not null)
             _ = DiscardAsync(_load);
-        _room?.Dispose();
-        _room = null;
+        _dispatcher?.Dispose();
+        _dispatcher = null;
     }
 
     protected override void OnReceive(object message)
     {
-        switch (message)
+        switch (_state, message)
         {
-            case RoomRequest request:
-                Accept(request.ReplyTo is null ? request with { ReplyTo = new ActorReplyTarget(Sender) } : request);
+            case (State.New, RoomRequest first):
+                BeginLoad(first);
+                Accept(first);
                 break;
-            case LoadEnded load when load.Owner == this && _mailbox.Closed is null:
+            case (State.Loading, LoadEnded load) when load.Owner == this:
                 EndLoad(load);
                 break;
-            case CheckDue:
-                CheckTimes(_context.Clock.Now);
+            case (State.Running, StopIfIdle stop):
+                CloseIfIdle(stop);
                 break;
-            case StopIfIdle stop when !HasWork && _live!.IdleFor >= stop.Time && _mailbox.Closed is null:
-                if (stop.IsEviction)
-                    _context.Monitor.Evicted(_type!);
-                _mailbox.Close(RoomStatus.Retry, "The room is stopping because it was idle.");
-                break;
-            case StopRoom when !IsStopping:
+            case (not State.Stopping, StopRoom):
                 BeginStop();
                 break;
+            case (_, RoomRequest request):
+                Accept(request);
+                break;
+            case (_, CheckDue):
+                CheckTimes(_context.Clock.Now);
+                break;
             default:
-                _room?.Receive(message);
+                _dispatcher?.Receive(message);
                 break;
         }
 
-        _room?.Continue();
-        _live?.HasWork = HasWork;
-        if (_admission is not null && (_room is not { IsQuiet: false } || _context.Clock.Now >= AdmissionEndsAt))
-        {
-            _admission.Dispose();
-            _admission = null;
-        }
-
-        if (IsStopping && _room?.IsQuiet != false && TryEndObject())
-            Context.Stop(Self);
-        else
-            _checks.NoLaterThan(Math.Min(Math.Min(_stopAt, UnvisitedAt), Math.Min(AdmissionEndsAt, _room?.NextCheck ?? CheckTimer.Never)));
+        Continue();
     }
 
     protected override void PostStop()
     {
         const string Problem = "The room has stopped.";
-        _stopAt = 0;
+        _state = State.Stopped;
         _mailbox.Close(RoomStatus.Retry, Problem);
-        _room?.Interrupt(Problem);
+        _dispatcher?.Interrupt(Problem);
         Dispose();
     }
 
     private static async Task DiscardAsync(Task<LoadEnded> load) => (await load.ConfigureAwait(false)).Admission?.Dispose();
 
+    /// <summary>Does the work that a message has made possible, and then stops or sets the time of the next check.</summary>
+    private void Continue()
+    {
+        _dispatcher?.Continue();
+        _live?.HasWork = HasWork;
+        if (_admission is not null && (IsQuiet || _context.Clock.Now >= AdmissionEndsAt))
+        {
+            _admission.Dispose();
+            _admission = null;
+        }
+
+        if (_state == State.Stopping && IsQuiet && TryEndObject())
+            Context.Stop(Self);
+        else
+            _checks.NoLaterThan(NextCheck);
+    }
+
     private void Accept(RoomRequest request)
     {
-        if (_type is null && _mailbox.Closed is null)
-            Load(request);
+        if (request.ReplyTo is null)
+            request = request with { ReplyTo = new ActorReplyTarget(Sender) };
         if (_type is { HasRules: false })
             _live?.NoteUse();
-        if (_mailbox.TryAdmit(request, _type, _room?.Outbox) && _room?.TryAnswerAhead(request) != true && HasMemoryFor(request))
+        if (_mailbox.TryAdmit(request, _type, _dispatcher?.Outbox) && _dispatcher?.TryAnswerAhead(request) != true && HasMemoryFor(request))
             _mailbox.Enqueue(request, _type!);
-        _room?.Note(request);
+        _dispatcher?.Note(request);
     }
 
     /// <summary>Turns a call away while even running rooms must not grow. Other requests pass, because they let rooms finish their work.</summary>
     private bool HasMemoryFor(RoomRequest request)
     {
-        if (_room is null || request.Body is not (CallRequest or OneWayRequest) || _features.Memory.CheckCall() is not { } status)
+        if (_dispatcher is null || request.Body is not (CallRequest or OneWayRequest) || _features.Memory.CheckCall() is not { } status)
             return true;
         var problem = _features.Memory.Problem;
         if (status == RoomStatus.Overloaded)
@@ -167,7 +199,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         return false;
     }
 
-    private void Load(RoomRequest first)
+    private void BeginLoad(RoomRequest first)
     {
         _id = first.Room.Id;
         _type = _context.Types.Find(first.Room.Type) ?? (first.Body is CallRequest ? null : new RoomType(first.Room.Type));
@@ -177,6 +209,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         }
         else if (_mailbox.MayAct())
         {
+            _state = State.Loading;
             _type.Live[_id] = _live = new LiveRoom(Self, _context.Clock);
             _load = LoadAsync(_type, first.Room, first.Body.Kind);
             _load.PipeTo(Self);
@@ -208,7 +241,8 @@ internal sealed class RoomActor : UntypedActor, IDisposable
             return new LoadEnded(this, admission, null, failure);
         }
 
-        bool MayFence() => _mailbox.Closed is null && _parent.MayAct;
+        // The fence is a write, so it needs the lease (R2). This runs outside the actor.
+        bool MayFence() => _mailbox.IsOpen && _parent.MayAct;
     }
 
     private void EndLoad(LoadEnded load)
@@ -218,10 +252,12 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         _admission?.EndLoad();
         if (load.Room is { } room)
         {
+            // The dispatcher can close the mailbox while it is created, so the state changes first.
+            _state = State.Running;
             _loadedAt = _context.Clock.Now;
             _live!.Storage = room.Storage;
             var loaded = new LoadedRoom(_features, _type!, new RoomKey(_type!.Name, _id), room, load.Keys);
-            _room = new RoomDispatcher(_features, loaded, _live, _mailbox, _parent);
+            _dispatcher = new RoomDispatcher(_features, loaded, _live, _mailbox, _parent);
         }
         else if (load.Failure is { } failure)
         {
@@ -239,22 +275,32 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         }
     }
 
+    private void CloseIfIdle(StopIfIdle stop)
+    {
+        if (HasWork || _live!.IdleFor < stop.Time)
+            return;
+        if (stop.IsEviction)
+            _context.Monitor.Evicted(_type!);
+        _mailbox.Close(RoomStatus.Retry, WasIdle);
+    }
+
     private void CheckTimes(long now)
     {
         _checks.Reset();
         if (now >= _stopAt)
             Context.Stop(Self);
         if (now >= UnvisitedAt)
-            _mailbox.Close(RoomStatus.Retry, "The room is stopping because it was idle.");
-        _room?.Check(now);
+            _mailbox.Close(RoomStatus.Retry, WasIdle);
+        _dispatcher?.Check(now);
     }
 
     private void BeginStop()
     {
         // All rooms of a shard wait for this one, and a write to a store that cannot be reached does not end.
         _stopAt = _context.Clock.Now + (_context.Hosting.State.Outage is null ? Tolerances.GracePeriod : 0);
-        if (_mailbox.Closed is null && _parent.MayAct)
-            _room?.PrepareMove();
+        if (_state == State.Running && _parent.MayAct)
+            _dispatcher!.PrepareMove();
+        _state = State.Stopping;
         _mailbox.Close(RoomStatus.Retry, "The room is stopping or moving to another worker.");
     }
 
@@ -262,18 +308,21 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     /// <returns>Whether it has ended. Otherwise the actor gets a message when it has.</returns>
     private bool TryEndObject()
     {
-        _room?.Loaded.Dispose();
-        if (_room?.Loaded.ObjectEnded is not { IsCompleted: false } ended)
+        _dispatcher?.Loaded.Dispose();
+        if (_dispatcher?.Loaded.ObjectEnded is not { IsCompleted: false } ended)
             return true;
         ended.PipeTo(Self, success: () => Check);
         return false;
     }
 
+    /// <summary>Called once, when the actor or one of its parts closes the mailbox.</summary>
     private void OnClosed()
     {
         if (_live is not null)
             _type!.Live.TryRemove(KeyValuePair.Create(_id, _live));
-        if (!IsStopping)
-            Context.Parent.Tell(_parent.Passivate);
+        if (_state is State.Stopping or State.Stopped)
+            return;
+        _state = State.Closed;
+        Context.Parent.Tell(_parent.Passivate);
     }
 }
