@@ -9,13 +9,13 @@ using ClusterActors.Rooms.Time;
 namespace ClusterActors.Rooms.Alarms;
 
 /// <summary>
-/// Wakes the rooms whose entries in one shard of the alarm index are due, and then removes those entries. It holds one page
+/// Wakes the rooms whose entries in one shard of the alarm index are due, and then removes those entries (R13). It holds one page
 /// of the index at a time. A live room fires its own alarms, so the scanner matters for rooms that have stopped or moved.
 /// </summary>
 /// <remarks>
 /// Most passes list only the last seconds. A full pass also finds what was missed while no scanner ran, and the entries
 /// whose room could not be woken. Two scanners of one shard do no harm. A scanner also looks through the future for entries
-/// that a wrong clock has put there. It does that after its start and after its own clock was set back. Another worker's clock, or a brief
+/// that a wrong clock has put there (R14). It does that after its start and after its own clock was set back. Another worker's clock, or a brief
 /// error, goes unseen, so it repeats the look after a pause that grows with the number of entries.
 /// </remarks>
 internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent, OverdueAlarms overdue, Func<AlarmEntry, bool> keepsWitness) : UntypedActor
@@ -64,7 +64,7 @@ internal sealed class AlarmScannerActor(RoomContext context, IRoomParent parent,
     public static Props Props(RoomContext context, IRoomParent parent, OverdueAlarms overdue, Func<AlarmEntry, bool> keepsWitness) =>
         Akka.Actor.Props.Create(() => new AlarmScannerActor(context, parent, overdue, keepsWitness));
 
-    /// <summary>Wakes the room of an entry, and removes the entry once the room no longer relies on it.</summary>
+    /// <summary>Wakes the room of an entry, and removes the entry once the room no longer relies on it (R12).</summary>
     public static async Task WakeAsync(RoomContext context, AlarmEntry entry)
     {
         await context.Caller.WakeAsync(entry.Room, entry.Token).ConfigureAwait(false);

@@ -37,7 +37,7 @@ internal interface IRoomRouter
 internal interface IRoomParent
 {
     /// <summary>
-    /// Whether this worker is certainly still entitled to its rooms. Read on any thread before each call, alarm and timer,
+    /// Whether this worker is certainly still entitled to its rooms (R2). Read on any thread before each call, alarm and timer,
     /// so it must be cheap. When it is false, a room closes and replies <see cref="RoomStatus.Retry"/>.
     /// </summary>
     bool MayAct { get; }

@@ -10,7 +10,7 @@ namespace ClusterActors.Rooms.Context;
 /// <remarks>
 /// Held work stays in its room's record and in the alarm index, and this worker's scanners do not read the index. It therefore costs nothing,
 /// and the first pass of the scanners finds it afterwards. Calls are served meanwhile, and so are the timers and one-way calls that they start.
-/// An import holds more: no room runs at all, because a restored room must not meet one that is not restored yet.
+/// An import holds more: no room runs at all, because a restored room must not meet one that is not restored yet (R19).
 /// </remarks>
 internal sealed class WorkGate
 {

@@ -4,10 +4,10 @@ using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Dispatch;
 
-/// <summary>Holds back the turns that the fleet repeats by itself, if they kill their process. It belongs to one <see cref="Lifecycle.RoomActor"/>.</summary>
+/// <summary>Holds back the turns that the fleet repeats by itself, if they kill their process (R11).</summary>
 /// <remarks>
 /// A turn that may be a repetition is counted in the record before it runs, and its end removes the count. Only a crash leaves the count behind.
-/// Other turns cost no write for this. A turn that the guard allows must be the next one to run.
+/// Other turns cost no write for this. A turn that the guard allows must be the next one to run. It belongs to one <see cref="Lifecycle.RoomActor"/>.
 /// </remarks>
 internal sealed class CrashGuard(RoomDispatcher room, RoomMailbox mailbox)
 {

@@ -52,7 +52,7 @@ internal static class FailedCalls
         return (reply, true);
     }
 
-    /// <summary>Stores that an attempt of a one-way call has failed, if an earlier actor of its sender may have sent it too.</summary>
+    /// <summary>Stores that an attempt of a one-way call has failed, if an earlier actor of its sender may have sent it too (R9).</summary>
     /// <remarks>The sender can set the call aside now. If the other copy then took effect, an operator's retry would be the second time.</remarks>
     /// <returns>Whether the record has changed.</returns>
     public static bool KeepAttempt(LoadedRoom room, RoomRequest request)

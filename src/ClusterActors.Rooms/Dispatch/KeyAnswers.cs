@@ -39,7 +39,7 @@ internal static class KeyAnswers
         return true;
     }
 
-    /// <summary>Stores the key of a turn that has completed.</summary>
+    /// <summary>Stores the key of a turn that has completed, for the same write as its changes (R9).</summary>
     /// <param name="context">The worker's rooms.</param>
     /// <param name="room">The room.</param>
     /// <param name="turn">The turn.</param>

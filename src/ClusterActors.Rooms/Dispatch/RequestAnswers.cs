@@ -85,7 +85,7 @@ internal static class RequestAnswers
                 room.Watchers.Accept(request, watch.Poll);
                 break;
             case WakeRequest wake:
-                // The write proves that this is the room's current actor, so the scanner may remove the entry afterwards.
+                // The write proves that this is the room's current actor, so the scanner may remove the entry afterwards (R12).
                 room.Loaded.ForgetIndexEntry(wake.Token, room.IsBusy);
                 room.Outbox.RequestWrite();
                 room.Acknowledge(request);
@@ -179,7 +179,7 @@ internal static class RequestAnswers
 
     private static void Resume(RoomDispatcher room, RoomRequest request, long token)
     {
-        // The write proves that this is the room's current actor, so the marker may be removed afterwards.
+        // The write proves that this is the room's current actor, so the marker may be removed afterwards (R12).
         var isNamed = room.Loaded.Record.Marker?.Token == token;
         if (!isNamed && token != WakeRequest.NoEntry)
             room.Outbox.RequestWrite();
@@ -194,7 +194,7 @@ internal static class RequestAnswers
             return;
         }
 
-        // The write proves that this is the room's current actor, and has a marker of its own. The other one may be removed afterwards.
+        // The write proves that this is the room's current actor, and has a marker of its own. The other one may be removed afterwards (R16).
         var holds = projected.Holds(token);
         if (!holds)
         {

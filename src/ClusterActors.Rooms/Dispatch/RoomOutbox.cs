@@ -9,8 +9,8 @@ using ClusterActors.Rooms.Turns;
 namespace ClusterActors.Rooms.Dispatch;
 
 /// <summary>
-/// The replies and messages of one room that wait for a write. One batch is being written while the next one collects the turns
-/// that complete meanwhile. It belongs to one <see cref="Lifecycle.RoomActor"/>.
+/// The replies and messages of one room that wait for a write (R7). One batch is being written while the next one collects the turns
+/// that complete meanwhile (R5). It belongs to one <see cref="Lifecycle.RoomActor"/>.
 /// </summary>
 /// <param name="context">The worker's rooms.</param>
 /// <param name="room">The room.</param>
@@ -49,7 +49,7 @@ internal sealed class RoomOutbox(RoomContext context, LoadedRoom room, RoomCommi
             RequestWrite();
     }
 
-    /// <summary>Replies with the outcome of a call. The outcome of a resend is always stored; see <see cref="PendingCall"/>.</summary>
+    /// <summary>Replies with the outcome of a call, and adds its receipt (R8). A resend always gets one; see <see cref="PendingCall"/>.</summary>
     public void Answer(RoomRequest request, RoomReply reply, bool changesRecord, long started = 0)
     {
         reply = request.WithEffects(reply);
@@ -62,7 +62,7 @@ internal sealed class RoomOutbox(RoomContext context, LoadedRoom room, RoomCommi
         Hold(new HeldReply(request, reply, started));
     }
 
-    /// <summary>Sends a reply once the earlier changes are durable.</summary>
+    /// <summary>Sends a reply once the earlier changes are durable (R7).</summary>
     public void Hold(HeldReply reply)
     {
         if (IsEmpty)
@@ -86,7 +86,7 @@ internal sealed class RoomOutbox(RoomContext context, LoadedRoom room, RoomCommi
         return false;
     }
 
-    /// <summary>Sends the replies of the batch whose write has ended, or tells their callers to try again.</summary>
+    /// <summary>Sends the replies of the batch whose write has ended, or tells their callers to try again (R3).</summary>
     public void EndWrite()
     {
         var batch = Writing!;

@@ -226,7 +226,7 @@ internal sealed class RoomRef : IRoomRef
             : SendAfterAsync<TReply>(turn, ready, cancellation);
     }
 
-    /// <summary>Waits for the saves of the calling room's earlier calls, so that no other room sees a state that is then lost.</summary>
+    /// <summary>Waits for the saves of the calling room's earlier calls, so that no other room sees a state that is then lost (R7).</summary>
     private async Task<TReply> SendAfterAsync<TReply>(RoomTurn turn, OutgoingCall call, CancellationToken cancellation)
     {
         await turn.EarlierSaves.WaitAsync(cancellation).ConfigureAwait(false);

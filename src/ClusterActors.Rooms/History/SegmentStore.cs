@@ -8,7 +8,7 @@ namespace ClusterActors.Rooms.History;
 
 /// <summary>Keeps the segments of histories as <see cref="SegmentRecords"/>. Thread-safe.</summary>
 /// <remarks>
-/// A write can arrive long after its actor was replaced, and must not bring back an entry that was erased or removed meanwhile:
+/// A write can arrive long after its actor was replaced, and must not bring back an entry that was erased or removed meanwhile (R4):
 /// <list type="number">
 /// <item>The writer claims the segment: it reads the version of its record, or creates one without entries.</item>
 /// <item>It checks that it still is the room's current actor. Any later actor therefore finds the claim.</item>

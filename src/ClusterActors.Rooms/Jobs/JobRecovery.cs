@@ -7,7 +7,7 @@ using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Jobs;
 
-/// <summary>Keeps the rooms with jobs running, and removes the markers that no record names. Thread-safe.</summary>
+/// <summary>Keeps the rooms with jobs running, and removes the markers that no record names (R15). Thread-safe.</summary>
 /// <remarks>
 /// A sweep visits the room of each <see cref="IndexEntry.WorkMarker"/>. Each worker sweeps when it joins, and the one that keeps the scanners also
 /// sweeps when another has gone. That one also patrols the markers slowly, for restored rooms and for markers whose write has arrived late. A room that

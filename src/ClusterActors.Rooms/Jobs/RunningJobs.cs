@@ -5,7 +5,7 @@ using ClusterActors.Rooms.Records;
 
 namespace ClusterActors.Rooms.Jobs;
 
-/// <summary>Keeps the attempts that run beside a room in line with its durable jobs. It belongs to one <see cref="Lifecycle.RoomActor"/>.</summary>
+/// <summary>Keeps the attempts that run beside a room in line with its durable jobs (R7). It belongs to one <see cref="Lifecycle.RoomActor"/>.</summary>
 /// <remarks>The time of a retry is in the record, and the alarm index wakes the room for it.</remarks>
 internal sealed class RunningJobs(RoomContext context, JobRunner runner, ILoadedRoom room, IActorRef actor)
 {

@@ -2,7 +2,7 @@ using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Keys;
 
-/// <summary>The calls that one run of a request makes to rooms. It gives each a key, and knows whether any may have taken effect. Thread-safe.</summary>
+/// <summary>The calls that one run of a request makes to rooms. It gives each a key (R9), and knows whether any may have taken effect. Thread-safe.</summary>
 internal sealed class NestedCalls : INestedCalls
 {
     private readonly Lock _lock = new();

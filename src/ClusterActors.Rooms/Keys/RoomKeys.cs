@@ -10,7 +10,7 @@ namespace ClusterActors.Rooms.Keys;
 /// <summary>Reads, writes and removes the segments of a room's <see cref="KeyTable"/>. It belongs to one <see cref="Lifecycle.RoomActor"/>.</summary>
 /// <remarks>
 /// The segments are <see cref="SegmentRecords"/>, so backups have them. Each has a random id and expires by itself. One that no
-/// record names, as after a crash, a restore or the write of a replaced actor, is therefore harmless.
+/// record names, as after a crash, a restore or the write of a replaced actor, is therefore harmless (R4).
 /// </remarks>
 internal sealed class RoomKeys(RoomContext context, RoomType type, RoomKey room, KeyTable table)
 {

@@ -9,7 +9,7 @@ using ClusterActors.Rooms.Requests;
 namespace ClusterActors.Rooms.OneWay;
 
 /// <summary>
-/// Delivers a room's one-way calls once they are durable, one at a time for each target. It belongs to one
+/// Delivers a room's one-way calls once they are durable (R7), one at a time for each target (R9). It belongs to one
 /// <see cref="Lifecycle.RoomActor"/>.
 /// </summary>
 /// <remarks>The time of a retry is in the record, and the alarm index wakes the room for it.</remarks>
@@ -25,7 +25,7 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
     private readonly HashSet<long> _sending = [];
 
     // The calls that were set aside and that the stored record still has in their streams. If a later call of such a stream arrived and
-    // the write were lost, the target would take the earlier one for a repetition, and drop it.
+    // the write were lost, the target would take the earlier one for a repetition, and drop it (R9).
     private readonly List<CallPosition> _leaving = [];
 
     // The calls that the room's previous actor may have sent.

@@ -11,7 +11,7 @@ using ClusterActors.Rooms.Requests;
 namespace ClusterActors.Rooms.Operations;
 
 /// <summary>
-/// Keeps this worker's rooms stopped while an import replaces them. The hold ends when the import says so, or when it is no longer renewed.
+/// Keeps this worker's rooms stopped while an import replaces them (R19). The hold ends when the import says so, or when it is no longer renewed.
 /// The actor has no children.
 /// </summary>
 /// <param name="rooms">The worker's rooms; <see langword="null"/> if it has none in the fleet store.</param>

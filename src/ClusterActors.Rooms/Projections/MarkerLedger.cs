@@ -40,7 +40,7 @@ internal sealed class Marker(AlarmEntry entry, MarkerPhase phase, long dueAt)
     public long? AwaitedRead { get; set; }
 }
 
-/// <summary>Decides when the markers of one projection may be removed. It does no I/O. Times are monotonic milliseconds.</summary>
+/// <summary>Decides when the markers of one projection may be removed (R16). It does no I/O. Times are monotonic milliseconds.</summary>
 /// <remarks>
 /// A marker is stored before the first save under it. It is removed when its last save is delivered, and is known to be above the floor: a pass
 /// stores its version before it reads any room, so a save that the pass has missed finds that version afterwards, whatever the clocks say.

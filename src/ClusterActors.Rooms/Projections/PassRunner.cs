@@ -61,7 +61,7 @@ internal sealed class PassRunner(RoomContext context, Projection projection)
             await projection.SyncHighestAsync(timeout.Token).ConfigureAwait(false);
         var pass = await ProjectionPass.ChangeAsync(Store, projection.Name, Needed, timeout.Token).ConfigureAwait(false);
 
-        // The pass comes first, so that a crash in between only repeats it.
+        // The pass comes first, so that a crash in between only repeats it (R17).
         if (!peers.HasOutsiders && !_hasWitness)
             await Store.AddAlarmAsync(projection.Index.Witness, timeout.Token).ConfigureAwait(false);
         return pass;

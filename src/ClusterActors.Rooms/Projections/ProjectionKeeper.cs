@@ -53,7 +53,7 @@ internal sealed class ProjectionKeeper(RoomContext context, Projection projectio
         TryAsync("note that a worker lacks it", WithdrawWitnessAsync),
         TryAsync("remove the markers of delivered rooms", DrainAsync));
 
-    // This may be the last worker that sees one without the projection, and that one can crash before its scanner has removed the witness.
+    // This may be the last worker that sees one without the projection, and that one can crash before its scanner has removed the witness (R17).
     private Task WithdrawWitnessAsync() =>
         context.PeersOf(projection.Class).HasOutsiders ? RemoveAsync(projection.Index.Witness).AsTask() : Task.CompletedTask;
 
@@ -131,7 +131,7 @@ internal sealed class ProjectionKeeper(RoomContext context, Projection projectio
         ? _passes.RunAsync(peers, checksWitness: Interlocked.Exchange(ref _mustCheckWitness, false))
         : Task.CompletedTask;
 
-    /// <summary>Takes over the markers that their workers have not removed in time, if this worker leads.</summary>
+    /// <summary>Takes over the markers that their workers have not removed in time, if this worker leads (R16).</summary>
     private async Task SweepIfDueAsync()
     {
         var peers = context.PeersOf(projection.Class);

@@ -37,7 +37,7 @@ internal abstract record IndexEntry
     /// </param>
     public sealed record Wake(long At, bool WasDueSoon) : IndexEntry
     {
-        // The high bits of the token of an entry that was due soon.
+        // The high bits of the token of an entry that was due soon (R14).
         private const long ShortMark = 0x5A5A_5A00_0000_0000;
         private const long RandomBits = 0xFF_FFFF_FFFF;
 

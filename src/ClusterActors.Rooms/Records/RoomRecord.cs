@@ -104,14 +104,14 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>Whether its entry of the alarm index wakes the room as soon as a job needs that.</summary>
     public bool WakesForJobs(long now) => Jobs.Values.All(job => job.IsSetAside || Indexed?.Due <= Math.Max(now, job.IsGivenUp ? 0 : job.RetryAt));
 
-    /// <summary>Returns the record with the marker that its work needs. It returns the same object if it has that already.</summary>
+    /// <summary>Returns the record with the marker that its work needs (R15). It returns the same object if it has that already.</summary>
     public RoomRecord Marked()
     {
         var marker = IndexEntry.WorkMarker.For(this);
         return marker?.Due == Marker?.Due ? this : this with { Marker = marker?.NewPosition() };
     }
 
-    /// <summary>Returns the record with the index entry that its alarms and its unfinished work need.</summary>
+    /// <summary>Returns the record with the index entry that its alarms and its unfinished work need (R13).</summary>
     /// <remarks>An entry that is too early is kept until it is due, so that postponing an alarm costs no further write.</remarks>
     /// <param name="now">The current time.</param>
     /// <param name="recheckAt">When to wake the room for an alarm that is due already. The past means immediately.</param>

@@ -24,7 +24,7 @@ internal readonly record struct Receipt(RoomReply Reply, long SentAt, long Resen
 
 /// <summary>
 /// The outcomes of a room's recent calls. They are stored with the state, so that a call that is sent again after a crash
-/// or a hand-off gets its first reply and does not run twice.
+/// or a hand-off gets its first reply and does not run twice (R8).
 /// </summary>
 /// <remarks>
 /// When the replies are too large, the oldest are dropped and their ids remain, so that other calls are not affected. Whole

@@ -53,7 +53,7 @@ internal sealed class RoomStorage
     /// <summary>Whether that record is empty, and can expire. Any thread may read it.</summary>
     public bool Expires => _expires;
 
-    /// <summary>Reads a record and writes it back unchanged. A save that an earlier actor still has in flight then fails.</summary>
+    /// <summary>Reads a record and writes it back unchanged. A save that an earlier actor still has in flight then fails (R1).</summary>
     public static async Task<LoadResult> LoadAsync(
         IRoomStore store, RoomKey room, StateFormat? format, RequestKind first, Func<bool> mayAct, CancellationToken cancellation)
     {
@@ -74,7 +74,7 @@ internal sealed class RoomStorage
         throw new InvalidOperationException("The room is still running elsewhere, and keeps writing its state.");
     }
 
-    /// <summary>Writes a record.</summary>
+    /// <summary>Writes a record, and expects the version of this actor's previous write (R1).</summary>
     /// <returns>False if another actor has started. Nothing was written then.</returns>
     public Task<bool> TryWriteAsync(RoomRecord record, ReadOnlyMemory<byte> json, ReserveUse reserve, CancellationToken cancellation)
     {
@@ -83,7 +83,7 @@ internal sealed class RoomStorage
         return write;
     }
 
-    /// <summary>Makes sure that no other actor had started when this was called. Thread-safe.</summary>
+    /// <summary>Makes sure that no other actor had started when this was called (R4). Thread-safe.</summary>
     /// <remarks>If it overlaps with a write, it can also throw for the current actor.</remarks>
     /// <exception cref="RoomReplacedException">The stored record is not this actor's.</exception>
     public async Task RequireCurrentAsync(CancellationToken cancellation)

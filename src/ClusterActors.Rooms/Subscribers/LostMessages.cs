@@ -5,7 +5,7 @@ using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Subscribers;
 
-/// <summary>Makes sure that subscribers learn of messages that a room has committed and may not have sent.</summary>
+/// <summary>Makes sure that subscribers learn of messages that a room has committed and may not have sent (R10).</summary>
 /// <remarks>
 /// A write whose calls have published sets <see cref="RoomRecord.PublishedAt"/>. The actor clears it when it stops, or has not
 /// published for <see cref="Quiet"/>. An actor that finds it set reports a gap, so it is enough to start the room again.

@@ -41,7 +41,7 @@ internal readonly record struct RoomTimer(long Due, long Period, long Wait);
 
 /// <summary>
 /// One run of a room's code. It collects what that code changes. The room's actor applies the changes when the run has
-/// completed, or drops them if it has thrown. The turn is also the message that tells the actor of the completion.
+/// completed, or drops them if it has thrown (R5). The turn is also the message that tells the actor of the completion.
 /// </summary>
 /// <remarks>It runs outside the actor, so that the actor can cancel and abandon code that blocks its thread.</remarks>
 internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType type, RoomKey key, TurnKind kind, string name)

@@ -17,7 +17,7 @@ namespace ClusterActors.Rooms.Watching;
 /// <list type="number">
 /// <item><see cref="RoomFeeds"/> adds the watcher to its worker's <see cref="RoomFeed"/> for the room, which sends a <see cref="WatchPoll"/>.</item>
 /// <item>This class holds the poll. After each turn, it has a turn of the kind <see cref="Turns.TurnKind.View"/> compute the views.</item>
-/// <item>When the earlier turns are durable, it pushes the topics that have changed. When the poll's credit is used up, the feed sends the next.</item>
+/// <item>When the earlier turns are durable (R7), it pushes the topics that have changed. When the poll's credit is used up, the feed sends the next.</item>
 /// <item>One <see cref="WakeUpPass"/> resumes the watchers. Each takes the newest <see cref="TopicVersion"/> and its patch.</item>
 /// </list>
 /// A poll is routed and repeated like a call, so it starts the room again after a move or a crash.
