@@ -5,10 +5,10 @@ using Npgsql;
 
 namespace ClusterActors.PostgreSql;
 
-/// <summary>Creates and migrates the schema of a fleet. M1 to M5 are the rules in <c>docs/contribute/postgresql-rules.md</c>.</summary>
+/// <summary>Creates and migrates the schema of a fleet. S1 to S5 are the rules in <c>docs/contribute/postgresql-rules.md</c>.</summary>
 internal static partial class FleetSchema
 {
-    // M1. Version 0.8 recorded no revision.
+    // S1. Version 0.8 recorded no revision.
     private const string FindRevision = """
         SELECT coalesce(substring(obj_description(pg_proc.oid, 'pg_proc') FROM '^revision (\d+)')::integer, 1),
             pg_has_role(proowner, 'USAGE') AND has_schema_privilege(pronamespace, 'CREATE')
@@ -19,7 +19,7 @@ internal static partial class FleetSchema
     /// <summary>The script with all migrations, and with the tables of the rooms.</summary>
     public static SchemaScript Script { get; } = new(typeof(FleetSchema).Assembly);
 
-    /// <summary>The privileges that a node checks at its start (M5).</summary>
+    /// <summary>The privileges that a node checks at its start (S5).</summary>
     public static RequiredGrants Grants { get; } = RequiredGrants.OfRooms.And(new()
     {
         ["clusteractors_nodes"] = "SELECT, INSERT, UPDATE, DELETE",
@@ -34,7 +34,7 @@ internal static partial class FleetSchema
     public static int LatestRevision { get; } =
         RecordedRevision().Matches(Script.Text).Max(match => int.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture));
 
-    /// <summary>Creates what is missing, and applies the newer migrations if the role may (M4).</summary>
+    /// <summary>Creates what is missing, and applies the newer migrations if the role may (S4).</summary>
     /// <param name="connection">An open connection.</param>
     /// <param name="schema">The schema, quoted as an identifier.</param>
     /// <returns>The revision that the schema has afterwards.</returns>

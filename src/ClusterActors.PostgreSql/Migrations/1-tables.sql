@@ -43,7 +43,7 @@ CREATE TABLE IF NOT EXISTS clusteractors_store_changes (
     key bytea NOT NULL,
     value bytea);
 
--- These statements lock their table even if they have nothing to do (M2).
+-- These statements lock their table even if they have nothing to do (S2).
 DO $$ BEGIN
     IF NOT EXISTS (SELECT FROM clusteractors_store_clock) THEN
         INSERT INTO clusteractors_store_clock VALUES (1, 0, 'epoch') ON CONFLICT DO NOTHING;

@@ -1,10 +1,10 @@
 -- Migration 3: the function that writes the fleet store, in one order.
 DO $migration$ BEGIN
 
--- Outside a transaction, the lock of the script has ended by now (M2).
+-- Outside a transaction, the lock of the script has ended by now (S2).
 PERFORM pg_advisory_xact_lock(4858329993435049331);
 
--- The function of a later migration stays (M3).
+-- The function of a later migration stays (S3).
 IF substring(obj_description(to_regproc(format('%I.clusteractors_store_write', current_schema())), 'pg_proc') FROM '^revision (\d+)')::integer > 3 THEN
     RETURN;
 END IF;

@@ -16,7 +16,7 @@ internal sealed class VersionsAhead(FleetDatabase database, TimeProvider time, I
 
     private readonly UpkeepTask _removal = new("remove old changes", log);
 
-    // The change with the version itself stays, because it may be the last one (P5). Locking the rows would need the privilege UPDATE (M5).
+    // The change with the version itself stays, because it may be the last one (P5). Locking the rows would need the privilege UPDATE (S5).
     // Instead, batches remove only past changes and this only future ones, and an advisory lock admits one instance. Its key is "ClAc" in ASCII.
     private readonly string _remove = $"""
         DELETE FROM {database.Schema}.clusteractors_store_changes WHERE version = ANY (ARRAY(
