@@ -7,29 +7,20 @@ public class RoomLayerSpecs
 {
     private const string Project = "ClusterActors.Rooms";
 
-    // From the lowest to the highest. docs/contribute/source-map.md describes the folders.
-    private static readonly string[][] Layers =
+    // Five groups of layers, from the lowest to the highest. docs/contribute/source-map.md describes the folders.
+    private static readonly string[][] Foundation = [["Primitives", "Time"], ["Api"], ["Classes"], ["Json"]];
+    private static readonly string[][] Data = [["Records"], ["Requests"], ["Storage"]];
+    private static readonly string[][] Services = [["Types"], ["Telemetry"], ["Calls"], ["Context"]];
+
+    private static readonly string[][] Features =
     [
-        ["Primitives", "Time"],
-        ["Api"],
-        ["Classes"],
-        ["Json"],
-        ["Records"],
-        ["Requests"],
-        ["Storage"],
-        ["Types"],
-        ["Telemetry"],
-        ["Calls"],
-        ["Context"],
         ["Access", "Alarms", "History", "Jobs", "Keys", "OneWay", "Projections", "Subscribers", "Watching"],
         ["Memory", "Turns"],
         ["Features"],
-        ["Dispatch"],
-        ["Lifecycle"],
-        ["Operations"],
-        ["Sharding"],
-        ["Hosting"],
     ];
+
+    private static readonly string[][] Runtime = [["Dispatch"], ["Lifecycle"], ["Operations"], ["Sharding"], ["Hosting"]];
+    private static readonly string[][] Layers = [.. Foundation, .. Data, .. Services, .. Features, .. Runtime];
 
     private static readonly SourceFile[] Files = [.. SourceTree.Files.Where(file => PartsOf(file)[1] == Project)];
     private static readonly TypeDefinition[] Types = [.. Assemblies.ModuleOf(Project).Types];
