@@ -10,7 +10,7 @@ namespace ClusterActors.Client;
 
 /// <summary>
 /// An <see cref="IFleetPublisher"/> that uses the HTTP API. It repeats a request only if that had no effect, so no client gets a
-/// message twice. Use one instance for the whole program.
+/// message twice. Use one publisher for the whole program.
 /// </summary>
 public sealed class FleetPublisher : IFleetPublisher, IDisposable
 {

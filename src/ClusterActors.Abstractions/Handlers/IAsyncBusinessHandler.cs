@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 namespace ClusterActors.Actors.Worker;
 
 /// <summary>
-/// Handles the clients of a worker asynchronously. One instance serves all clients. Calls for one client run one at a
+/// Handles the clients of a worker asynchronously. One object serves all clients. Calls for one client run one at a
 /// time, in message order. Calls for different clients run concurrently.
 /// </summary>
 /// <remarks>

@@ -5,7 +5,7 @@ namespace ClusterActors.Actors.Worker;
 
 /// <summary>
 /// Handles the clients of a worker on worker threads, which it may block. To use <c>await</c>, implement
-/// <see cref="IAsyncBusinessHandler"/>. One instance serves all clients. Calls for one client run one at a time, in
+/// <see cref="IAsyncBusinessHandler"/>. One object serves all clients. Calls for one client run one at a time, in
 /// message order. Calls for different clients run concurrently.
 /// </summary>
 /// <remarks>

@@ -4,7 +4,7 @@ namespace ClusterActors.Actors.Worker;
 /// Converts the messages that a client receives through a group, its user or its connection id. It lets clients with
 /// different formats share a group. See <see cref="IClient.Encoder"/>.
 /// </summary>
-/// <remarks>Use one instance for all clients of a format: members with the same instance share the converted message.</remarks>
+/// <remarks>Use one encoder for all clients of a format: members with the same encoder share the converted message.</remarks>
 public interface IMessageEncoder
 {
     /// <summary>

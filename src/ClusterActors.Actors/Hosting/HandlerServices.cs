@@ -131,7 +131,7 @@ internal static class HandlerServices
         HandlerHost host;
         try
         {
-            // If the assembly registers the handler too, its services must get this instance and not a second one.
+            // If the assembly registers the handler too, its services must get this object and not a second one.
             host = HandlerHost.Build(system, type, TimeProvider.System, services => services.AddSingleton(type, handler));
         }
         catch (Exception failure)
@@ -155,7 +155,7 @@ internal static class HandlerServices
         foreach (var path in ScopedDependencies.Find(type, services))
         {
             Logging.GetLogger(system, type).Warning(
-                "The handler depends on the scoped service {Service} ({Path}). One handler serves all clients, so they would share one instance of it. "
+                "The handler depends on the scoped service {Service} ({Path}). One handler serves all clients, so they would share that service. "
                     + ScopedAdvice,
                 TypeNames.Of(path[^1]), string.Join(" -> ", path.Select(TypeNames.Of)));
         }

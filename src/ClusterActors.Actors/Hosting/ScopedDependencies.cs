@@ -15,7 +15,7 @@ internal sealed record ServiceCatalog(IServiceCollection Services);
 internal sealed class ScopedDependencies
 {
     /// <summary>One way in which the container provides a service.</summary>
-    /// <param name="IsScoped">Whether there is one instance per scope.</param>
+    /// <param name="IsScoped">Whether there is one object per scope.</param>
     /// <param name="Implementation">The class whose constructor to follow, if that is known.</param>
     private readonly record struct Registration(bool IsScoped, Type? Implementation);
 

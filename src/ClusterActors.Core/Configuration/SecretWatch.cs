@@ -22,7 +22,7 @@ internal sealed record SecretWatch
     /// <summary>Evaluates one poll.</summary>
     /// <param name="inUse">The secrets in use.</param>
     /// <param name="read">Reads the files of a pair.</param>
-    /// <returns>The next state, and the secrets to use. They are the same instance if nothing has changed.</returns>
+    /// <returns>The next state, and the secrets to use. They are the same object if nothing has changed.</returns>
     public (SecretWatch Watch, SecuritySettings Security) Poll(SecuritySettings inUse, Func<SecretPair, (SecretPair? Pair, string? Problem)> read)
     {
         var (previous, problems) = (Previous.Clear(), Problems);

@@ -7,7 +7,7 @@ namespace ClusterActors.Core.Logs;
 
 /// <summary>
 /// Rate-limits log lines that a remote peer can trigger, such as rejections. The first of a kind is logged immediately, and the
-/// rest as one line per minute with a count. Thread-safe; one instance per actor system.
+/// rest as one line per minute with a count. Thread-safe; one per actor system.
 /// </summary>
 internal sealed class LogThrottle : IDisposable
 {

@@ -19,7 +19,7 @@ internal sealed record FleetRoster(ImmutableArray<string> Workers, ImmutableArra
 
     public bool IsLarge() => Workers.Length >= Large;
 
-    /// <summary>Returns the roster after the latest reports; this instance if nothing has changed.</summary>
+    /// <summary>Returns the roster after the latest reports; this object if nothing has changed.</summary>
     public FleetRoster Next(PlannerFacts facts)
     {
         string[] running = [.. facts.Workers.Keys.Where(node => facts.IsLive(node) && !facts.IsLeaving(node))];

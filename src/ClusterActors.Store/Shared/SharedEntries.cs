@@ -7,7 +7,7 @@ namespace ClusterActors.Store.Shared;
 /// One RocksDB for the entries of many stores. The keys of a store begin with its generation (i64, big-endian). All stores are
 /// flushed together. Thread-safe.
 /// </summary>
-/// <param name="database">The database, which this instance disposes of. It has no entries of its own.</param>
+/// <param name="database">The database, which this object disposes of. It has no entries of its own.</param>
 internal sealed class SharedEntries(EntryStore database) : IDisposable
 {
     // In the order of the keys, because all its bytes are 0xFF.

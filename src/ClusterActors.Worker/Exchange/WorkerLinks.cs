@@ -11,7 +11,7 @@ namespace ClusterActors.Worker.Exchange;
 
 /// <summary>
 /// One actor's links to the other workers: it dials, sends the queues, redials and resends. The exchange and the groups
-/// each have an instance, so that a slow <see cref="IBusinessHandler.OnExchange"/> cannot delay group messages.
+/// each have their own, so that a slow <see cref="IBusinessHandler.OnExchange"/> cannot delay group messages.
 /// </summary>
 /// <param name="options">Limits and names.</param>
 /// <param name="roster">The workers of the fleet.</param>

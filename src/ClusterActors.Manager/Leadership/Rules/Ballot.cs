@@ -105,7 +105,7 @@ internal sealed class IncarnationTable
     /// <summary>Keeps the entries of some voters.</summary>
     public IncarnationTable Where(Func<string, bool> keeps) => new(Entries.RemoveAll(entry => !keeps(entry.Key)));
 
-    /// <summary>Keeps the entry with the higher number for each voter. Returns this instance if nothing changes.</summary>
+    /// <summary>Keeps the entry with the higher number for each voter. Returns this object if nothing changes.</summary>
     public IncarnationTable Merge(IncarnationTable other)
     {
         var merged = this;
