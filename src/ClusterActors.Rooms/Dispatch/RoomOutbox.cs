@@ -5,19 +5,18 @@ using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Turns;
-using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Dispatch;
 
 /// <summary>
-/// The replies and messages of one room that wait for a write. One batch is being written while the next one collects the turns
-/// that complete meanwhile. It belongs to one <see cref="Lifecycle.RoomActor"/>.
+/// The replies and messages of one room that wait for a write (R7). One batch is being written while the next one collects the turns
+/// that complete meanwhile (R5). It belongs to one <see cref="Lifecycle.RoomActor"/>.
 /// </summary>
 /// <param name="context">The worker's rooms.</param>
-/// <param name="type">The room type.</param>
-/// <param name="instance">Writes the batches.</param>
+/// <param name="room">The room.</param>
+/// <param name="committer">Writes the batches.</param>
 /// <param name="recent">Learns of each reply that leaves.</param>
-internal sealed class RoomOutbox(RoomContext context, RoomType type, RoomInstance instance, RecentCalls recent)
+internal sealed class RoomOutbox(RoomContext context, LoadedRoom room, RoomCommitter committer, RecentCalls recent)
 {
     private RoomBatch? _open;
 
@@ -50,20 +49,20 @@ internal sealed class RoomOutbox(RoomContext context, RoomType type, RoomInstanc
             RequestWrite();
     }
 
-    /// <summary>Replies with the outcome of a call. The outcome of a resend is always stored; see <see cref="PendingCall"/>.</summary>
+    /// <summary>Replies with the outcome of a call, and adds its receipt (R8). A resend always gets one; see <see cref="PendingCall"/>.</summary>
     public void Answer(RoomRequest request, RoomReply reply, bool changesRecord, long started = 0)
     {
         reply = request.WithEffects(reply);
         if (changesRecord || request.IsResend)
         {
-            reply = instance.Receipts.Record(request, reply);
+            reply = room.Receipts.Record(request, reply);
             RequestWrite();
         }
 
         Hold(new HeldReply(request, reply, started));
     }
 
-    /// <summary>Sends a reply once the earlier changes are durable.</summary>
+    /// <summary>Sends a reply once the earlier changes are durable (R7).</summary>
     public void Hold(HeldReply reply)
     {
         if (IsEmpty)
@@ -80,21 +79,21 @@ internal sealed class RoomOutbox(RoomContext context, RoomType type, RoomInstanc
             return false;
         Writing = batch;
         _open = null;
-        var commit = instance.CommitAsync(batch);
+        var commit = committer.CommitAsync(batch);
         if (commit.IsCompleted)
             return true;
         batch.SendAfter(commit.AsTask(), actor);
         return false;
     }
 
-    /// <summary>Sends the replies of the batch whose write has ended, or tells their callers to try again.</summary>
+    /// <summary>Sends the replies of the batch whose write has ended, or tells their callers to try again (R3).</summary>
     public void EndWrite()
     {
         var batch = Writing!;
         Writing = null;
         if (batch.Outcome == BatchOutcome.Committed)
         {
-            instance.Committed = batch.Record ?? instance.Committed;
+            room.Committed = batch.Record ?? room.Committed;
             foreach (var reply in batch.Replies)
                 Release(reply);
         }
@@ -110,7 +109,7 @@ internal sealed class RoomOutbox(RoomContext context, RoomType type, RoomInstanc
         }
 
         if (batch.HasLostMessages || batch is { Outcome: BatchOutcome.Unknown, Publications.Count: > 0 })
-            _ = LostMessages.RestartAsync(context, instance.Key);
+            _ = LostMessages.RestartAsync(context, room.Key);
     }
 
     /// <summary>Drops the changes whose write has not begun.</summary>
@@ -126,7 +125,7 @@ internal sealed class RoomOutbox(RoomContext context, RoomType type, RoomInstanc
     private void Release(HeldReply held)
     {
         if (held.Started != 0)
-            context.Monitor!.CallEnded(type, held.Started);
+            context.Monitor.CallEnded(room.Type, held.Started);
         if (held.Reply.Status == RoomStatus.Done)
             held.Request.Nested?.Release();
         if (held.Reply.Status == RoomStatus.Forgotten)

@@ -7,7 +7,7 @@ using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Jobs;
 
-/// <summary>Keeps the rooms with jobs running, and removes the markers that no record names. Thread-safe.</summary>
+/// <summary>Keeps the rooms with jobs running, and removes the markers that no record names (R15). Thread-safe.</summary>
 /// <remarks>
 /// A sweep visits the room of each <see cref="IndexEntry.WorkMarker"/>. Each worker sweeps when it joins, and the one that keeps the scanners also
 /// sweeps when another has gone. That one also patrols the markers slowly, for restored rooms and for markers whose write has arrived late. A room that
@@ -94,7 +94,7 @@ internal sealed class JobRecovery(RoomContext context, RoomClock clock)
             if (_failedListings > 0)
                 Problem = failure is OperationCanceledException ? "the store does not reply" : failure.Message;
             if (++_failedListings > QuietFailures && !stopping.IsCancellationRequested)
-                context.Monitor!.RecoveryFailed("list the rooms that have jobs", failure);
+                context.Monitor.RecoveryFailed("list the rooms that have jobs", failure);
         }
 
         if (TakeVisits() is { } visits)
@@ -179,7 +179,7 @@ internal sealed class JobRecovery(RoomContext context, RoomClock clock)
         }
         catch (Exception failure) when (!cancel.IsCancellationRequested)
         {
-            context.Monitor!.RecoveryFailed("start a room that has jobs", failure);
+            context.Monitor.RecoveryFailed("start a room that has jobs", failure);
             Revisit(visit.Room, visit.Marker);
         }
     }

@@ -10,7 +10,7 @@ namespace ClusterActors.Rooms.Keys;
 /// <summary>Reads, writes and removes the segments of a room's <see cref="KeyTable"/>. It belongs to one <see cref="Lifecycle.RoomActor"/>.</summary>
 /// <remarks>
 /// The segments are <see cref="SegmentRecords"/>, so backups have them. Each has a random id and expires by itself. One that no
-/// record names, as after a crash, a restore or the write of a replaced instance, is therefore harmless.
+/// record names, as after a crash, a restore or the write of a replaced actor, is therefore harmless (R4).
 /// </remarks>
 internal sealed class RoomKeys(RoomContext context, RoomType type, RoomKey room, KeyTable table)
 {
@@ -147,7 +147,7 @@ internal sealed class RoomKeys(RoomContext context, RoomType type, RoomKey room,
         }
         catch (Exception failure)
         {
-            context.Monitor!.Failed(type, room.Id, "keys", $"{failure.Message} No key is lost, and it is tried again with the next save.");
+            context.Monitor.Failed(type, room.Id, "keys", $"{failure.Message} No key is lost, and it is tried again with the next save.");
         }
     }
 
@@ -160,7 +160,7 @@ internal sealed class RoomKeys(RoomContext context, RoomType type, RoomKey room,
         }
         catch (Exception failure)
         {
-            context.Monitor!.Failed(type, room.Id, "keys", $"{failure.Message} An old copy of some keys stays in the store until it expires.");
+            context.Monitor.Failed(type, room.Id, "keys", $"{failure.Message} An old copy of some keys stays in the store until it expires.");
         }
     }
 }

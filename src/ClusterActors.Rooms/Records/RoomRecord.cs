@@ -89,7 +89,7 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>Whether the record is needed only as a fence and for its receipts and keys.</summary>
     public bool Expires => IsEmpty && !Relations.IsInUse && !History.IsInUse;
 
-    /// <summary>Whether the next instance must start right after a move.</summary>
+    /// <summary>Whether the room's next actor must start right after a move.</summary>
     public bool MustContinue => Relations.NeedsWake || HasActiveJobs;
 
     /// <summary>Whether the room needs an entry in the alarm index.</summary>
@@ -104,18 +104,18 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>Whether its entry of the alarm index wakes the room as soon as a job needs that.</summary>
     public bool WakesForJobs(long now) => Jobs.Values.All(job => job.IsSetAside || Indexed?.Due <= Math.Max(now, job.IsGivenUp ? 0 : job.RetryAt));
 
-    /// <summary>Returns the record with the marker that its work needs. It returns the same object if it has that already.</summary>
+    /// <summary>Returns the record with the marker that its work needs (R15). It returns the same object if it has that already.</summary>
     public RoomRecord Marked()
     {
         var marker = IndexEntry.WorkMarker.For(this);
         return marker?.Due == Marker?.Due ? this : this with { Marker = marker?.NewPosition() };
     }
 
-    /// <summary>Returns the record with the index entry that its alarms and its unfinished work need.</summary>
+    /// <summary>Returns the record with the index entry that its alarms and its unfinished work need (R13).</summary>
     /// <remarks>An entry that is too early is kept until it is due, so that postponing an alarm costs no further write.</remarks>
     /// <param name="now">The current time.</param>
     /// <param name="recheckAt">When to wake the room for an alarm that is due already. The past means immediately.</param>
-    /// <param name="isMoving">Whether the instance is stopping, so that the next one must take over its work.</param>
+    /// <param name="isMoving">Whether the room's actor is stopping, so that the next one must take over its work.</param>
     public RoomRecord Reindexed(long now, long recheckAt, bool isMoving = false)
     {
         if (!NeedsWake)

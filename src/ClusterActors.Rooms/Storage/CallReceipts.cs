@@ -9,7 +9,7 @@ namespace ClusterActors.Rooms.Storage;
 /// <param name="ResentAt">The latest <see cref="RoomRequest.SentAt"/> of a resend that has run in this slot; 0 if none has.</param>
 internal readonly record struct Receipt(RoomReply Reply, long SentAt, long ResentAt)
 {
-    /// <summary>Counts the receipts that this instance has recorded; 0 for one that it has loaded.</summary>
+    /// <summary>Counts the receipts that this actor has recorded; 0 for one that it has loaded.</summary>
     public long Number { get; init; }
 
     /// <summary>Whether the reply is still stored. Otherwise the receipt only shows that the call has run.</summary>
@@ -24,7 +24,7 @@ internal readonly record struct Receipt(RoomReply Reply, long SentAt, long Resen
 
 /// <summary>
 /// The outcomes of a room's recent calls. They are stored with the state, so that a call that is sent again after a crash
-/// or a hand-off gets its first reply and does not run twice.
+/// or a hand-off gets its first reply and does not run twice (R8).
 /// </summary>
 /// <remarks>
 /// When the replies are too large, the oldest are dropped and their ids remain, so that other calls are not affected. Whole

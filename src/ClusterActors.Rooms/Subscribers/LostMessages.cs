@@ -5,10 +5,10 @@ using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Subscribers;
 
-/// <summary>Makes sure that subscribers learn of messages that a room has committed and may not have sent.</summary>
+/// <summary>Makes sure that subscribers learn of messages that a room has committed and may not have sent (R10).</summary>
 /// <remarks>
-/// A write whose calls have published sets <see cref="RoomRecord.PublishedAt"/>. The instance clears it when it stops, or has not
-/// published for <see cref="Quiet"/>. An instance that finds it set reports a gap, so it is enough to start the room again.
+/// A write whose calls have published sets <see cref="RoomRecord.PublishedAt"/>. The actor clears it when it stops, or has not
+/// published for <see cref="Quiet"/>. An actor that finds it set reports a gap, so it is enough to start the room again.
 /// </remarks>
 internal static class LostMessages
 {
@@ -17,7 +17,7 @@ internal static class LostMessages
 
     private const int MaxChecks = 16;
 
-    /// <summary>Starts a room whose instance has failed. If that fails too, it reports the gap itself. It never throws.</summary>
+    /// <summary>Starts a room whose actor has failed. If that fails too, it reports the gap itself. It never throws.</summary>
     public static async Task RestartAsync(RoomContext context, RoomKey room)
     {
         var failedAt = context.Clock.Now;
@@ -46,7 +46,7 @@ internal static class LostMessages
     public static Task ReportAsync(RoomContext context, RoomKey room, long publishedAt)
     {
         if (context.Types.Find(room.Type) is { } type)
-            context.Monitor!.Failed(type, room.Id, "publish", "Its last messages may be lost, so its subscribers are notified of a gap.");
+            context.Monitor.Failed(type, room.Id, "publish", "Its last messages may be lost, so its subscribers are notified of a gap.");
         var age = Math.Clamp(context.Clock.Now - publishedAt - Tolerances.ClockSkew, 0, int.MaxValue);
         return context.Node.Audience.ReportGapAsync(room, TimeSpan.FromMilliseconds(age));
     }

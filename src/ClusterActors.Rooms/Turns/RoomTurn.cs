@@ -40,7 +40,7 @@ internal readonly record struct RoomTimer(long Due, long Period, long Wait);
 
 /// <summary>
 /// One run of a room's code. It collects what that code changes. The room's actor applies the changes when the run has
-/// completed, or drops them if it has thrown. The turn is also the message that tells the actor of the completion.
+/// completed, or drops them if it has thrown (R5). The turn is also the message that tells the actor of the completion.
 /// </summary>
 /// <remarks>It runs outside the actor, so that the actor can cancel and abandon code that blocks its thread.</remarks>
 internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType type, RoomKey key, TurnKind kind, string name)
@@ -435,8 +435,8 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
         return RoomReply.Of(Request!, RoomStatus.Done);
     }
 
-    private RoomSpan? StartSpan() => Request is { } request ? context.Monitor!.Traces.StartCall(request)
-        : kind == TurnKind.Alarm ? context.Monitor!.Traces.StartAlarm(key, name, Record.Alarms[name])
+    private RoomSpan? StartSpan() => Request is { } request ? context.Monitor.Traces.StartCall(request)
+        : kind == TurnKind.Alarm ? context.Monitor.Traces.StartAlarm(key, name, Record.Alarms[name])
         : null;
 
     private async ValueTask EndScopeAsync(IServiceScope scope)
@@ -447,7 +447,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
         }
         catch (Exception failure)
         {
-            context.Monitor!.Failed(type, key.Id, "dispose", failure);
+            context.Monitor.Failed(type, key.Id, "dispose", failure);
         }
     }
 
@@ -469,7 +469,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
         {
             var problem = $"{this} has changed {member} without Save, so the change is lost at the next refusal, exception or move. "
                 + "Call Save(State), or keep a temporary value in a field of the room.";
-            context.Monitor!.Failed(type, key.Id, StateSnapshot.Operation, problem);
+            context.Monitor.Failed(type, key.Id, StateSnapshot.Operation, problem);
         }
     }
 
