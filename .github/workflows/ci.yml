@@ -4,8 +4,18 @@ on:
   push:
     branches: [main]
   pull_request:
-  # The workflow Release runs these checks on its tag before it packs.
+  # The workflows Release and Nightly call this one.
   workflow_call:
+    inputs:
+      parts:
+        description: A JSON list with the parts of .ci/run for each job. The default has all parts that a push runs.
+        type: string
+      strict:
+        description: Whether to run as root with the newest PostgreSQL, and to fail if a test is skipped.
+        type: boolean
+      minutes:
+        description: The time limit of each job.
+        type: number
 
 permissions:
   contents: read
@@ -18,11 +28,11 @@ jobs:
   check:
     name: ${{ matrix.parts }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ inputs.minutes || 90 }}
     strategy:
       fail-fast: false
       matrix:
-        parts: [test, slow, pg api format smoke]
+        parts: ${{ fromJSON(inputs.parts || '["test", "slow", "pg api format smoke"]') }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -38,13 +48,27 @@ jobs:
             ~/.nuget/packages
             ~/.cache/clusteractors
           key: ${{ runner.os }}-${{ matrix.parts }}-${{ hashFiles('Directory.Packages.props', '.config/dotnet-tools.json', '.ci/previous-release') }}
-      - run: .ci/run ${{ matrix.parts }}
+      - if: ${{ !inputs.strict }}
+        run: .ci/run ${{ matrix.parts }}
+      - if: inputs.strict
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - if: inputs.strict
+        name: Run .ci/run --strict ${{ matrix.parts }} as root
+        run: |
+          # A test limits the memory of a child cgroup. Only the root cgroup can have both processes and such a child.
+          echo $$ | sudo tee /sys/fs/cgroup/cgroup.procs
+          sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run --strict ${{ matrix.parts }}
+      - if: inputs.strict
+        name: Let the runner save its cache
+        run: sudo chown -R "$USER" ~/.nuget ~/.cache
 
   # Most tests that start a node as a process need Linux. These projects run their nodes inside the test process.
   platform:
     name: ${{ matrix.os }}, .NET ${{ matrix.runtime }}
     # A release depends only on the supported platform.
-    if: github.ref_type != 'tag'
+    if: ${{ !inputs.strict }}
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     strategy:

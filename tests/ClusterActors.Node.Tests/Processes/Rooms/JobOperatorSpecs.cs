@@ -75,6 +75,7 @@ public sealed class JobOperatorSpecs(PostgreSqlServer server) : IClassFixture<Po
     }
 
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public async Task Nodes_of_version_0_9_are_named_and_get_no_request_about_jobs()
     {
         var handler = $"worker.handler=\"Auction.Worker.AuctionHandler, {PreviousRelease.AuctionWorkerOfVersion09}\"";

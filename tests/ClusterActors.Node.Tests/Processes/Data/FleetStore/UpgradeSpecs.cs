@@ -115,6 +115,7 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Category", "Soak")]
     public async Task Partitions_of_version_0_7_are_converted_and_a_worker_can_go_back()
     {
         var previous = PreviousRelease.OuterOfVersion07;
