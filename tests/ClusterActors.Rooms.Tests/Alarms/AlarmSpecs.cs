@@ -161,6 +161,30 @@ public class AlarmSpecs
     }
 
     [Fact]
+    public async Task A_live_room_fires_its_alarm_without_a_scanner()
+    {
+        await using var rooms = Harness();
+        await rooms.RunAsync(room => room.Alarms.Set("close", 10 * Second));
+        await rooms.FinishMessagesAsync();
+
+        _clock.Advance(10 * Second);
+
+        Assert.Equal(1, await rooms.Room.CallAsync(new Count()));
+    }
+
+    [Fact]
+    public async Task A_room_removes_the_entry_that_its_record_no_longer_names()
+    {
+        await using var rooms = Harness();
+        await rooms.RunAsync(room => room.Alarms.Set("close", 10 * Second));
+        Assert.Single(_store.Alarms);
+
+        await rooms.RunAsync(room => room.Alarms.Cancel("close"));
+
+        Assert.Empty(_store.Alarms);
+    }
+
+    [Fact]
     public async Task An_instance_that_was_fenced_off_does_not_release_the_entry_of_its_successor()
     {
         await using var old = Harness();

@@ -1,6 +1,9 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using ClusterActors.Rooms.Time;
 using ClusterActors.TestSupport;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Rooms.Tests;
 
@@ -69,6 +72,19 @@ public class RoomCallSpecs
 
         // A resend that crosses a reply on a slow machine may add a write.
         Assert.InRange(rooms.Store.Writes - writes, 1, 2);
+    }
+
+    [Fact]
+    public async Task A_call_that_only_reads_costs_no_write()
+    {
+        // The clock stands still, so no call is sent again. A room would store the reply to that.
+        await using var rooms = new RoomHarness(services: services => new Script().AddTo(services.AddSingleton(new RoomClock(new FakeTimeProvider()))));
+        await rooms.Room.CallAsync(new Increment());
+        var writes = rooms.Store.Writes;
+
+        Assert.Equal(1, await rooms.Room.CallAsync(new Count()));
+
+        Assert.Equal(writes, rooms.Store.Writes);
     }
 
     [Fact]

@@ -109,6 +109,51 @@ public class JobRecoverySpecs
     }
 
     [Fact]
+    public async Task The_rooms_with_jobs_start_when_a_worker_has_gone()
+    {
+        await using var rig = new JobRig();
+        var recovery = new JobRecovery(rig.Rooms.Runtime.Context, new RoomClock(rig.Clock));
+        rig.Script.OnJob = (_, cancel) => Task.Delay(Timeout.Infinite, cancel);
+        await recovery.RunAsync(default);
+        await StoreJobOnAnotherWorkerAsync(rig);
+
+        recovery.NoteWorkerGone();
+        await recovery.RunAsync(default);
+
+        Assert.True(rig.Rooms.Runtime.Types.IsLive(RoomHarness.Key));
+        await Eventually.EqualsAsync(1, () => rig.Script.CountOf("job a 1"), "the attempts");
+    }
+
+    [Fact]
+    public async Task An_actor_that_was_fenced_off_does_not_release_the_marker_of_its_successor()
+    {
+        await using var rig = new JobRig();
+        rig.Script.OnJob = (_, cancel) => Task.Delay(Timeout.Infinite, cancel);
+        await rig.Rooms.Room.CallAsync(new Increment());
+        await StoreJobOnAnotherWorkerAsync(rig);
+
+        await rig.Rooms.Runtime.Recovery.RunAsync(default);
+
+        Assert.Equal(1, rig.Markers);
+    }
+
+    [Fact]
+    public async Task A_late_alarm_is_counted_only_until_its_turn_has_ended()
+    {
+        await using var rig = new JobRig();
+        var mayEnd = RoomHarness.Gate();
+        rig.Script.BeforeDue = (_, _) => mayEnd.Task;
+        await rig.Rooms.RunAsync(room => room.Alarms.Set("late", room.Now - (10 * Step)));
+        await Eventually.EqualsAsync(1, () => rig.Script.CountOf("alarm late"), "the alarms");
+        Assert.Equal(["alarm:late"], (await rig.ReadAsync()).Unfinished.Keys);
+
+        mayEnd.SetResult();
+        await rig.Rooms.Room.CallAsync(new Count());
+
+        Assert.Empty((await rig.ReadAsync()).Unfinished);
+    }
+
+    [Fact]
     public async Task After_a_move_the_next_attempt_waits_until_the_cancelled_one_has_ended()
     {
         await using var rig = new JobRig();
@@ -251,5 +296,13 @@ public class JobRecoverySpecs
             fatal.Enqueue(true);
             return RoomHarness.Gate().Task;
         }
+    }
+
+    /// <summary>Stores a job that has not begun, and ends the process that has stored it.</summary>
+    private static async Task StoreJobOnAnotherWorkerAsync(JobRig rig)
+    {
+        await using var other = rig.NewProcess();
+        await other.Runtime.Jobs.StopAsync();
+        await other.RunAsync(room => room.Jobs.Start("a", new Work()));
     }
 }

@@ -11,12 +11,12 @@ namespace ClusterActors.Rooms.Tests;
 /// <summary>Rooms that have run under a clock that was a year ahead.</summary>
 public class CorrectedClockSpecs
 {
-    /// <summary>Real time, except that its uptime can skip ahead.</summary>
+    /// <summary>Real timers, with an uptime that moves only when it skips ahead.</summary>
     private sealed class SkippingUptime : TimeProvider
     {
         private long _skipped;
 
-        public override long GetTimestamp() => base.GetTimestamp() + Volatile.Read(ref _skipped);
+        public override long GetTimestamp() => TimestampFrequency + Volatile.Read(ref _skipped);
 
         public void Skip(int seconds) => Interlocked.Add(ref _skipped, seconds * TimestampFrequency);
     }
@@ -98,9 +98,22 @@ public class CorrectedClockSpecs
                 return _store.Alarms.Count == 0;
             },
             "the room is woken");
+    }
 
-        Task AddMisplacedEntryAsync() => _store.AddAlarmAsync(
-            AlarmIndex.EntryOf(RoomHarness.Key, new IndexEntry.Wake(_clock.GetUtcNow().ToUnixTimeMilliseconds(), WasDueSoon: true).NewPosition()), default);
+    [Fact]
+    public async Task A_scanner_whose_clock_is_set_back_looks_into_the_future_before_its_pause_has_ended()
+    {
+        var time = new SkippingUptime();
+        await AddMisplacedEntryAsync(ahead: Error);
+        await using var rooms = new RoomHarness(_store, clock: _clock, services: services => _script.AddTo(services.AddSingleton(new RoomClock(time))));
+        rooms.WithKeeper();
+        await Eventually.EqualsAsync(0, () => _store.Alarms.Count, "the entries after the scanner's start");
+        await AddMisplacedEntryAsync();
+
+        _clock.AdjustTime(_clock.GetUtcNow() - Error);
+        time.Skip(seconds: 10);
+
+        await Eventually.EqualsAsync(0, () => _store.Alarms.Count, "the entries after the next full pass");
     }
 
     [Fact]
@@ -170,6 +183,13 @@ public class CorrectedClockSpecs
     private static bool HasFailed(RoomRecord record) => record.Relations.Outgoing.Exists(call => call.Failures > 0)
         || record.Alarms.Values.Any(alarm => alarm.Failures > 0)
         || record.Jobs.Values.Any(job => job.Failures > 0);
+
+    // All entries are in one shard, so that the same scanner finds them.
+    private Task AddMisplacedEntryAsync(TimeSpan ahead = default)
+    {
+        var position = new IndexEntry.Wake((_clock.GetUtcNow() + ahead).ToUnixTimeMilliseconds(), WasDueSoon: true).NewPosition();
+        return _store.AddAlarmAsync(AlarmIndex.EntryOf(RoomHarness.Key, position with { Token = position.Token & -AlarmIndex.Shards }), default);
+    }
 
     private RoomHarness Start() => new(_store, clock: _clock, script: _script);
 }

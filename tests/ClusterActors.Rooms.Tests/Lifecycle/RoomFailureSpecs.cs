@@ -34,6 +34,20 @@ public class RoomFailureSpecs
         Assert.Equal((runs, 2), (rooms.Script.CountOf("increment"), rooms.Script.CountOf("start")));
     }
 
+    [Theory]
+    [InlineData("unavailable", true)]
+    [InlineData("timeout", false)]
+    public async Task A_caller_gets_Retry_only_if_its_write_was_certainly_rejected(string failure, bool isRejected)
+    {
+        await using var rooms = new RoomHarness();
+        await rooms.Room.CallAsync(new Count());
+        rooms.Store.OnNextWrite(_ => throw new FleetStoreException(failure, "The store has failed."));
+
+        var reply = await SendAsync(rooms, sequence: 1, rooms.Script.Step(room => room.Add()), isResend: false);
+
+        Assert.Equal(isRejected ? RoomStatus.Retry : RoomStatus.Interrupted, reply.Status);
+    }
+
     [Fact]
     public async Task A_call_whose_reply_was_lost_gets_the_same_reply_from_the_next_instance()
     {
@@ -211,6 +225,25 @@ public class RoomFailureSpecs
         await Eventually.EqualsAsync(1, () => rooms.Script.CountOf("resumed"), "the call has resumed");
         Assert.Equal(0, await rooms.Room.CallAsync(new Count()));
         Assert.Equal(2, rooms.Script.CountOf("start"));
+    }
+
+    [Fact]
+    public async Task A_request_that_is_turned_away_does_not_wait_for_the_write_in_flight()
+    {
+        await using var rooms = new RoomHarness();
+        await rooms.Room.CallAsync(new Count());
+        var gate = rooms.Store.HoldNextWrite();
+        var saving = rooms.Room.CallAsync(new Increment());
+        await Eventually.HoldsAsync(() => rooms.Store.Writes >= 2, "the write has begun");
+
+        RoomReply? expired = null;
+        rooms.Router.Send(Request(sequence: 1, rooms.Script.Step(room => room.Add()), reply => expired = reply, timeLeft: -60_000));
+        rooms.Router.Send(Request(sequence: 2, rooms.Script.Step(_ => rooms.Script.Events.Enqueue("next")), _ => { }));
+        await Eventually.EqualsAsync(1, () => rooms.Script.CountOf("next"), "the runs of the next request");
+
+        Assert.Equal(RoomStatus.Retry, expired?.Status);
+        gate.SetResult();
+        Assert.Equal(1, await saving);
     }
 
     [Fact]

@@ -76,9 +76,39 @@ public class StaleRoomsSpecs
         Assert.Equal(0, await rooms.Room.CallAsync(new Count()));
     }
 
+    [Fact]
+    public async Task A_room_whose_lost_write_was_in_flight_during_the_check_starts_again()
+    {
+        await using var rooms = new RoomHarness(_server);
+        await rooms.Room.CallAsync(new Count());
+        var (written, reply) = (RoomHarness.Gate(), RoomHarness.Gate());
+        var replicated = (await _server.ReadAsync(RoomHarness.Key, default))!;
+        rooms.Store.OnNextWrite(async write =>
+        {
+            var version = await write();
+            written.SetResult();
+            await reply.Task;
+            return version;
+        });
+        var call = rooms.Room.CallAsync(new Increment());
+        await written.Task.WaitAsync(Eventually.Limit);
+
+        await _server.LoseAsync(RoomHarness.Key.Id, replicated);
+        var reads = _server.Reads;
+        var check = new StaleRooms(rooms.Runtime.Context).StopLostAsync(_server, default);
+        await Eventually.HoldsAsync(() => _server.Reads > reads, "the check has read the record");
+        reply.SetResult();
+        await Task.WhenAll(call, check);
+
+        Assert.Equal(0, await rooms.Room.CallAsync(new Count()));
+    }
+
     private sealed class Replicated : IFailoverRoomStore
     {
         private int _failovers;
+        private int _reads;
+
+        public int Reads => Volatile.Read(ref _reads);
 
         public MemoryRoomStore Primary { get; } = new();
 
@@ -94,7 +124,11 @@ public class StaleRoomsSpecs
 
         public async Task<string?> ReadVersionAsync(RoomKey room, CancellationToken cancellation) => (await ReadAsync(room, cancellation))?.Version;
 
-        public Task<StoredRoom?> ReadAsync(RoomKey room, CancellationToken cancellation) => Primary.ReadAsync(room, cancellation);
+        public Task<StoredRoom?> ReadAsync(RoomKey room, CancellationToken cancellation)
+        {
+            Interlocked.Increment(ref _reads);
+            return Primary.ReadAsync(room, cancellation);
+        }
 
         public Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation) =>
             Primary.TryWriteAsync(room, json, expected, lifetime, cancellation);

@@ -156,6 +156,7 @@ public class ProjectionPassSpecs
         await using var rig = await new ProjectionRig().StartAsync();
         await rig.Rooms.Room.CallAsync(new Increment());
         await rig.SettlesAsync();
+        Assert.Equal([rig.Projection.Index.Witness], rig.Store.Alarms);
         await rig.CrashAsync();
 
         await using (var older = new RoomHarness(rig.Store).WithKeeper())

@@ -56,10 +56,15 @@ public class ProjectionSpecs
         await using var rig = await new ProjectionRig { Timing = new() }.StartAsync();
         var gate = RoomHarness.Gate();
         rig.Table.Before = _ => gate.Task;
+        var added = 0;
+        rig.Rooms.Store.BeforeAddAlarm = () => Task.FromResult(Interlocked.Increment(ref added));
 
         for (var save = 0; save < 50; save++)
             await rig.Rooms.Room.CallAsync(new Increment());
         Assert.Equal(1, rig.Markers);
+
+        // The worker may add its witness once more meanwhile.
+        Assert.InRange(added, 1, 2);
         gate.SetResult();
 
         await rig.Table.ShowsAsync("a=50");
@@ -95,6 +100,34 @@ public class ProjectionSpecs
         await rig.Table.ShowsAsync("a=1 b=deleted");
         await rig.SettlesAsync();
         Assert.Equal((0, pass), (rig.Script.CountOf("start"), await rig.ReadPassAsync()));
+    }
+
+    [Fact]
+    public async Task A_worker_that_begins_to_lead_takes_over_markers_whatever_their_age()
+    {
+        await using var rig = await new ProjectionRig { Timing = new() { OrphanAge = TimeSpan.FromDays(1) } }.StartAsync();
+        rig.Table.IsDown = true;
+        await rig.Rooms["a"].CallAsync(new Increment());
+
+        await rig.CrashAsync();
+        rig.Table.IsDown = false;
+        rig.Start();
+
+        await rig.Table.ShowsAsync("a=1");
+    }
+
+    [Fact]
+    public async Task The_leading_worker_takes_over_an_old_marker_and_has_its_room_save_again()
+    {
+        var timing = new ProjectionRig().Timing with { OrphanAgeAfterLoss = TimeSpan.FromDays(1) };
+        await using var rig = await new ProjectionRig { Timing = timing }.StartAsync();
+        await rig.PutAsync("a", count: 1);
+
+        await rig.Store.AddAlarmAsync(rig.Projection.Index.NewMarker("a", RoomClock.System.Now - TimeSpan.MillisecondsPerHour), default);
+
+        await rig.Table.ShowsAsync("a=1");
+        await rig.SettlesAsync();
+        Assert.NotEqual(0, (await KeySpecs.RecordAsync(rig.Rooms)).Version);
     }
 
     [Fact]

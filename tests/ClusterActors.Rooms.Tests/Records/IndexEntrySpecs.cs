@@ -105,6 +105,16 @@ public class IndexEntrySpecs
         static IndexEntry Decode(IndexPosition? position) => IndexEntry.Of(AlarmIndex.EntryOf(Key, position!));
     }
 
+    [Fact]
+    public void A_record_is_woken_for_the_check_of_its_subscribers_and_for_its_history()
+    {
+        var subscribed = RoomRecord.Empty with { Relations = RoomRelations.None.With(new Subscription("connection", User: null, Ticket: 1)) };
+        var aging = RoomRecord.Empty with { History = HistoryLog.Empty.WithLimits(count: 0, age: 10_000).WithAppended([new HistoryItem(Now)]) };
+
+        Assert.Equal(Now + 30_000, subscribed.Reindexed(Now, recheckAt: 0).Indexed?.Due);
+        Assert.Equal(Now + 11_000, aging.Reindexed(Now, recheckAt: 0).Indexed?.Due);
+    }
+
     private static IndexEntry NextEntry(Random random) => random.Next(5) switch
     {
         0 => IndexEntry.ForWakeAt(Now + random.NextInt64(2 * RoomRecord.MaxRetryDelay), Now),

@@ -51,6 +51,18 @@ public class CallReceiptsSpecs
     }
 
     [Fact]
+    public void A_resend_is_refused_if_its_receipt_may_have_been_dropped_by_age()
+    {
+        Record(Request(slot: 0, sequence: 1, sentAt: 100), bytes: 10);
+
+        _receipts.Trim(sentBefore: 101);
+
+        Assert.Empty(_receipts.All);
+        Assert.Equal(RoomStatus.Forgotten, _receipts.Find(Request(slot: 0, sequence: 1, sentAt: 100, isResend: true))?.Status);
+        Assert.Null(_receipts.Find(Request(slot: 1, sequence: 1, sentAt: 101, isResend: true)));
+    }
+
+    [Fact]
     public void Large_replies_do_not_make_a_room_refuse_other_calls_also_after_a_move()
     {
         for (var slot = 0; slot < 100; slot++)
