@@ -4,15 +4,14 @@ namespace ClusterActors.RoomSimulation.Tests;
 
 public class RoomSimulationSpecs
 {
-    private const int QuickSeeds = 200;
     private const int AllSeeds = 100_000;
 
     [Fact]
     public async Task Rooms_keep_their_guarantees_through_random_faults()
     {
-        var (exitCode, output) = await RunAsync(1, QuickSeeds);
+        var (exitCode, output) = await RunAsync($"1-{Program.DefaultSeeds}", Program.UntilFailure);
 
-        Assert.True(exitCode == 0 && output.Contains($"{QuickSeeds} seeds, 0 failed", StringComparison.Ordinal), output);
+        Assert.True(exitCode == 0 && output.Contains($"{Program.DefaultSeeds} seeds, 0 failed", StringComparison.Ordinal), output);
     }
 
     [Fact]

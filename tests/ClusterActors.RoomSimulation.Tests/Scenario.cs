@@ -26,7 +26,9 @@ internal sealed class Scenario(World world)
 
         // Nothing calls the rooms yet, so their work must go on by itself.
         await UntilAsync(() => CatchUp.MissingEffects(world).Concat(CatchUp.StaleRows(world)));
-        foreach (var room in world.Settings.Rooms.Where(_ => world.Dice.Chance(0.5)))
+
+        // After a lease has overrun, an object may have been replaced without its knowledge. Only its next write shows that.
+        foreach (var room in world.Settings.Rooms.Where(_ => world.Cluster.HasOverrun || world.Dice.Chance(0.5)))
             await UseAsync(room);
         await UntilAsync(() => CatchUp.MissingEffects(world)
             .Concat(world.Users.Readers.Select(reader => reader.Lag()).OfType<string>())
@@ -42,9 +44,9 @@ internal sealed class Scenario(World world)
     private async Task StormAsync()
     {
         var dice = world.Dice;
-        var longestPause = dice.Pick(50, 500, 4000);
+        var longestPause = dice.Pick(50, 500, 2000);
         world.Weather.IsStormy = true;
-        for (var actions = dice.Between(4, 24); actions > 0; actions--)
+        for (var actions = dice.Between(8, 40); actions > 0; actions--)
         {
             await Scheduler.DelayAsync(dice.Spread(1, longestPause));
             world.Users.Act();
@@ -61,6 +63,7 @@ internal sealed class Scenario(World world)
         world.Weather.IsStormy = false;
         world.Clocks.Correct();
         await UntilAsync(() => world.Operator.IsBusy || Scheduler.Now <= world.Weather.CalmAt ? ["A deployment or a restore does not end."]
+            : world.Ambushes.IsBusy ? ["A call has no outcome after its timeout."]
             : world.Users.Pages.Exists(page => page.WaitingCommands > 0) ? ["A command has no outcome after its timeout."]
             : []);
     }

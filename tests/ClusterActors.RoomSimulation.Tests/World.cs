@@ -19,6 +19,9 @@ internal sealed class World
         Plans = new Plans(Dice, Scheduler, Settings);
         Table = new Table(Journal);
         Ledger = new Ledger(this);
+        Contents = new StoreContents(this);
+        Messages = new Messages(this);
+        Starts = new Starts(this);
         Sweeps = new Sweeps(this);
         Clocks = new Clocks(this);
         Cluster = new Cluster(this);
@@ -26,7 +29,8 @@ internal sealed class World
         Users = new Users(this);
         Operator = new Operator(this);
         Faults = new Faults(this);
-        UseStore(new SimulatedStore(Scheduler));
+        Ambushes = new Ambushes(this);
+        Store = new SimulatedStore(Scheduler);
     }
 
     public Dice Dice { get; }
@@ -45,6 +49,12 @@ internal sealed class World
 
     public Ledger Ledger { get; }
 
+    public StoreContents Contents { get; }
+
+    public Messages Messages { get; }
+
+    public Starts Starts { get; }
+
     public Sweeps Sweeps { get; }
 
     public Clocks Clocks { get; }
@@ -59,13 +69,11 @@ internal sealed class World
 
     public Faults Faults { get; }
 
-    /// <summary>The store of the current fleet. Late writes of a fleet that a restore has replaced go to its old store.</summary>
-    public SimulatedStore Store { get; private set; } = null!;
+    public Ambushes Ambushes { get; }
 
-    public void UseStore(SimulatedStore store)
-    {
-        Store?.Written = null;
-        Store = store;
-        store.Written = Ledger.NoteWritten;
-    }
+    /// <summary>Each <see cref="RarePath"/> that the run has reached, and each <see cref="Moment"/> that it has ambushed.</summary>
+    public HashSet<Enum> Paths { get; } = [];
+
+    /// <summary>The store of the current fleet. Late writes of a fleet that a restore has replaced go to its old store.</summary>
+    public SimulatedStore Store { get; set; }
 }

@@ -74,6 +74,11 @@ internal sealed class Plan(int id, Way way, RoomKey room, Plan? parent, long iss
 
     public bool Deletes { get; set; }
 
+    public bool Publishes { get; set; }
+
+    /// <summary>The size of its reply. A key stores the reply, so a large one moves the room's keys to a segment.</summary>
+    public int ReplyPadding { get; set; }
+
     public bool Awaits => (Delay > 0 && way is not (Way.Alarm or Way.Job)) || Children.Exists(child => child.Way == Way.InnerCall);
 
     /// <summary>Its runs that have reached their save, whether or not that became durable.</summary>
@@ -103,6 +108,8 @@ internal sealed class Plan(int id, Way way, RoomKey room, Plan? parent, long iss
             Edits == 0 ? null : Erases ? "erases" : "replaces",
             Toggles is null ? null : $"toggles the access of {Toggles}",
             Deletes ? "deletes" : null,
+            Publishes ? "publishes" : null,
+            ReplyPadding == 0 ? null : $"replies with {ReplyPadding} bytes",
             .. Children.Select(child => child.Describe()),
         ];
         return $"{this}{(parts.Any(part => part is not null) ? $" [{string.Join(", ", parts.OfType<string>())}]" : "")}";

@@ -12,6 +12,7 @@ internal sealed class PlanJob(World world, Instance instance) : IRoomJob<Work>
     {
         var plan = world.Plans[input.Plan];
         world.Journal.Note($"{instance} begins attempt {job.Attempt} of {plan}");
+        world.Starts.CheckAttempt(instance, plan, job.Attempt);
         await Task.Delay(TimeSpan.FromMilliseconds(plan.Delay), instance.Clock, cancel);
         world.Ledger.NoteReply(instance, plan, await job.Room.CallAsync(new Do(plan.Id), cancel));
     }

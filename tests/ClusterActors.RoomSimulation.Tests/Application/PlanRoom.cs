@@ -1,6 +1,9 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Turns;
+using ClusterActors.RoomSimulation.Tests.Checks;
 using ClusterActors.RoomSimulation.Tests.Fleet;
 
 namespace ClusterActors.RoomSimulation.Tests.Application;
@@ -13,10 +16,16 @@ internal sealed record Tally(int[] Runs, string[] Banned);
 /// <summary>An entry of a history.</summary>
 internal sealed record Line(int Run, string Text);
 
-/// <summary>Runs a plan in a handler that cannot await. The reply is the id of the run.</summary>
-internal sealed record Do(int Plan) : IRoomCall<int>;
+/// <summary>The reply of a plan, with the id of its run.</summary>
+internal sealed record Answer(int Run, string Text);
 
-internal sealed record DoAwaiting(int Plan) : IRoomCall<int>;
+/// <summary>Only reads. The reply is the id of the run that has saved the state, or 0 for the initial state.</summary>
+internal sealed record Peek : IRoomCall<int>;
+
+/// <summary>Runs a plan in a handler that cannot await.</summary>
+internal sealed record Do(int Plan) : IRoomCall<Answer>;
+
+internal sealed record DoAwaiting(int Plan) : IRoomCall<Answer>;
 
 internal sealed record Tell(int Plan) : IRoomCall;
 
@@ -25,24 +34,30 @@ internal sealed record TellAwaiting(int Plan) : IRoomCall;
 /// <summary>A room that does what each <see cref="Plan"/> says, and reports its runs to the ledger.</summary>
 internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, IRoomView<Tally>
 {
-    public static IRoomCall<int> CallOf(Plan plan) => plan.Awaits ? new DoAwaiting(plan.Id) : new Do(plan.Id);
+    public static IRoomCall<Answer> CallOf(Plan plan) => plan.Awaits ? new DoAwaiting(plan.Id) : new Do(plan.Id);
 
     public Tally View(string? viewer) => State;
 
-    public int Handle(Do call)
+    public int Handle(Peek call) => State.Runs.LastOrDefault();
+
+    public Answer Handle(Do call)
     {
         var plan = world.Plans[call.Plan];
         return Finish(plan, Begin(plan));
     }
 
-    public async Task<int> HandleAsync(DoAwaiting call, CancellationToken cancel)
+    public async Task<Answer> HandleAsync(DoAwaiting call, CancellationToken cancel)
     {
         var plan = world.Plans[call.Plan];
         var verdict = Begin(plan);
         try
         {
             foreach (var inner in plan.Children.Where(child => child.Way == Way.InnerCall))
+            {
                 world.Ledger.NoteReply(instance, inner, await instance.Room(inner.Room).CallAsync(CallOf(inner), cancel));
+                if (State.Runs is [.., var earlier])
+                    world.Ledger.NoteSeen(instance, earlier, "A nested call");
+            }
         }
         catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
         {
@@ -72,7 +87,18 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
     {
         var plan = world.Plans[int.Parse(name, CultureInfo.InvariantCulture)];
         world.Ledger.NoteAlarm(instance, plan, Now.ToUnixTimeMilliseconds());
+
+        // A clock that steps makes the alarm later than it was when the room looked.
+        var late = Now.ToUnixTimeMilliseconds() - RoomTurn.Current!.Record.Alarms[name].Due;
+        if (late > Starts.SuspectAfter + world.Clocks.LargestStep)
+            world.Starts.CheckSuspect(instance, plan.Room, UnfinishedTurn.KeyOfAlarm(name), RarePath.SuspectAlarm);
         Finish(plan, Begin(plan));
+        return default;
+    }
+
+    protected override ValueTask OnJobFailedAsync(string name, string error, CancellationToken cancel)
+    {
+        world.Starts.CheckSuspect(instance, RoomTurn.Current!.Key, "job:", RarePath.FailedJob);
         return default;
     }
 
@@ -82,6 +108,8 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
     {
         var verdict = !instance.IsDead && plan.Verdicts.TryDequeue(out var next) ? next : Verdict.Saves;
         world.Ledger.NoteBegun(instance, plan, Caller, verdict);
+        if (plan.Way == Way.Send && RoomTurn.Current!.Request!.IsResend)
+            world.Starts.CheckSuspect(instance, plan.Room, "call:", RarePath.SuspectCall);
         if (verdict is Verdict.RefusesEarly or Verdict.ThrowsEarly)
             End(plan, verdict);
         return verdict;
@@ -91,26 +119,31 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
     {
         plan.WasRefused |= verdict is Verdict.RefusesEarly or Verdict.RefusesLate;
         plan.HasFailed |= verdict is Verdict.ThrowsEarly or Verdict.ThrowsLate;
-        throw verdict is Verdict.RefusesEarly or Verdict.RefusesLate ? Refuse("The plan refuses.", "planned") : new InvalidOperationException("The plan fails.");
+        throw verdict is Verdict.RefusesEarly or Verdict.RefusesLate
+            ? Refuse("The plan refuses.", "planned")
+            : new InvalidOperationException("The plan fails.");
     }
 
     // A late verdict comes after all changes, which the room must then drop.
-    private int Finish(Plan plan, Verdict verdict)
+    private Answer Finish(Plan plan, Verdict verdict)
     {
         string[] banned = plan.Toggles is not { } user ? State.Banned
             : State.Banned.Contains(user) ? [.. State.Banned.Where(other => other != user)]
             : [.. State.Banned, user];
         var run = world.Ledger.NewRun(instance, plan, State, banned, Now.ToUnixTimeMilliseconds(), History.Last, saves: verdict == Verdict.Saves);
+        (RoomTurn.Current!.Request?.ReplyTo as Network.Return)?.Run = run;
         Save(new Tally([.. State.Runs.TakeLast(3), run.Id], banned));
         ChangeHistory(run);
         plan.Children.ForEach(BeginChild);
         if (plan.Way == Way.Job)
             Jobs.Stop(NameOf(plan));
+        if (plan.Publishes)
+            Publish(run.Id);
         if (plan.Deletes)
             Delete();
         if (verdict != Verdict.Saves)
             End(plan, verdict);
-        return run.Id;
+        return new Answer(run.Id, new string('x', plan.ReplyPadding));
     }
 
     private void ChangeHistory(Run run)

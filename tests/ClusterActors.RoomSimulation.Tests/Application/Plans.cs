@@ -20,6 +20,8 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
     private readonly double _edits = dice.Rate(0.6);
     private readonly double _toggles = dice.Rate(0.4);
     private readonly double _deletions = dice.Rate(0.08);
+    private readonly double _messages = dice.Rate(0.8);
+    private readonly double _largeReplies = dice.Rate(0.3);
     private readonly int _padding = dice.Pick(0, 2000, 4500);
 
     public IReadOnlyList<Plan> All => _all;
@@ -30,6 +32,8 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
     public Plan NewPlain(Way way, RoomKey room) => Add(way, room, parent: null);
 
     public Plan New(Way way) => New(way, dice.Between(0, settings.Rooms.Count - 1), parent: null, depth: 0);
+
+    public Plan New(Way way, RoomKey room) => New(way, settings.Rooms.Index().First(each => each.Item == room).Index, parent: null, depth: 0);
 
     private Plan Add(Way way, RoomKey room, Plan? parent)
     {
@@ -48,6 +52,10 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
         plan.Erases = dice.Chance(0.5);
         plan.Toggles = plan.Room.Type == ClubRoom.Type && dice.Chance(_toggles) ? dice.Pick(Settings.Users) : null;
         plan.Deletes = dice.Chance(_deletions);
+        plan.Publishes = plan.Room.Type == AccountRoom.Type && dice.Chance(_messages);
+
+        // Keys move to a segment in the background from 2 KiB on, and within the commit from 16 KiB on.
+        plan.ReplyPadding = way is Way.Command or Way.KeyedCall or Way.InnerCall && dice.Chance(_largeReplies) ? dice.Pick(2100, 2100, 2100, 16_500) : 0;
         AddVerdicts(plan, mayRefuse: !isBackground);
         if (depth < MaxDepth)
             AddChildren(plan, room, depth + 1, mayAwait: !isBackground);

@@ -44,11 +44,14 @@ internal sealed class Release
         _services.AddSingleton(new RoomCatalog(new RoomOptions { Json = Json }, [.. provider.GetServices<RoomClass>()]));
     }
 
+    /// <summary>The one release with a projection that can be rolled back to one without.</summary>
+    public static Release WithProjection { get; } = new("the release with a projection", hasProjection: true, hasSchedule: false, migratesState: false);
+
     public static IReadOnlyList<Release> All { get; } =
     [
         new("the plain release", hasProjection: false, hasSchedule: false, migratesState: false),
         new("the release with a schedule", hasProjection: false, hasSchedule: true, migratesState: false),
-        new("the release with a projection", hasProjection: true, hasSchedule: false, migratesState: false),
+        WithProjection,
         new("the release with a migration", hasProjection: true, hasSchedule: true, migratesState: true),
     ];
 

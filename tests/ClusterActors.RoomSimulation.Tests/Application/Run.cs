@@ -30,5 +30,8 @@ internal sealed class Run(int id, Plan plan, Run? previous, long step)
 
     public bool IsDurable => DurableSince != 0;
 
+    /// <summary>Whether its caller has got <c>Retry</c>, which says that it never becomes durable.</summary>
+    public bool WasDropped { get; set; }
+
     public override string ToString() => $"run {id} of {plan}";
 }

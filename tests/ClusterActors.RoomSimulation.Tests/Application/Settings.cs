@@ -1,4 +1,5 @@
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.RoomSimulation.Tests.Engine;
 
 namespace ClusterActors.RoomSimulation.Tests.Application;
@@ -22,6 +23,10 @@ internal sealed class Settings(Dice dice)
     public int MaxAttempts { get; } = dice.Between(1, 3);
 
     public int? KeptEntries { get; } = dice.Chance(0.2) ? dice.Pick(2, 5, 40) : null;
+
+    /// <summary>Returns the room that a segment belongs to; <see langword="null"/> for that of a schedule.</summary>
+    public RoomKey? RoomOfSegment(RoomKey segment) =>
+        Rooms.Where(room => segment.Id.StartsWith($"{{{FleetRoomStore.KeyOf(room)}}}", StringComparison.Ordinal)).Cast<RoomKey?>().FirstOrDefault();
 
     public override string ToString() => $"{Instances} instances, rooms {string.Join(' ', Rooms)}, CallTimeout {CallTimeout.TotalSeconds} s, "
         + $"IdleTimeout {IdleTimeout.TotalSeconds} s, {MaxAttempts} attempts, keeps {(object?)KeptEntries ?? "all"} entries";

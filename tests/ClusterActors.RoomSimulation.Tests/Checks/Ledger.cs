@@ -1,6 +1,6 @@
 using System.Text.Json;
 using ClusterActors.Rooms;
-using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Records;
 using ClusterActors.RoomSimulation.Tests.Application;
 using ClusterActors.RoomSimulation.Tests.Fleet;
 
@@ -30,6 +30,10 @@ internal sealed class Ledger(World world)
         world.Journal.Note($"{instance} runs {plan}: {verdict}");
         if (caller != plan.User)
             Fail($"A command runs for the wrong user: {plan.User} has given {plan}, and it runs for {caller}.");
+        if (plan.Way == Way.Send && !MayHaveHappened(plan.Parent!))
+            Fail($"A one-way call leaves before its commit: {plan}.");
+        if (!world.Cluster.IsOwner(instance, plan.Room))
+            world.Paths.Add(RarePath.TwoObjectsOfARoom);
     }
 
     public void NoteAlarm(Instance instance, Plan plan, long now)
@@ -42,7 +46,8 @@ internal sealed class Ledger(World world)
 
     public Run NewRun(Instance instance, Plan plan, Tally before, string[] banned, long time, long lastEntry, bool saves)
     {
-        var run = new Run(_runs.Count + 1, plan, before.Runs is [.., var last] ? this[last] : null, Step) { Time = time, Banned = banned, LastEntry = lastEntry };
+        var previous = before.Runs is [.., var last] ? this[last] : null;
+        var run = new Run(_runs.Count + 1, plan, previous, Step) { Time = time, Banned = banned, LastEntry = lastEntry };
         _runs.Add(run);
         if (!saves || instance.IsDead)
             return run;
@@ -56,14 +61,41 @@ internal sealed class Ledger(World world)
     /// <summary>Checks the reply of a call that has succeeded.</summary>
     /// <param name="instance">The instance that has got it; <see langword="null"/> for a page.</param>
     /// <param name="plan">The call.</param>
-    /// <param name="reply">The id of a run.</param>
-    public void NoteReply(Instance? instance, Plan plan, int reply)
+    /// <param name="reply">The reply.</param>
+    public void NoteReply(Instance? instance, Plan plan, Answer reply)
     {
         if (instance is { IsDead: true })
             return;
-        if (this[reply].Plan != plan)
-            Fail($"A caller gets another call's reply: {plan} returns {this[reply]}.");
-        NoteSeen(instance, reply, "A caller");
+        var run = this[reply.Run];
+        if (run.Plan != plan)
+            Fail($"A caller gets another call's reply: {plan} returns {run}.");
+        NoteSeen(instance, run.Id, "A caller");
+        world.Messages.CheckReply(run);
+    }
+
+    /// <summary>Checks the reply of a call that has only read.</summary>
+    /// <param name="instance">The instance that has got it.</param>
+    /// <param name="room">The room.</param>
+    /// <param name="durable">The <see cref="Timeline.Length"/> when the call began.</param>
+    /// <param name="reply">The id of a run, or 0 for the initial state.</param>
+    public void NoteRead(Instance instance, RoomKey room, int durable, int reply)
+    {
+        if (instance.IsDead)
+            return;
+        var run = reply == 0 ? null : this[reply];
+        if (run is not null)
+            NoteSeen(instance, reply, "A read");
+        if (this[room].WasReplaced(run, durable) && !world.Cluster.HasOverrun)
+            Fail($"A read is stale: {instance} gets {(object?)run ?? "no state"} from {room}, which had a later state before the read began.");
+    }
+
+    /// <summary>Checks a <c>Retry</c> for an attempt that has run. It claims that the run is not durable, and never will be (R3).</summary>
+    public void NoteDropped(Run run)
+    {
+        world.Paths.Add(RarePath.DroppedRun);
+        run.WasDropped = true;
+        if (run.IsDurable)
+            Fail($"A caller gets Retry for a run that is durable: {run}.");
     }
 
     /// <summary>Checks a failure that claims that nothing has happened. The claim must also hold for the rest of the run.</summary>
@@ -86,36 +118,22 @@ internal sealed class Ledger(World world)
             Fail($"{by} sees what is not durable: {run}.");
     }
 
-    public void NoteWritten(RoomKey room, StoredRoom stored)
+    public void NoteWritten(RoomKey room, RoomRecord record)
     {
         if (!_timelines.TryGetValue(room, out var timeline))
             return;
-
-        // Reading every record as a whole would take a tenth of the time.
-        if (stored.Json.Span.IndexOf("isSetAside"u8) >= 0)
+        foreach (var call in record.Relations.Outgoing.Where(call => call.IsSetAside))
         {
-            foreach (var call in RoomRecordJson.Read(stored.Json, out _).Relations.Outgoing.Where(call => call.IsSetAside))
-                world.Plans[JsonSerializer.Deserialize<Tell>(call.Json, JsonSerializerOptions.Web)!.Plan].HasFailed = true;
+            world.Paths.Add(RarePath.SetAsideCall);
+            world.Plans[JsonSerializer.Deserialize<Tell>(call.Json, JsonSerializerOptions.Web)!.Plan].HasFailed = true;
         }
 
-        var head = StateOf(stored) is { } state ? this[state.Runs[^1]] : null;
-        world.Journal.Note($"store: {room} is written with {(object?)head ?? "no state"}{RecordText.Of(RoomRecordJson.Read(stored.Json, out _))}");
-        if (head is not null && head == timeline.Head)
-            return;
-
-        // Several runs can share a write, and a deletion can be among them.
-        Stack<Run> added = [];
-        for (; head is not null && head != timeline.Head; head = head.Previous)
-            added.Push(head);
-        if (head is null)
-            NoteReset(room, timeline);
-        foreach (var run in added)
-        {
-            if (timeline.Runs.Contains(run))
-                Fail($"The state of {room} has two histories: it has returned to {run}.");
-            timeline.Add(Step, run);
-            NoteDurable(run);
-        }
+        var head = record.State is { } state ? this[JsonSerializer.Deserialize<Tally>(state, JsonSerializerOptions.Web)!.Runs[^1]] : null;
+        world.Journal.Note($"store: {room} is written with {(object?)head ?? "no state"}{RecordText.Of(record)}");
+        if (head is null || head != timeline.Head)
+            NoteState(room, timeline, head);
+        world.Messages.CheckWritten(room, record);
+        world.Starts.NoteWritten(record);
     }
 
     /// <summary>Takes back all that has become durable after a backup.</summary>
@@ -127,18 +145,26 @@ internal sealed class Ledger(World world)
             run.DurableSince = 0;
     }
 
-    // The state follows the format, if the record has one.
-    private static Tally? StateOf(StoredRoom stored)
-    {
-        var reader = new Utf8JsonReader(stored.Json.Span);
-        for (var tokens = 0; tokens < 4; tokens++)
-            reader.Read();
-        return reader.TokenType == JsonTokenType.PropertyName && reader.ValueTextEquals("state"u8) && reader.Read()
-            ? JsonSerializer.Deserialize<Tally>(ref reader, JsonSerializerOptions.Web)
-            : null;
-    }
-
     private void Fail(string violation) => world.Scheduler.Fail(violation);
+
+    private void NoteState(RoomKey room, Timeline timeline, Run? head)
+    {
+        // Several runs can share a write, and a deletion can be among them.
+        Stack<Run> added = [];
+        for (; head is not null && head != timeline.Head; head = head.Previous)
+            added.Push(head);
+        if (head is null)
+            NoteReset(room, timeline);
+        if (added.Count > 1)
+            world.Paths.Add(RarePath.SeveralRunsInOneWrite);
+        foreach (var run in added)
+        {
+            if (timeline.Runs.Contains(run))
+                Fail($"The state of {room} has two histories: it has returned to {run}.");
+            timeline.Add(Step, run);
+            NoteDurable(run);
+        }
+    }
 
     private void NoteReset(RoomKey room, Timeline timeline)
     {
@@ -158,6 +184,8 @@ internal sealed class Ledger(World world)
         var plan = run.Plan;
         if (!plan.Runs.Contains(run))
             Fail($"A run that has failed is saved: {run}.");
+        if (run.WasDropped)
+            Fail($"A run is saved after its caller has got Retry: {run}.");
         if (plan.Runs.Count(each => each.IsDurable) > 1 && !MayRepeat(plan))
             Fail($"An effect happens twice: {plan}.");
         if (plan.Way is Way.Send or Way.Alarm or Way.Job && !MayHaveHappened(plan.Parent!))

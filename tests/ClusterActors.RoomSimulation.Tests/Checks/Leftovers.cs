@@ -14,7 +14,7 @@ internal sealed class Leftovers(World world)
 {
     private readonly Dictionary<RoomKey, RoomRecord> _records = world.Store.Records
         .Where(record => record.Key.Type[0] != '~')
-        .ToDictionary(record => record.Key, record => RoomRecordJson.Read(record.Value.Json, out _));
+        .ToDictionary(record => record.Key, record => world.Contents.RecordOf(record.Key));
 
     public IEnumerable<string> All => InRecords().Concat(InSegments()).Concat(InIndex()).Select(what => $"Something is left in the store: {what}.");
 

@@ -11,6 +11,9 @@ internal sealed class Timeline
     /// <summary>The run that has saved the stored state; <see langword="null"/> if there is no state.</summary>
     public Run? Head => _changes is [.., var last] ? last.Run : null;
 
+    /// <summary>How many runs and deletions it has.</summary>
+    public int Length => _changes.Count;
+
     public int Deletions => _changes.Count(change => change.Run is null);
 
     public int DeletionsAsked { get; set; }
@@ -35,6 +38,10 @@ internal sealed class Timeline
 
     /// <summary>Whether a run may have shared its write with a deletion, so that it was durable although the store never showed it.</summary>
     public bool MayHaveHidden(Run run) => DeletionsAsked > 0 && LastResetAt >= run.Step;
+
+    /// <summary>Whether the state of a run, or the initial state, was already replaced when the timeline had a length, and has not returned.</summary>
+    public bool WasReplaced(Run? run, int length) =>
+        _changes.FindLastIndex(change => change.Run == run) is var index && index < length - 1 && (index >= 0 || run is null);
 
     /// <summary>Whether a user has had access in the state of a run, or in a later one.</summary>
     public bool HasAllowedSince(Run run, string user) => _changes.FindIndex(change => change.Run == run) is var index

@@ -7,7 +7,7 @@ using ClusterActors.RoomSimulation.Tests.Engine;
 
 namespace ClusterActors.RoomSimulation.Tests.Fleet;
 
-/// <summary>Membership, leases and placement. A room gets another owner only when it has stopped, or its owner's lease has run out.</summary>
+/// <summary>Membership, leases and placement. A room gets another owner only when it has stopped, or its owner is no longer a member.</summary>
 internal sealed class Cluster(World world)
 {
     /// <summary>How many instances can be alive at a time.</summary>
@@ -31,6 +31,9 @@ internal sealed class Cluster(World world)
 
     /// <summary>The members, oldest first. A dead one stays until its lease has run out.</summary>
     public List<Member> Members { get; } = [];
+
+    /// <summary>Whether an instance has relied on its lease after its rooms had other owners. Reads can be stale from then on (R2).</summary>
+    public bool HasOverrun { get; private set; }
 
     private Scheduler Scheduler => world.Scheduler;
 
@@ -79,6 +82,30 @@ internal sealed class Cluster(World world)
         instance.CutOffUntil = Math.Max(instance.CutOffUntil, Scheduler.Now + world.Weather.Lasting(duration));
         ExpireIfSilent(instance);
     }
+
+    /// <summary>Cuts an instance off, and gives its rooms to others immediately. Its objects stay in memory until it joins again.</summary>
+    /// <param name="instance">The instance.</param>
+    /// <param name="duration">For how many milliseconds it is cut off.</param>
+    /// <param name="overruns">Whether it believes meanwhile that its lease lasts, as on a paused machine. Only the records' versions then stop it.</param>
+    public void Evict(Instance instance, int duration, bool overruns)
+    {
+        var member = instance.Member!;
+        if (instance.IsDead || !Members.Contains(member))
+            return;
+        world.Journal.Note($"fault: {instance} loses its lease for {duration} ms{(overruns ? ", and does not notice" : "")}");
+        instance.CutOffUntil = Math.Max(instance.CutOffUntil, Scheduler.Now + world.Weather.Lasting(duration));
+        Remove(member);
+        member.MayAct = overruns;
+        HasOverrun |= overruns;
+        Scheduler.After(duration, instance.Machine, () =>
+        {
+            member.MayAct = false;
+            Join(instance);
+        });
+    }
+
+    /// <summary>Whether a room is placed on an instance.</summary>
+    public bool IsOwner(Instance instance, RoomKey room) => _owners.GetValueOrDefault(room) == instance.Member;
 
     /// <summary>Returns the member that has a room, and places the room if none has; <see langword="null"/> while it cannot be placed.</summary>
     public Member? OwnerOf(RoomKey room)

@@ -1,13 +1,10 @@
 using System.Diagnostics.Metrics;
-using ClusterActors.Actors.Worker;
-using ClusterActors.Core.Worker;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Projections;
-using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
@@ -27,31 +24,6 @@ internal sealed class Instance : IRoomRouter, IDisposable
         public override void Queue(IThreadPoolWorkItem work) => scheduler.After(0, machine, work.Execute);
     }
 
-    /// <summary>The application has no subscribers.</summary>
-    private sealed class NoAudience : IRoomAudience
-    {
-        public int MaxBytes => 0;
-
-        public ISubscriberGroups Groups => throw new NotSupportedException();
-
-        public Task<IReadOnlyList<RoomKey>> ListSubscribedAsync() => Task.FromResult<IReadOnlyList<RoomKey>>([]);
-
-        public ValueTask<bool> PublishAsync(RoomKey room, Publication message) => throw new NotSupportedException();
-
-        public Task AddAsync(RoomKey room, string connectionId) => throw new NotSupportedException();
-
-        public void Remove(RoomKey room, string connectionId) => throw new NotSupportedException();
-
-        public Task<(IReadOnlyList<Subscription> Gone, bool IsComplete)> FindGoneAsync(RoomKey room, IReadOnlyList<Subscription> subscriptions) =>
-            throw new NotSupportedException();
-
-        public Task SubscribeAsync(RoomKey room, IClient client) => throw new NotSupportedException();
-
-        public void Unsubscribe(RoomKey room, IClient client) => throw new NotSupportedException();
-
-        public Task ReportGapAsync(RoomKey room, TimeSpan age) => throw new NotSupportedException();
-    }
-
     private readonly World _world;
     private readonly Meter _meter = new("simulation");
 
@@ -69,7 +41,7 @@ internal sealed class Instance : IRoomRouter, IDisposable
             .AddSingleton<RoomClock>(new StepClock(Clock, world.Scheduler, Machine))
             .BuildServiceProvider();
         Runtime = Services.GetRequiredService<RoomRuntime>();
-        Runtime.Attach(new RoomNode(new StoreConnection(world, world.Store, this), new NoAudience(), Clock), Host.System, _meter);
+        Runtime.Attach(new RoomNode(new StoreConnection(world, world.Store, this), new Audience(world, this), Clock), Host.System, _meter);
         Runtime.Monitor!.OnFailure = OnFailure;
         Runtime.Start(this);
         _ = PeriodicWork.Start(Runtime);

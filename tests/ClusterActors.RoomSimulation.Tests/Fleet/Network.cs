@@ -3,6 +3,7 @@ using Akka.Actor;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
+using ClusterActors.RoomSimulation.Tests.Application;
 
 namespace ClusterActors.RoomSimulation.Tests.Fleet;
 
@@ -10,16 +11,21 @@ namespace ClusterActors.RoomSimulation.Tests.Fleet;
 internal sealed class Network(World world)
 {
     /// <summary>The way of a reply from the instance that has the request to its caller.</summary>
-    private sealed record Return(Network Network, Instance From, Instance Caller, IRoomReplyTarget? Target) : IRoomReplyTarget
+    public sealed record Return(World World, Instance From, Instance Caller, IRoomReplyTarget? Target) : IRoomReplyTarget
     {
+        /// <summary>What this attempt has saved, if it has run.</summary>
+        public Run? Run { get; set; }
+
         public void OnReply(RoomReply reply)
         {
             if (Target is null || From.IsDead)
                 return;
+            if (reply.Status == RoomStatus.Retry && Run is not null)
+                World.Ledger.NoteDropped(Run);
             if (From == Caller)
                 Target.OnReply(reply);
             else
-                Network.Carry(From, Caller, Network.Copy(reply), Target.OnReply);
+                World.Network.Carry(From, Caller, World.Network.Copy(reply), Target.OnReply);
         }
     }
 
@@ -40,13 +46,13 @@ internal sealed class Network(World world)
         else if (request.ReplyTo is not null && world.Weather.RepeatsMessage())
         {
             // A router replies at most once for each attempt, and a reply speaks for all that became of that attempt. So neither copy gets one.
-            var lost = new Return(this, caller, caller, Target: null);
+            var lost = new Return(world, caller, caller, Target: null);
             Route(caller, request with { ReplyTo = lost });
             Route(caller, request with { ReplyTo = lost, IsResend = true });
         }
         else if (world.Cluster.OwnerOf(request.Room)?.Scanners.Contains(request.Room) != true)
         {
-            Route(caller, request with { ReplyTo = new Return(this, caller, caller, request.ReplyTo) });
+            Route(caller, request with { ReplyTo = new Return(world, caller, caller, request.ReplyTo) });
         }
     }
 

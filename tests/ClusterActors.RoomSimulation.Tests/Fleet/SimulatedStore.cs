@@ -15,9 +15,6 @@ internal sealed class SimulatedStore(Scheduler scheduler)
     private readonly List<AlarmEntry>[] _shards = [.. Enumerable.Range(0, AlarmIndex.Shards).Select(_ => new List<AlarmEntry>())];
     private long _writes;
 
-    /// <summary>Learns of each record that is written.</summary>
-    public Action<RoomKey, StoredRoom>? Written { get; set; }
-
     public IEnumerable<KeyValuePair<RoomKey, StoredRoom>> Records =>
         _rows.Where(row => row.Value.ExpiresAt > scheduler.Now).Select(row => KeyValuePair.Create(row.Key, row.Value.Room));
 
@@ -31,7 +28,6 @@ internal sealed class SimulatedStore(Scheduler scheduler)
             return null;
         var stored = new StoredRoom(json, (++_writes).ToString(CultureInfo.InvariantCulture));
         _rows[room] = new Row(stored, lifetime is { } span ? scheduler.Now + (long)span.TotalMilliseconds : long.MaxValue);
-        Written?.Invoke(room, stored);
         return stored.Version;
     }
 
@@ -52,6 +48,8 @@ internal sealed class SimulatedStore(Scheduler scheduler)
         shard.Insert(shard.FindLastIndex(other => (other.Due, other.Token).CompareTo((entry.Due, entry.Token)) < 0) + 1, entry);
         return true;
     }
+
+    public bool Contains(AlarmEntry entry) => _shards[entry.Shard].Contains(entry);
 
     public bool Remove(AlarmEntry entry) => _shards[entry.Shard].Remove(entry);
 

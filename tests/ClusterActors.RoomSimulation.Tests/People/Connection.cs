@@ -17,7 +17,7 @@ internal sealed class Connection(World world, Instance instance, string user) : 
     {
         public static MethodInfo Method { get; } = typeof(PlanHub).GetMethod(nameof(Do))!;
 
-        public Task<int> Do(int id, string key)
+        public Task<Answer> Do(int id, string key)
         {
             var plan = world.Plans[id];
             return instance.Room(plan.Room).As(Context.UserIdentifier).CallOnceAsync(PlanRoom.CallOf(plan), key);
@@ -57,7 +57,7 @@ internal sealed class Connection(World world, Instance instance, string user) : 
             var reply = await RunHubAsync(args);
             if (instance.IsDead)
                 return;
-            world.Journal.Note($"{instance} answers {user} for plan {args[0]}: {reply.Error ?? $"run {reply.Result}"}");
+            world.Journal.Note($"{instance} answers {user} for plan {args[0]}: {reply.Error ?? $"run {(reply.Result as Answer)?.Run}"}");
             world.Scheduler.After(
                 world.Weather.MessageDelay(),
                 machine: null,

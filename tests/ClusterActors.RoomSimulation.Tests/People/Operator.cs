@@ -5,6 +5,7 @@ using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.RoomSimulation.Tests.Application;
+using ClusterActors.RoomSimulation.Tests.Checks;
 using ClusterActors.RoomSimulation.Tests.Fleet;
 
 namespace ClusterActors.RoomSimulation.Tests.People;
@@ -21,7 +22,7 @@ internal sealed class Operator(World world)
     private bool _isRestoring;
 
     /// <summary>The release that new instances get.</summary>
-    public Release Release { get; private set; } = world.Dice.Pick(Release.All);
+    public Release Release { get; private set; } = world.Dice.Pick([.. Release.All, Release.WithProjection]);
 
     /// <summary>Whether a deployment or a restore is in progress.</summary>
     public bool IsBusy { get; private set; }
@@ -125,7 +126,8 @@ internal sealed class Operator(World world)
         world.Users.Pages.ForEach(page => page.Disconnect());
         await world.Scheduler.DelayAsync(world.Dice.Between(2000, 4000));
         world.Journal.Note($"operator: restores the backup");
-        world.UseStore(data.Copy());
+        world.Paths.Add(RarePath.Restore);
+        world.Store = data.Copy();
         world.Ledger.NoteRestored(step);
 
         // Rows can have versions from the future, and a fleet without rooms removes none. The manual leaves both to the operator.

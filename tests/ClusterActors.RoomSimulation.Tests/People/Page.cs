@@ -51,7 +51,7 @@ internal sealed class Page : ICommandChannel
         WaitingCommands++;
         try
         {
-            var reply = (int)(await _commands.RunAsync(Connection.Method, [plan.Id], typeof(int), CommandTimeout, CancellationToken.None))!;
+            var reply = (Answer)(await _commands.RunAsync(Connection.Method, [plan.Id], typeof(Answer), CommandTimeout, CancellationToken.None))!;
             _world.Journal.Note($"{this} learns that {plan} has succeeded");
             _world.Ledger.NoteReply(instance: null, plan, reply);
             return true;

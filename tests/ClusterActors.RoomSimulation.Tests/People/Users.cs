@@ -1,10 +1,11 @@
 using ClusterActors.Rooms;
 using ClusterActors.RoomSimulation.Tests.Application;
+using ClusterActors.RoomSimulation.Tests.Checks;
 using ClusterActors.RoomSimulation.Tests.Fleet;
 
 namespace ClusterActors.RoomSimulation.Tests.People;
 
-/// <summary>What the application's users do: they give commands, call endpoints, delete rooms and change their login.</summary>
+/// <summary>What the application's users do: they give commands, call endpoints, read and delete rooms, and change their login.</summary>
 internal sealed class Users(World world)
 {
     private const int MaxRepeats = 3;
@@ -12,6 +13,7 @@ internal sealed class Users(World world)
     private readonly double _calls = world.Dice.Rate(0.5);
     private readonly double _keyedCalls = world.Dice.Rate(0.3);
     private readonly double _deletions = world.Dice.Rate(0.1);
+    private readonly double _reads = world.Dice.Rate(0.8);
     private readonly double _logins = world.Dice.Rate(0.3);
 
     public List<Page> Pages { get; } = [];
@@ -26,6 +28,8 @@ internal sealed class Users(World world)
         var page = dice.Pick(Pages);
         if (dice.Chance(_logins))
             world.Scheduler.After(dice.Spread(1, 300), machine: null, page.ChangeLogin);
+        if (dice.Chance(_reads))
+            world.Scheduler.After(dice.Spread(1, 300), machine: null, () => world.Scheduler.Spawn(() => ReadAsync(dice.Pick(world.Settings.Rooms))));
         world.Scheduler.Spawn(
             dice.Chance(_deletions) ? () => DeleteAsync(dice.Pick(world.Settings.Rooms))
             : dice.Chance(_calls) ? () => CallAsync(world.Plans.New(Way.Call))
@@ -34,7 +38,7 @@ internal sealed class Users(World world)
     }
 
     /// <returns>Whether the call has succeeded.</returns>
-    public Task<bool> CallAsync(Plan plan) => OnAnyInstanceAsync(async instance =>
+    public Task<bool> CallAsync(Plan plan, Instance? on = null) => RunAsync(on, async instance =>
     {
         world.Journal.Note($"{instance} calls {plan.Describe()}");
         try
@@ -48,25 +52,36 @@ internal sealed class Users(World world)
         }
     });
 
-    /// <summary>Repeats a request with its key, also after a success, as a client does whose response was lost.</summary>
-    private async Task CallOnceAsync(Plan plan)
+    /// <summary>Reads a room, and checks that it shows all that was durable when the read began.</summary>
+    public Task<bool> ReadAsync(RoomKey room, Instance? on = null) => RunAsync(on, async instance =>
     {
-        world.Journal.Note($"a client requests {plan.Describe()}");
-        for (var repeats = world.Dice.Between(1, MaxRepeats); repeats > 0 && world.Weather.IsStormy; repeats--)
-        {
-            var request = OnAnyInstanceAsync(async instance =>
-                world.Ledger.NoteReply(instance, plan, await instance.Room(plan.Room).AsServer().CallOnceAsync(PlanRoom.CallOf(plan), $"key-{plan.Id}")));
-            await Task.WhenAny(request, world.Scheduler.DelayAsync(world.Dice.Spread(5, 5000)));
-        }
-    }
+        if (!instance.Member!.MayAct && instance.Runtime.Types.FindLive(room) is not null)
+            world.Paths.Add(RarePath.ReadWithoutLease);
+        var durable = world.Ledger[room].Length;
+        world.Journal.Note($"{instance} reads {room}");
+        world.Ledger.NoteRead(instance, room, durable, await instance.Room(room).AsServer().CallAsync(new Peek()));
+    });
 
-    private Task<bool> DeleteAsync(RoomKey room) => OnAnyInstanceAsync(instance =>
+    public Task<bool> DeleteAsync(RoomKey room, Instance? on = null) => RunAsync(on, instance =>
     {
         world.Journal.Note($"{instance} deletes {room}");
         world.Ledger[room].DeletionsAsked++;
         return instance.Room(room).AsServer().DeleteAsync();
     });
 
-    private Task<bool> OnAnyInstanceAsync(Func<Instance, Task> code) =>
-        world.Cluster.AnyInstance() is { } instance ? instance.TryRunAsync(() => code(instance)) : Task.FromResult(false);
+    /// <summary>Repeats a request with its key, also after a success, as a client does whose response was lost.</summary>
+    private async Task CallOnceAsync(Plan plan)
+    {
+        world.Journal.Note($"a client requests {plan.Describe()}");
+        for (var repeats = world.Dice.Between(1, MaxRepeats); repeats > 0 && world.Weather.IsStormy; repeats--)
+        {
+            var request = RunAsync(on: null, async instance =>
+                world.Ledger.NoteReply(instance, plan, await instance.Room(plan.Room).AsServer().CallOnceAsync(PlanRoom.CallOf(plan), $"key-{plan.Id}")));
+            await Task.WhenAny(request, world.Scheduler.DelayAsync(world.Dice.Spread(5, 5000)));
+        }
+    }
+
+    /// <summary>Runs code on an instance, or on any one if that is missing or dead.</summary>
+    private Task<bool> RunAsync(Instance? on, Func<Instance, Task> code) =>
+        (on is { IsDead: false } ? on : world.Cluster.AnyInstance()) is { } instance ? instance.TryRunAsync(() => code(instance)) : Task.FromResult(false);
 }

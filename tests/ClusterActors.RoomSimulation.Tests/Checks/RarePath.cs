@@ -1,0 +1,44 @@
+namespace ClusterActors.RoomSimulation.Tests.Checks;
+
+/// <summary>A situation that a check needs in order to find anything. A search fails if none of its seeds has reached one of them.</summary>
+internal enum RarePath
+{
+    /// <summary>A write of a record has found another version.</summary>
+    FencedWrite,
+
+    /// <summary>A room's code has run on an instance that no longer has the room.</summary>
+    TwoObjectsOfARoom,
+
+    /// <summary>An instance without a lease was asked to read a room that it still had in memory.</summary>
+    ReadWithoutLease,
+
+    /// <summary>A write of a record has taken effect, although its sender got a timeout.</summary>
+    CommitAfterTimeout,
+
+    SeveralRunsInOneWrite,
+
+    /// <summary>A call has got <c>Retry</c> after it had run.</summary>
+    DroppedRun,
+
+    /// <summary>A record was sent while a segment of its keys was in flight.</summary>
+    KeysInFlightAtCommit,
+
+    /// <summary>A record has named a segment of keys that was written for the same commit.</summary>
+    CommitWaitsForKeys,
+
+    /// <summary>The entries of a history's segment have found another version than that of their claim.</summary>
+    FencedSegment,
+
+    ReportedGap,
+    SuspectAlarm,
+    SuspectCall,
+    FailedJob,
+    RepeatedJob,
+    SetAsideCall,
+
+    /// <summary>An instance has removed a projection's marker that another one had added.</summary>
+    MarkerTakenOver,
+
+    RemovedWitness,
+    Restore,
+}

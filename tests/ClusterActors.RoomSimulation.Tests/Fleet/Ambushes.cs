@@ -1,0 +1,135 @@
+using ClusterActors.Rooms;
+using ClusterActors.RoomSimulation.Tests.Application;
+using ClusterActors.RoomSimulation.Tests.Engine;
+
+namespace ClusterActors.RoomSimulation.Tests.Fleet;
+
+/// <summary>An operation at which a fault is aimed.</summary>
+internal enum Moment
+{
+    // The two steps of a load (R1), when another instance has written last.
+    ReadAfterMove,
+    FenceAfterMove,
+
+    // The steps of a commit (R6).
+    WriteOfKeys,
+    AdditionOfEntry,
+    AdditionOfProjectionMarker,
+    WriteOfRecord,
+    RemovalOfEntry,
+    Publication,
+
+    // The writes of a history's segment (R4).
+    ClaimOfSegment,
+    WriteOfSegment,
+}
+
+/// <summary>
+/// Holds one operation of a room back, takes the room from its instance, and uses the room elsewhere. It then releases the operation, and reads
+/// the room. Random faults would rarely take all of these steps in a row.
+/// </summary>
+internal sealed class Ambushes(World world)
+{
+    // In milliseconds. The first outlasts the tombstone of a removed segment.
+    private const int LongPause = 1500;
+    private const int LongestWait = 3000;
+
+    private const int MaxAtOnce = 2;
+
+    // Each is ambushed once. Few runs write segments at all, so those are always among them.
+    private readonly HashSet<Moment> _moments = [.. Enum.GetValues<Moment>().Where(moment => IsOfSegment(moment) || world.Dice.Chance(0.4))];
+    private readonly bool _overrunsLeases = world.Dice.Chance(0.2);
+    private int _running;
+
+    /// <summary>Whether an ambush is in progress.</summary>
+    public bool IsBusy => _running > 0;
+
+    private Dice Dice => world.Dice;
+
+    /// <summary>Decides whether an operation is ambushed. If so, the caller must call <see cref="Begin"/>.</summary>
+    public bool Chooses(Moment moment)
+    {
+        if (!world.Weather.IsStormy || !_moments.Contains(moment) || (_running >= MaxAtOnce && !IsOfSegment(moment)) || !Dice.Chance(ChanceOf(moment)))
+            return false;
+        _moments.Remove(moment);
+        _running++;
+        world.Paths.Add(moment);
+        return true;
+    }
+
+    /// <param name="moment">The operation.</param>
+    /// <param name="instance">The instance that waits for it.</param>
+    /// <param name="room">Its room.</param>
+    /// <param name="release">Lets the operation continue.</param>
+    public void Begin(Moment moment, Instance instance, RoomKey room, Action release) =>
+        world.Scheduler.After(0, machine: null, () => world.Scheduler.Spawn(async () =>
+        {
+            world.Journal.Note($"fault: the {moment} of {room} by {instance} is held back");
+            Strike(instance, room);
+            List<Task> calls = [];
+            await UseElsewhereAsync(moment, instance, room, calls);
+            calls.Add(world.Users.ReadAsync(room, instance));
+            await world.Scheduler.DelayAsync(Dice.Spread(1, 50));
+            world.Journal.Note($"the {moment} of {room} by {instance} continues");
+            release();
+            await world.Scheduler.DelayAsync(Dice.Spread(1, 50));
+            await Task.WhenAll([.. calls, world.Users.ReadAsync(room, Other(instance))]);
+            _running--;
+        }));
+
+    private static bool IsOfSegment(Moment moment) => moment is Moment.ClaimOfSegment or Moment.WriteOfSegment;
+
+    // A frequent operation has a lower chance, so that its ambush is not always at the beginning of a run.
+    private static double ChanceOf(Moment moment) => moment switch
+    {
+        Moment.WriteOfRecord => 0.1,
+        Moment.AdditionOfEntry or Moment.RemovalOfEntry or Moment.Publication or Moment.ClaimOfSegment => 0.3,
+        _ => 0.6,
+    };
+
+    private void Strike(Instance instance, RoomKey room)
+    {
+        switch (Dice.Between(1, 8))
+        {
+            case 1:
+                world.Cluster.Kill(instance);
+                break;
+            case 2:
+                world.Cluster.Move(room);
+                break;
+            case 3 or 4:
+                // The operation is only slow, so the room's next turns run before it has ended.
+                break;
+            default:
+                world.Cluster.Evict(instance, Dice.Spread(500, 5000), overruns: _overrunsLeases);
+                break;
+        }
+    }
+
+    private async Task UseElsewhereAsync(Moment moment, Instance instance, RoomKey room, List<Task> calls)
+    {
+        await WaitForAsync(Dice.Chance(0.5) ? world.Users.ReadAsync(room, Other(instance)) : CallAsync());
+
+        // A late write of a segment does harm only if its entries are gone by then.
+        if (IsOfSegment(moment) && Dice.Chance(0.7))
+        {
+            await WaitForAsync(world.Users.DeleteAsync(room, Other(instance)));
+            await world.Scheduler.DelayAsync(Dice.Pick(300, LongPause, LongPause));
+        }
+        else if (Dice.Chance(0.3))
+        {
+            await WaitForAsync(CallAsync());
+        }
+
+        Task CallAsync() => world.Users.CallAsync(world.Plans.New(Way.Call, room), Other(instance));
+
+        Task WaitForAsync(Task call)
+        {
+            calls.Add(call);
+            return Task.WhenAny(call, world.Scheduler.DelayAsync(Dice.Spread(LongestWait / 10, LongestWait)));
+        }
+    }
+
+    private Instance? Other(Instance instance) =>
+        world.Cluster.Instances.Find(other => other != instance && !other.IsStopping && other.SilentUntil <= world.Scheduler.Now);
+}
