@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Node.Tests.Manual;
 
-/// <summary>Uses the settings of "Recover in under 4 seconds" as the page has them.</summary>
+/// <summary>Uses the settings of "Recover in 4 seconds" as the page has them.</summary>
 public sealed class ShortLeaseSpecs
 {
     [Fact]
