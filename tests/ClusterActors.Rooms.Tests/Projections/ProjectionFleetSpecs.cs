@@ -39,8 +39,9 @@ public class ProjectionFleetSpecs
 
         await AllRowsHaveAsync(5);
 
-        Task AllRowsHaveAsync(int count) =>
-            Eventually.EqualsAsync(Rooms, () => table.Rows.Values.Count(row => row.State?.Count == count), $"the rows with {count}");
+        Task AllRowsHaveAsync(int count) => Eventually.HoldsAsync(
+            () => table.Rows.Values.Count(row => row.State?.Count == count) == Rooms,
+            () => $"all rows have {count}: {table.Content}\n{string.Join('\n', fleet.Workers.SelectMany(worker => worker.Log.TakeLast(12)))}");
     }
 
     [Fact]
