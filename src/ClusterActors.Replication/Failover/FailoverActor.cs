@@ -104,14 +104,13 @@ internal sealed class FailoverActor : PartActor
                 break;
             case PeerLinkEvents.Opened opened when _connections.GetValueOrDefault(opened.Node) is { IsDialing: true } connection:
                 connection.Link = opened.Link;
-                connection.IsDialing = false;
+                connection.Dialing = null;
                 Fence(opened.Link);
                 if (_state.Phase == FailoverPhase.Preparing && opened.Node == _from.Node)
                     Prefetch();
                 break;
             case PeerLinkEvents.Failed failed
-                when _connections.FirstOrDefault(connection =>
-                    connection.Value.IsDialing && _peers[connection.Key].Address == failed.Address) is { Key: { } node }:
+                when _connections.FirstOrDefault(connection => connection.Value.Dialing == failed.Address) is { Key: { } node }:
                 HandleLinkLost(node, failed.Reason);
                 if (failed.RefusalCode == FailureCode.UnknownNode || (_state.Phase == FailoverPhase.Surveying && failed.RefusalCode != FailureCode.Unreachable))
                     Step(new FailoverInput.Replied(node, null));
@@ -276,7 +275,7 @@ internal sealed class FailoverActor : PartActor
     {
         if (!connection.Link.IsNobody() || connection.IsDialing || Now < connection.DialAt || _peers.GetValueOrDefault(node) is not { } peer)
             return;
-        connection.IsDialing = true;
+        connection.Dialing = peer.Address;
         _options.Gateway.Tell(new PeerLinkCommands.Dial(peer.Address, _options.Origin, StreamUse.Read, _options.Node), Self);
     }
 

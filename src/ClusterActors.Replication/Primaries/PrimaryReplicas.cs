@@ -159,12 +159,12 @@ internal sealed class PrimaryReplicas : IDisposable
                 return true;
             case PeerLinkEvents.Opened { IsDialed: true } opened when _connections.GetValueOrDefault(opened.Node) is { IsDialing: true } connection:
                 connection.Link = opened.Link;
-                connection.IsDialing = false;
+                connection.Dialing = null;
                 connection.IsShared = opened.IsShared;
                 Step(new PrimaryInput.Linked(opened.Node));
                 return true;
             case PeerLinkEvents.Failed failed
-                when _connections.FirstOrDefault(connection => connection.Value.IsDialing && AddressOf(connection.Key) == failed.Address) is { Key: { } node }:
+                when _connections.FirstOrDefault(connection => connection.Value.Dialing == failed.Address) is { Key: { } node }:
                 HandleLinkLost(node);
                 return true;
             case PeerLinkEvents.Ended ended when NodeOf(ended.Link) is { } node:
@@ -328,7 +328,7 @@ internal sealed class PrimaryReplicas : IDisposable
     {
         if (!connection.Link.IsNobody() || connection.IsDialing || Now < connection.DialAt || AddressOf(node) is not { } address)
             return;
-        connection.IsDialing = true;
+        connection.Dialing = address;
         var dialer = connection.OwnLinkUntil is null ? _options.SharedLinks ?? _options.Gateway : _options.Gateway;
         dialer.Tell(
             new PeerLinkCommands.Dial(address, _options.Origin, StreamUse.Copy, _options.Node) { IsForReserved = _options.Loop is not null, Peer = node },

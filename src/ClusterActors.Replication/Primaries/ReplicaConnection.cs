@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Replication.Transfer;
 
 namespace ClusterActors.Replication.Primaries;
@@ -9,7 +10,10 @@ internal sealed class ReplicaConnection
     /// <summary>The link; <see cref="ActorRefs.Nobody"/> while disconnected.</summary>
     public IActorRef Link { get; set; } = ActorRefs.Nobody;
 
-    public bool IsDialing { get; set; }
+    /// <summary>The address of the dial in flight. The worker may have restarted on another one since.</summary>
+    public HostAndPort? Dialing { get; set; }
+
+    public bool IsDialing => Dialing is not null;
 
     /// <summary>The earliest time to dial again.</summary>
     public TimeSpan DialAt { get; set; }
@@ -37,7 +41,7 @@ internal sealed class ReplicaConnection
     {
         EndSnapshot();
         Link = ActorRefs.Nobody;
-        IsDialing = false;
+        Dialing = null;
         IsShared = false;
     }
 }
