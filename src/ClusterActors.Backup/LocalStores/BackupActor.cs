@@ -450,13 +450,16 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
     private string? ValidateCommand(ServerCommand.Backup order, string origin)
     {
         var (node, isServed) = (_options.Node, _options.Origins.IsPrimary(_options.Node, origin));
+
+        // A fenced primary counts as the primary until it has read the register, although its successor may serve by then.
+        var isMovingAway = origin == node && Held(origin).IsDemoted;
         return order.What switch
         {
             _ when !NodeFolder.IsNode(origin) => $"origin must be a node id: {NodeFolder.Allowed}",
             _ when Held(origin).Ending is not null => $"{node} is closing the store of {origin}; try again in a moment",
             BackupOrder.Scrub when !isServed && !_custody.Status.IsPrimary(node, origin) =>
                 $"{node} is not the primary of {origin}; 'backup status' shows which worker is",
-            BackupOrder.Restore or BackupOrder.Adopt when isServed => $"{node} is already the primary of {origin}",
+            BackupOrder.Restore or BackupOrder.Adopt when isServed && !isMovingAway => $"{node} is already the primary of {origin}",
             BackupOrder.Keep when Held(origin).Primary is not null => $"{node} already has the store of {origin}",
 
             // Only the leader has lost that primary. Custody would take the store away from its clients.

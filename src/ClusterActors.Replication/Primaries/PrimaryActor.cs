@@ -49,6 +49,9 @@ internal sealed class PrimaryActor : PartActor
     private bool _hasReportedFence;
     private bool _isTicking;
     private IActorRef _failover = ActorRefs.Nobody;
+
+    // An order to take the worker's own store back, which arrived before this actor knew that the store has moved.
+    private PrimaryCommands.TakeOver? _earlyOrder;
     private LocalStoreStatus _status = new(false, "this server is opening its store");
 
     public PrimaryActor(PrimaryOptions options)
@@ -212,6 +215,9 @@ internal sealed class PrimaryActor : PartActor
             case PeerLinkEvents.Came late:
                 late.Taken();
                 break;
+            case PrimaryCommands.TakeOver order when _options.Origin == _options.Node && _primary is not { State.IsFenced: false }:
+                _earlyOrder = order;
+                break;
             case LogSlowStart or PrimaryCommands.Scrub or PrimaryCommands.Break or PrimaryCommands.TakeOver
                 or FailoverEvents.Progress or PeerLinkEvents.Ended or PeerLinkEvents.Failed or GatewayEvents.RegisterAnswered:
                 break;
@@ -301,6 +307,7 @@ internal sealed class PrimaryActor : PartActor
     {
         _primary = new Primary(_options, disk, succeeded, _peers, Self, Log);
         _hasReportedFence = false;
+        _earlyOrder = null;
         _reportedSet = null;
         if (_placement is not null)
             _primary.TryHandle(_placement);
@@ -389,7 +396,9 @@ internal sealed class PrimaryActor : PartActor
     /// <summary>Another worker is the primary. A partition keeps its store until this worker has stored that fact (B14).</summary>
     private void StepDown(Ownership ownership)
     {
-        if (_options.Origin != _options.Node)
+        var order = _earlyOrder;
+        _earlyOrder = null;
+        if (_options.Origin != _options.Node || order is not null)
             Log.Info("The primary of {Origin} is now {Node}", _options.Origin, ownership.Primary.Node);
         else
             Log.Warning(
@@ -404,6 +413,8 @@ internal sealed class PrimaryActor : PartActor
             Context.Parent.Tell(new PrimaryEvents.Replaced(_options.Origin, ownership));
         else
             Yield(ownership);
+        if (order is not null)
+            HandleTakeOver(order);
     }
 
     /// <summary>Sets aside records that may be unacknowledged, and deletes the rest.</summary>
@@ -422,6 +433,7 @@ internal sealed class PrimaryActor : PartActor
             return;
         }
 
+        _earlyOrder = null;
         var reason = _directory.Damage is { } damage ? $"{damage}. It cannot be restored: {failed.Reason}" : failed.Reason;
         if (_directory.Damage is not null && !_options.Rules.IsPlaced)
         {
