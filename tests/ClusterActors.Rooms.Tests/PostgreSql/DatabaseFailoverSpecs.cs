@@ -154,6 +154,18 @@ public sealed class DatabaseFailoverSpecs(IncidentDatabase database) : IClassFix
     }
 
     [Fact]
+    public async Task The_continuity_changes_when_a_server_ends_all_connections_and_keeps_its_start_time()
+    {
+        var store = (IFailoverRoomStore)OpenRooms($"{_schema};{Patient}");
+        var before = await store.ReadContinuityAsync(default);
+
+        await ExecuteAsync(_schema, "SELECT count(pg_terminate_backend(pid, 60000)) FROM pg_stat_activity WHERE client_port > 0 AND pid <> pg_backend_pid()");
+
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => store.ReadContinuityAsync(default));
+        Assert.NotEqual(before, await store.ReadContinuityAsync(default));
+    }
+
+    [Fact]
     public async Task An_error_of_a_pooler_after_the_commit_does_not_repeat_an_addition()
     {
         using var pooler = new BlackHole(Server.Port);
