@@ -42,7 +42,7 @@ internal sealed class Instance : IRoomRouter, IDisposable
             .BuildServiceProvider();
         Runtime = Services.GetRequiredService<RoomRuntime>();
         Runtime.Attach(new RoomNode(new StoreConnection(world, world.Store, this), new Audience(world, this), Clock), Host.System, _meter);
-        Runtime.Monitor!.OnFailure = OnFailure;
+        Runtime.Monitor.OnFailure = OnFailure;
         Runtime.Start(this);
         _ = PeriodicWork.Start(Runtime);
     }

@@ -246,13 +246,13 @@ public partial class HistoryEditSpecs
         Assert.Empty(await StoredTextsAsync(rooms.Store));
     }
 
-    /// <summary>Each write of a replaced instance, in turn, is held up until the next instance has done its work.</summary>
+    /// <summary>Each write of a replaced actor, in turn, is held up until the next actor has done its work.</summary>
     [Theory]
     [InlineData("erase")]
     [InlineData("halve")]
     [InlineData("trim")]
     [InlineData("delete")]
-    public async Task A_late_write_of_a_replaced_instance_does_not_bring_erased_text_back(string change)
+    public async Task A_late_write_of_a_replaced_actor_does_not_bring_erased_text_back(string change)
     {
         for (var allowed = 0; allowed < 5; allowed++)
         {
@@ -293,7 +293,7 @@ public partial class HistoryEditSpecs
     }
 
     [Fact]
-    public async Task A_replaced_instance_does_not_report_the_entries_of_a_deleted_history_as_lost()
+    public async Task A_replaced_actor_does_not_report_the_entries_of_a_deleted_history_as_lost()
     {
         await using var rooms = new RoomHarness();
         await AppendTextsAsync(rooms, 70);

@@ -49,7 +49,7 @@ public class RoomFailureSpecs
     }
 
     [Fact]
-    public async Task A_call_whose_reply_was_lost_gets_the_same_reply_from_the_next_instance()
+    public async Task A_call_whose_reply_was_lost_gets_the_same_reply_from_the_next_actor()
     {
         var store = new MemoryRoomStore();
         await using var first = new RoomHarness(store);
@@ -70,7 +70,7 @@ public class RoomFailureSpecs
     }
 
     [Fact]
-    public async Task A_caller_waits_for_a_reply_that_the_next_instance_has_dropped()
+    public async Task A_caller_waits_for_a_reply_that_the_next_actor_has_dropped()
     {
         RoomRequest? first = null;
         await using var caller = new RoomHarness(route: _ => new Relay(request =>
@@ -85,7 +85,7 @@ public class RoomFailureSpecs
     }
 
     [Fact]
-    public async Task A_new_instance_fences_off_a_save_that_is_still_in_flight()
+    public async Task A_new_actor_fences_off_a_save_that_is_still_in_flight()
     {
         var store = new MemoryRoomStore();
         await using var old = new RoomHarness(store, route: local => new Relay(local.Send));
@@ -99,11 +99,11 @@ public class RoomFailureSpecs
         Assert.Equal(1, await current.Room.CallAsync(new Count()));
         gate.SetResult();
 
-        await Eventually.HoldsAsync(() => !replies.IsEmpty, "the old instance has replied");
+        await Eventually.HoldsAsync(() => !replies.IsEmpty, "the old actor has replied");
         Assert.Equal(RoomStatus.Retry, replies.Single().Status);
         Assert.Empty(old.Published);
         Assert.Equal(2, await current.Room.CallAsync(new Increment()));
-        await Eventually.EqualsAsync(1, () => old.Script.CountOf("dispose"), "the old instance is discarded");
+        await Eventually.EqualsAsync(1, () => old.Script.CountOf("dispose"), "the old actor is discarded");
     }
 
     [Fact]

@@ -198,7 +198,7 @@ public sealed class SetAsideSpecs : IAsyncLifetime
         mayFail.SetResult();
         await rooms.Room.CallAsync(new Count());
 
-        await Eventually.HoldsAsync(() => OutgoingOf(rooms) is [], "the next instance has delivered both calls");
+        await Eventually.HoldsAsync(() => OutgoingOf(rooms) is [], "the next actor has delivered both calls");
         Assert.Equal("12", await rooms["b"].CallAsync(text));
     }
 

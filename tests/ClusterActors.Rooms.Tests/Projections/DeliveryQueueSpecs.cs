@@ -49,7 +49,7 @@ public class DeliveryQueueSpecs
 
         void Save(string id, long now)
         {
-            // Now and then the room has a new instance.
+            // Now and then the room has a new actor.
             if (random.Next(10) == 0 || !markers.TryGetValue(id, out var marker) || !MarkerLedger.TryBeginSave(marker))
                 markers[id] = marker = ledger.BeginSave(new AlarmEntry(0, 0, version + 1, new RoomKey("room", id)), now);
             stored[id].Add(marker.Entry);

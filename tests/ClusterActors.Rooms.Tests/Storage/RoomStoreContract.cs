@@ -52,7 +52,7 @@ public abstract class RoomStoreContract
     }
 
     [Fact]
-    public async Task The_keys_of_a_deleted_room_with_the_longest_id_are_stored_and_read_by_its_next_instance()
+    public async Task The_keys_of_a_deleted_room_with_the_longest_id_are_stored_and_read_by_its_next_actor()
     {
         await using var rooms = new RoomHarness(await CreateAsync());
         var room = rooms[new string('%', 256)];

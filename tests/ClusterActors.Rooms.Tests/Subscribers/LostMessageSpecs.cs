@@ -48,7 +48,7 @@ public class LostMessageSpecs
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_next_instance_reports_a_gap_after_a_crash_and_not_after_a_move(bool isGraceful)
+    public async Task The_next_actor_reports_a_gap_after_a_crash_and_not_after_a_move(bool isGraceful)
     {
         var store = new MemoryRoomStore();
         await using (var first = new RoomHarness(store))

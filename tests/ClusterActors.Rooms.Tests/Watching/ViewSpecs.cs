@@ -274,11 +274,11 @@ public class ViewSpecs
     }
 
     [Fact]
-    public async Task A_difference_from_another_instance_is_never_applied_to_the_view_of_the_first()
+    public async Task A_difference_from_another_actor_is_never_applied_to_the_view_of_the_first()
     {
         await using var first = new RoomHarness();
         await using var second = new RoomHarness();
-        await second.RunAsync(room => room.Save(new Tally { Text = "of the second instance" }));
+        await second.RunAsync(room => room.Save(new Tally { Text = "of the second actor" }));
         var hasMoved = false;
         await using var rooms = new RoomHarness(route: _ => new Relay(request =>
         {
@@ -293,7 +293,7 @@ public class ViewSpecs
 
         await second.RunAsync(room => room.Save(new Tally { Count = 1, Text = room.State.Text }));
 
-        Assert.Equal("of the second instance", (await views.UntilAsync(view => view.Count > 0)).Text);
+        Assert.Equal("of the second actor", (await views.UntilAsync(view => view.Count > 0)).Text);
     }
 
     [Fact]
