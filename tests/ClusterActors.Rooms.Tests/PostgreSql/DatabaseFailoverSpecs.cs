@@ -162,7 +162,7 @@ public sealed class DatabaseFailoverSpecs(IncidentDatabase database) : IClassFix
         await ExecuteAsync(_schema, "SELECT count(pg_terminate_backend(pid, 60000)) FROM pg_stat_activity WHERE client_port > 0 AND pid <> pg_backend_pid()");
 
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => store.ReadContinuityAsync(default));
-        Assert.NotEqual(before, await store.ReadContinuityAsync(default));
+        await Eventually.HoldsAsync(async () => await store.ReadContinuityAsync(default) != before, () => "the continuity has changed");
     }
 
     [Fact]
