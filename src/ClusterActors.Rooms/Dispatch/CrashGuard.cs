@@ -29,8 +29,8 @@ internal sealed class CrashGuard(RoomDispatcher room, RoomMailbox mailbox)
     private Task _written = Task.CompletedTask;
     private string? _running;
 
-    /// <summary>Whether no turn may begin, because a count is being written.</summary>
-    public bool IsWriting => !_written.IsCompleted;
+    /// <summary>Whether no turn may begin, because a count is not durable. A failed write closes the room, but only when its actor learns of it.</summary>
+    public bool IsWriting => !_written.IsCompletedSuccessfully;
 
     /// <summary>Returns whether an alarm may fire now. Otherwise it is being counted, or has been postponed or set aside.</summary>
     public bool MayFire(string name)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Akka.Actor;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Records;
@@ -151,6 +152,28 @@ public class JobRecoverySpecs
         await rig.Rooms.Room.CallAsync(new Count());
 
         Assert.Empty((await rig.ReadAsync()).Unfinished);
+    }
+
+    [Fact]
+    public async Task A_late_alarm_does_not_run_after_the_write_of_its_count_has_failed()
+    {
+        await using var rooms = new RoomHarness();
+        await rooms.Room.CallAsync(new Count());
+        var actor = (IInternalActorRef)rooms.Runtime.Types.Find("script")!.Live["a"].Actor;
+        var (write, writes) = (new TaskCompletionSource<string?>(), rooms.Store.Writes);
+        rooms.Store.OnNextWrite(_ => write.Task);
+        var call = rooms.RunAsync(room => room.Alarms.Set("late", room.Now - (10 * Step)));
+        await Eventually.HoldsAsync(() => rooms.Store.Writes > writes, "the count is being written");
+
+        // The actor handles another message between the failure and its report.
+        actor.Suspend();
+        actor.Tell("another message");
+        await Task.Run(() => write.SetResult(null));
+        actor.Resume();
+
+        await call;
+        await Eventually.HoldsAsync(async () => (await KeySpecs.RecordAsync(rooms)).Alarms.IsEmpty, () => "the next actor has fired the alarm");
+        Assert.Equal(1, rooms.Script.CountOf("alarm late"));
     }
 
     [Fact]

@@ -207,7 +207,7 @@ public class RoomFailureSpecs
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_call_that_ignores_cancellation_cannot_save_and_its_instance_is_replaced()
+    public async Task A_call_that_ignores_cancellation_cannot_save_and_its_object_is_replaced()
     {
         await using var rooms = new RoomHarness();
         await rooms.Room.CallAsync(new Count());
