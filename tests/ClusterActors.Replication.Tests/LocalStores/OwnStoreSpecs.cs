@@ -28,7 +28,7 @@ public sealed class OwnStoreSpecs : BackupActorSpecBase
         Assert.IsType<CommandOutcome.Done>(await ExecuteAsync(BackupOrder.Restore, "b"));
         Leader.IsAvailable = true;
 
-        await NextDialAsync(StreamUse.Read);
+        await NextDialAsync();
     }
 
     [Fact]
@@ -49,16 +49,7 @@ public sealed class OwnStoreSpecs : BackupActorSpecBase
         ListPeer(OldAddress);
         Leader.IsAvailable = true;
 
-        await NextDialAsync(StreamUse.Read);
-    }
-
-    [Fact]
-    public async Task A_primary_dials_a_replica_again_that_has_moved_during_a_dial()
-    {
-        ListPeer(OldAddress);
-        Start();
-
-        await DialsAgainAfterAMoveAsync(StreamUse.Copy);
+        await NextDialAsync();
     }
 
     [Fact]
@@ -69,13 +60,7 @@ public sealed class OwnStoreSpecs : BackupActorSpecBase
         Start();
         await Eventually.HoldsAsync(() => Reported?.State == OriginState.Elsewhere, "the store is elsewhere");
         await ExecuteAsync(BackupOrder.Restore, "b");
-
-        await DialsAgainAfterAMoveAsync(StreamUse.Read);
-    }
-
-    private async Task DialsAgainAfterAMoveAsync(StreamUse use)
-    {
-        var (first, owner) = await NextDialAsync(use);
+        var (first, owner) = await NextDialAsync();
         Assert.Equal(OldAddress, first.Address);
 
         ListPeer(NewAddress);
@@ -83,17 +68,18 @@ public sealed class OwnStoreSpecs : BackupActorSpecBase
         owner.Tell(new PeerLinkEvents.Failed(OldAddress, "connection refused"));
 
         // A list that was in flight can bring the old address back for a moment.
-        while ((await NextDialAsync(use)).Dial.Address != NewAddress)
+        while ((await NextDialAsync()).Dial.Address != NewAddress)
             owner.Tell(new PeerLinkEvents.Failed(OldAddress, "connection refused"));
     }
 
     private void ListPeer(HostAndPort address) => Leader.Workers = [new LivingWorker("c", address.ToString())];
 
-    private async Task<(PeerLinkCommands.Dial Dial, IActorRef Owner)> NextDialAsync(StreamUse use)
+    /// <summary>Returns the next dial of a takeover.</summary>
+    private async Task<(PeerLinkCommands.Dial Dial, IActorRef Owner)> NextDialAsync()
     {
         while (true)
         {
-            if (await Dialer.NextAsync<PeerLinkCommands.Dial>() is var next && next.Message.Use == use)
+            if (await Dialer.NextAsync<PeerLinkCommands.Dial>() is var next && next.Message.Use == StreamUse.Read)
                 return next;
         }
     }

@@ -32,6 +32,7 @@ public abstract class PrimarySpecBase : ActorKit, IDataWaiter
     private protected PrimarySpecBase()
     {
         _replica = CreateTestProbe();
+        Gateway = CreateTestProbe();
         _store = new OriginStore(_clock);
         var options = new PrimaryOptions
         {
@@ -44,6 +45,7 @@ public abstract class PrimarySpecBase : ActorKit, IDataWaiter
             ScrubInterval = null,
             Rules = Rules,
             Store = _store,
+            Gateway = Gateway,
             Origins = new OriginStatusTable(),
             FreeBytes = _ => long.MaxValue,
             Time = TimeProvider.System,
@@ -60,6 +62,8 @@ public abstract class PrimarySpecBase : ActorKit, IDataWaiter
     }
 
     private protected Primary Primary { get; }
+
+    private protected TestProbe Gateway { get; }
 
     /// <summary>The outcome of the last write; null while it has none.</summary>
     private protected DataOutcome? Outcome { get; private set; }
@@ -87,6 +91,8 @@ public abstract class PrimarySpecBase : ActorKit, IDataWaiter
         if (ticks)
             Primary.Tick();
     }
+
+    private protected void LoseLink() => Primary.TryHandle(new PeerLinkEvents.Ended(_replica, "the replica has stopped"));
 
     private protected void Acknowledge()
     {
