@@ -75,10 +75,12 @@ internal sealed partial class FramePeer(TcpPeer tcp) : IDisposable
         }
     }
 
-    /// <summary>Reads a whole, unmasked text message of any kind.</summary>
+    /// <summary>Reads a whole, unmasked text message of any kind. It skips pings, which the server sends whenever the test has been slow.</summary>
     public async Task<string> ReadAnyTextAsync()
     {
         var frame = await ReadAsync();
+        while (frame.Opcode == Wire.PingOpcode)
+            frame = await ReadAsync();
         Assert.Equal((Wire.TextOpcode, true, false), (frame.Opcode, frame.Fin, frame.Masked));
         return frame.Text;
     }

@@ -168,15 +168,16 @@ public sealed class ApiSpecs(ApiSpecs.SharedNode shared) : IClassFixture<ApiSpec
     private static async Task<JsonElement> GetAsync(WebNode node, string path) =>
         JsonDocument.Parse(await node.Client.GetStringAsync(new Uri(path, UriKind.Relative))).RootElement;
 
-    /// <summary>A server takes commands once its manager has heard of it and holds authority.</summary>
-    internal static async Task ReadyAsync(WebNode node)
-    {
-        while (true)
+    /// <summary>A server takes commands once its manager has heard of it and leads. The API may reply with 503 until then.</summary>
+    internal static Task ReadyAsync(WebNode node) => Eventually.HoldsAsync(
+        async () =>
         {
-            var fleet = await GetAsync(node, "/api/v1/fleet");
-            if (fleet.TryGetProperty("authority", out _) && fleet.GetProperty("nodes").EnumerateArray().Any(server => server.GetProperty("state").GetString() == "up"))
-                return;
-            await Task.Delay(20);
-        }
-    }
+            using var response = await node.Client.GetAsync(new Uri("/api/v1/fleet", UriKind.Relative));
+            if (response.StatusCode == HttpStatusCode.ServiceUnavailable)
+                return false;
+            var fleet = JsonDocument.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync()).RootElement;
+            return fleet.TryGetProperty("authority", out _)
+                && fleet.GetProperty("nodes").EnumerateArray().Any(server => server.GetProperty("state").GetString() == "up");
+        },
+        () => "the node leads and is up");
 }

@@ -38,7 +38,7 @@ public sealed class PushFleet : IAsyncLifetime
         }
 
         using var limit = new CancellationTokenSource(Eventually.Limit);
-        while ((await Manager.Client.GetStringAsync(new Uri("/api/v1/fleet", UriKind.Relative), limit.Token)) is var view
+        while (await (await Manager.Client.GetAsync(new Uri("/api/v1/fleet", UriKind.Relative), limit.Token)).Content.ReadAsStringAsync(limit.Token) is var view
             && !(view.Contains("\"w-1\"", StringComparison.Ordinal) && view.Contains("\"w-2\"", StringComparison.Ordinal) && view.Contains("\"authority\"", StringComparison.Ordinal)))
             await Task.Delay(20, limit.Token);
 

@@ -111,14 +111,14 @@ public class MessageHistorySpecs
     public void Storing_a_message_stays_fast_in_a_long_history()
     {
         // Ids that differ only at the end make each comparison expensive. Searching the history would not finish in time.
-        var (kept, prefix) = (Whole(perGroup: 10_000), new string('x', 120));
+        var (kept, prefix) = (Whole(perGroup: 100_000), new string('x', 120));
         var watch = System.Diagnostics.Stopwatch.StartNew();
 
-        for (var i = 0; i < 300_000 && watch.Elapsed < TimeSpan.FromSeconds(20); i++)
+        for (var i = 0; i < 200_000 && watch.Elapsed < Eventually.Limit; i++)
             Add(kept, Message($"{prefix}{i:D6}"));
 
-        Assert.Equal(($"{prefix}299999", true), After(kept, $"{prefix}299998"));
-        Assert.Equal(10_000, kept.Find("g")!.Count);
+        Assert.Equal(($"{prefix}199999", true), After(kept, $"{prefix}199998"));
+        Assert.Equal(100_000, kept.Find("g")!.Count);
     }
 
     [Fact]
