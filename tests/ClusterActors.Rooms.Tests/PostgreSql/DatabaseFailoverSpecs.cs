@@ -166,6 +166,24 @@ public sealed class DatabaseFailoverSpecs(IncidentDatabase database) : IClassFix
     }
 
     [Fact]
+    public async Task The_continuity_changes_when_a_pooler_keeps_its_clients_through_a_failover()
+    {
+        using var name = new BlackHole(Server.Port);
+        await using var pooler = await PgBouncerServer.StartAsync(new NpgsqlConnectionStringBuilder($"{_schema};Port={name.Port}"));
+        var store = (IFailoverRoomStore)OpenRooms($"{pooler.ConnectionString};{Patient}");
+        var before = await store.ReadContinuityAsync(default);
+        await _standby.FollowAsync();
+        await _standby.PromoteAsync();
+
+        name.Target = _standby.Port;
+        await ExecuteAsync(_schema, "SELECT count(pg_terminate_backend(pid, 60000)) FROM pg_stat_activity WHERE client_port > 0 AND pid <> pg_backend_pid()");
+
+        // The read fails only if the pooler has not yet seen the end of its connections.
+        await Record.ExceptionAsync(() => store.ReadContinuityAsync(default));
+        Assert.NotEqual(before, await store.ReadContinuityAsync(default));
+    }
+
+    [Fact]
     public async Task An_error_of_a_pooler_after_the_commit_does_not_repeat_an_addition()
     {
         using var pooler = new BlackHole(Server.Port);
