@@ -24,8 +24,8 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<long> _sending = [];
 
-    // The calls that were set aside and that the stored record still has in their streams. If a later call of such a stream arrived and
-    // the write were lost, the target would take the earlier one for a repetition, and drop it (R9).
+    // The calls that were refused or set aside, and that the stored record still has in their streams. If a later call of such a stream
+    // arrived and the write were lost, the earlier one would be dropped as a repetition, or run out of order (R9).
     private readonly List<CallPosition> _leaving = [];
 
     // The calls that the room's previous actor may have sent.
@@ -67,7 +67,11 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
             return false;
         var isRefused = failure is RoomException { Error: RoomError.Refused };
         if (isRefused)
+        {
+            _leaving.Add(call.Position);
             context.Monitor.OneWayRefused(room.Key, call, failure!.Message);
+        }
+
         room.Relations = failure is null || isRefused ? room.Relations.WithoutOutgoing(call) : AfterFailure(call, began, failure);
         return true;
     }

@@ -166,8 +166,10 @@ public sealed class SetAsideSpecs : IAsyncLifetime
         Assert.NotNull(RoomRelations.None.WhyFull([.. backlog, .. Enumerable.Repeat(other, 1000)], other with { Id = "third" }));
     }
 
-    [Fact]
-    public async Task A_call_is_not_lost_when_the_write_that_sets_it_aside_fails()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_call_keeps_its_place_when_the_write_that_sets_it_aside_or_drops_it_fails(bool isRefused)
     {
         await using var rooms = new RoomHarness(script: _script, options: options => options.MaxSendAttempts = 1);
         var (isWriting, mayFail) = (RoomHarness.Gate(), RoomHarness.Gate());
@@ -181,7 +183,7 @@ public sealed class SetAsideSpecs : IAsyncLifetime
                     await mayFail.Task;
                     throw new IOException("The disk has failed.");
                 });
-                throw new FormatException("broken");
+                throw isRefused ? new RoomException(RoomError.Refused, "No.") : new FormatException("broken");
             }
 
             room.Save(new Tally { Text = room.State.Text + "1" });
