@@ -1,8 +1,8 @@
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Core.Worker;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Backup.LocalStores;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
