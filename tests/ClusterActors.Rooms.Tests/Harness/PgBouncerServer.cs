@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 using ClusterActors.TestSupport;
 using Npgsql;
 
@@ -35,6 +37,7 @@ internal sealed class PgBouncerServer(Process process, string folder, string con
         // PgBouncer refuses to run as root.
         string[] user = Environment.IsPrivilegedProcess ? ["--user", "postgres"] : [];
         var process = Process.Start(new ProcessStartInfo(Program, [.. user, "--quiet", Path.Combine(folder, "pgbouncer.ini")]) { WorkingDirectory = "/" })!;
+        await Eventually.HoldsAsync(() => IsListeningAsync(port), () => "PgBouncer listens");
         return new PgBouncerServer(process, folder, $"Host=127.0.0.1;Port={port};Username=postgres;Database=postgres;GSS Encryption Mode=Disable");
     }
 
@@ -50,6 +53,12 @@ internal sealed class PgBouncerServer(Process process, string folder, string con
     {
         await KillAsync();
         Directory.Delete(folder, recursive: true);
+    }
+
+    private static async Task<bool> IsListeningAsync(int port)
+    {
+        using var client = new TcpClient();
+        return await Record.ExceptionAsync(() => client.ConnectAsync(IPAddress.Loopback, port)) is null;
     }
 
     private async Task KillAsync()
