@@ -103,7 +103,7 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
         if (RolloutRules.Find(await client.ViewAsync(cancellation), pod.Name) is not { State: ServerState.Up or ServerState.Draining, Report: var report })
             return false;
 
-        // The worker ignores the order until it has found out that its store is elsewhere. It opens its ports when it has.
+        // The worker opens its ports once it has found out where its store is.
         if (report.Decommissioned != true && report.Origins.Any(store => store.Origin == pod.Name && store.State == OriginState.Elsewhere))
             return await ExecuteAsync(new ServerCommand.Backup(BackupOrder.Restore, null, Force: false), cancellation);
         return report.Decommissioned == true || report.Port > 0;
