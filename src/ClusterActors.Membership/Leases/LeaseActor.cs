@@ -99,6 +99,13 @@ internal sealed class LeaseActor : PartActor
                 _downing = _downing.Mark(MemberRoles.KeyOf(changed.Member.UniqueAddress), changed is ClusterEvent.ReachableMember, _lease.Now);
                 break;
 
+            // A node that was removed before its welcome can never join with this system, and Akka downs only members.
+            case ThisActorSystemQuarantinedEvent quarantined when !_isOut && !_members.ContainsKey(_self):
+                Log.Warning("This node joins the Akka.Cluster anew, because {Remote} has removed it before it had joined", quarantined.RemoteAddress);
+                End();
+                _ = CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+                break;
+
             // A member that was paused while it was removed gets no gossip. With a grant, the other side is the one that is out.
             case ThisActorSystemQuarantinedEvent quarantined when Timers.IsTimerActive(nameof(Tick)) && !_lease.IsGranted && _leader().Epoch is null:
                 DownSelf($"{quarantined.RemoteAddress} has removed it");
