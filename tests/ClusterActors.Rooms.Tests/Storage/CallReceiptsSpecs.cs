@@ -50,6 +50,34 @@ public class CallReceiptsSpecs
         Assert.Null(_receipts.Find(Request(slot: 500, sequence: 1, sentAt: 100)));
     }
 
+    [Theory]
+    [InlineData(2000, 0)]
+    [InlineData(0, 2000)]
+    public void Long_errors_count_towards_the_limit_as_they_are_escaped(int error, int errorType)
+    {
+        for (var slot = 0; slot < 100; slot++)
+        {
+            var request = Request(slot, sequence: 1, sentAt: 100);
+            _receipts.Record(request, new RoomReply(request.Id, RoomStatus.Failed, []) { Error = new('\u0001', error), ErrorType = new('\u0001', errorType) });
+        }
+
+        _receipts.Trim(sentBefore: 0);
+
+        Assert.InRange(RoomRecordJson.Write(RoomRecord.Empty, _receipts).Length, CallReceipts.MaxBytes / 2, CallReceipts.MaxBytes);
+    }
+
+    [Fact]
+    public void A_receipt_that_is_added_late_does_not_replace_a_later_call_of_its_slot()
+    {
+        var later = Request(slot: 0, sequence: 2, sentAt: 200);
+        Record(later);
+        Record(Request(slot: 0, sequence: 1, sentAt: 100));
+
+        Assert.True(_receipts.Find(later) is { Status: RoomStatus.Done, IsRecorded: true });
+        _receipts.Trim(sentBefore: 300);
+        Assert.Equal(RoomStatus.Forgotten, _receipts.Find(Request(slot: 0, sequence: 2, sentAt: 200, isResend: true))?.Status);
+    }
+
     [Fact]
     public void A_resend_is_refused_if_its_receipt_may_have_been_dropped_by_age()
     {
@@ -89,6 +117,7 @@ public class CallReceiptsSpecs
         _receipts.Trim(sentBefore: 0);
 
         Assert.Equal(CallReceipts.MaxIds, _receipts.All.Count(receipt => !receipt.HasReply));
+        Assert.Null(_receipts.Find(Request(slot: 9000, sequence: 1, sentAt: 100 + CallReceipts.MaxIds, isResend: true)));
         Assert.Equal(RoomStatus.Forgotten, _receipts.Find(Request(slot: 0, sequence: 1, sentAt: 100, isResend: true))!.Status);
     }
 
