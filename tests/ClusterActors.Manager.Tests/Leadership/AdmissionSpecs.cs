@@ -34,6 +34,17 @@ public class AdmissionSpecs
     }
 
     [Fact]
+    public void A_late_confirmation_of_an_earlier_incarnation_is_no_sign_of_a_lost_ballot()
+    {
+        var voter = New();
+        voter.Written();
+
+        voter.Receive(new IncarnationMessage.Confirmed(M1, Three.Id, "earlier", new Incarnation(1, "earlier")));
+
+        Assert.False(voter.State.Voter!.NeedsReadmission);
+    }
+
+    [Fact]
     public void A_failed_admission_write_is_retried_on_the_next_confirmation()
     {
         var voter = New();

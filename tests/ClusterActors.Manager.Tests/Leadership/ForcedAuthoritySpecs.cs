@@ -23,6 +23,18 @@ public class ForcedAuthoritySpecs
     }
 
     [Fact]
+    public void Force_accepts_seven_voters_and_exceeds_every_epoch_that_it_has_seen()
+    {
+        var voter = Voter(promised: 40, rank: 0);
+        voter.Give(new LeadershipInput.Outbid("m1", 5L * Million));
+
+        voter.Give(new LeadershipInput.Force(["m0", "m1", "m2", "m3", "m4", "m5", "m6"]));
+
+        Assert.Equal(7, voter.State.Voters.Voters.Length);
+        Assert.InRange(voter.State.Voter!.Ballot.Promised, 5L * Million, 7L * Million);
+    }
+
+    [Fact]
     public void A_forced_voter_waits_for_the_longest_lease_and_then_starts_a_normal_election()
     {
         var voter = Voter(promised: 40, rank: 0);

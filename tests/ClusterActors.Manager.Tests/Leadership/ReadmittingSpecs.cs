@@ -50,8 +50,20 @@ public class ReadmittingSpecs
         Assert.True(voter.Effects.OfType<LeadershipEffect.WriteBallot>().Single().Ballot.Admitted);
         voter.Written();
 
+        Assert.Equal((false, voter.Now), (voter.State.Voter!.NeedsReadmission, voter.State.Voter.SilentUntil));
         Assert.Equal(VoterRefusal.Promised, voter.Vote(M1, 7).Refusal);
         Assert.True(voter.Vote(M1, 8).Granted);
+    }
+
+    [Fact]
+    public void A_readmitted_voter_keeps_its_own_lease_if_that_is_the_longest()
+    {
+        var voter = Readmitting();
+
+        voter.Receive(Answer(M1, promised: 7) with { LongestLease = Lease / 5 });
+        voter.Receive(Answer(M2, promised: 7) with { LongestLease = Lease / 5 });
+
+        Assert.Equal(Lease, voter.State.Voter!.Ballot.LongestLease);
     }
 
     [Fact]
