@@ -142,6 +142,22 @@ public class ExpiryClockSpecs
         Assert.True(server.IsOverForGood(Server.Older, Noon + Day));
     }
 
+    [Theory]
+    [InlineData(Day)]
+    [InlineData(-Day)]
+    public void After_a_jump_an_entry_shows_its_remaining_life_and_the_search_for_expired_entries_reaches_it(long jump)
+    {
+        var server = new Server();
+        var (version, expiry) = server.Write(Minute);
+
+        server.Jump(jump);
+        Assert.Equal(server.Now.Time + Minute, server.Clock.Shown(version, expiry, server.Now));
+        server.Pass(Minute);
+
+        Assert.Equal(0, server.Clock.Shown(version, 0, server.Now));
+        Assert.Equal(Math.Max(expiry, server.Now.Time), server.Clock.Latest(server.Now));
+    }
+
     [Fact]
     public void A_clock_that_is_moved_slowly_is_followed()
     {

@@ -82,6 +82,28 @@ public class RestartRulesSpecs
     }
 
     [Fact]
+    public void Without_a_leader_a_primary_waits_a_moment_for_one_and_then_for_every_replica()
+    {
+        var started = FailoverRules.Start(State(Set(1, "a", "b")), Now).State;
+        var noLeader = new FailoverInput.RegisterAnswered(new RegisterAnswer.Unavailable("no leader"));
+        Assert.Empty(FailoverRules.Step(started, noLeader, Now).Effects);
+
+        var step = Reply(FailoverRules.Step(started, noLeader, Now + Lease), "a", 9);
+
+        Assert.DoesNotContain(FailoverEffect.Resume.Instance, FailoverRules.Step(step.State, FailoverInput.Tick.Instance, Now + (Lease * 9)).Effects);
+    }
+
+    [Fact]
+    public void A_primary_does_not_resume_if_a_replica_has_records_of_a_later_term()
+    {
+        var later = new Witness(Replica("a"), Term, new LogPoint(new LogTerm(3, 200), 9), Committed: 0);
+
+        var step = FailoverRules.Step(Start(Set(1, "a")).State, new FailoverInput.Replied("a", later), Now);
+
+        Assert.Equal((FailoverPhase.Reading, false), (step.State.Phase, step.State.MayResume));
+    }
+
+    [Fact]
     public void A_former_primary_does_not_resume_under_an_empty_register_if_a_replica_knows_a_successor()
     {
         var successor = new LogTerm(4, 200);
