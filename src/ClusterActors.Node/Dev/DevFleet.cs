@@ -208,6 +208,9 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, DevOpt
 
         if (view?.Authority is not { Length: > 0 } leader)
             return;
+
+        // A manager knows a leader only by its address while the two have no link.
+        leader = layout.Nodes.FirstOrDefault(node => $"{DevLayout.Host}:{node.Settings.ClustersPort}" == leader)?.Settings.Node ?? leader;
         if (leader != _leader)
             console.WriteLine($"{leader} is the leader.");
         _leader = leader;

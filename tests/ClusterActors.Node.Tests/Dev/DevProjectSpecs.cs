@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ClusterActors.Node.Dev;
@@ -82,21 +83,27 @@ public sealed class DevProjectSpecs : IClassFixture<PostgreSqlServer>, IDisposab
             $"<> '{Path.Combine(_folder.Path, "commands")}'",
             [$"ConnectionStrings__Fleet={database}"],
             Path.Combine(NodeProcess.Root, "samples", "AiChat"),
-            ["--no-build", "--workers", "2", "--set", "authority.lease=3s"]);
+            ["--no-build", "--workers", "2", "--set", "authority.lease=3s", "--verbose"]);
 
         await DevFleetSpecs.SeesAsync(dev, "PostgreSQL cannot be used: ");
         await _server.ResumeAsync();
         await DevFleetSpecs.SeesAsync(dev, "\nready: 2 nodes, application http");
         Assert.Contains("in the application's PostgreSQL database", dev.Output, StringComparison.Ordinal);
 
-        var first = DevFleetSpecs.Find(dev, @"(app-\d) is the leader")[^1];
+        var first = DevFleetSpecs.Find(dev, @"\n(app-\d) is the leader")[^1];
         await TypeAsync(dev, $"kill {first}", $"{(first == "app-1" ? "app-2" : "app-1")} is the leader.");
         await TypeAsync(dev, $"start {first}", $"{first} is running");
 
         using var http = new HttpClient(new HttpClientHandler { UseProxy = false, CheckCertificateRevocationList = true });
         var fleet = new Uri(new Uri(DevFleetSpecs.Find(dev, @"dashboard +(\S+)").Single()), "api/v1/fleet");
-        while (Regex.Count(await http.GetStringAsync(fleet, _limit.Token), "\"state\":\"up\"") < 2)
+        var clock = Stopwatch.StartNew();
+        while (await http.GetStringAsync(fleet, _limit.Token) is var view && Regex.Count(view, "\"state\":\"up\"") < 2)
+        {
+            Assert.True(clock.Elapsed < Eventually.Limit, $"An instance is not up:\n{view}\n{dev.Output}");
             await Task.Delay(100, _limit.Token);
+        }
+
+        Assert.DoesNotMatch(@"\n[\d.:]+ is the leader", dev.Output);
 
         dev.Send(Signal.Interrupt);
         Assert.Equal(0, await dev.EndAsync());
