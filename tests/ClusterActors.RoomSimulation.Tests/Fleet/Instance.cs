@@ -98,7 +98,7 @@ internal sealed class Instance : IRoomRouter, IDisposable
                 await code();
                 ended.TrySetResult(true);
             }
-            catch (Exception failure) when (failure is RoomException or FleetStoreException or OperationCanceledException)
+            catch (Exception failure) when (failure is RoomException or FleetStoreException or OperationCanceledException || IsLostRace(failure))
             {
                 _world.Journal.Note($"{this}: {failure.Message}");
                 ended.TrySetResult(false);
@@ -107,6 +107,9 @@ internal sealed class Instance : IRoomRouter, IDisposable
             _world.Cluster.Died -= onDeath;
         }));
         return ended.Task;
+
+        // One of several simultaneous rebuilds can lose every attempt. Its command then tells the operator to order it again.
+        static bool IsLostRace(Exception failure) => failure.Message.StartsWith("Other workers keep changing the progress", StringComparison.Ordinal);
     }
 
     /// <summary>Shuts down in the order of a real node, and with its time limits.</summary>
