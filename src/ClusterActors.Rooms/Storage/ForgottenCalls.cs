@@ -6,8 +6,8 @@ namespace ClusterActors.Rooms.Storage;
 
 /// <summary>Corrects the times up to which a room has forgotten calls and streams, if a clock that was ahead has put them into the future.</summary>
 /// <remarks>
-/// The room refuses requests from before those times, because they may be repetitions. Without a correction, that would be all requests. A request that
-/// really is from before them is one of two kinds: its deadline has passed, or it bears a wrong time too. This actor goes on refusing the latter.
+/// The room refuses requests from before those times, because they may be repetitions. Without a correction, that would be all requests. It goes on
+/// refusing the resends of calls from before the correction, and this actor also refuses the requests that bear a wrong time too.
 /// It belongs to one <see cref="Lifecycle.RoomActor"/>.
 /// </remarks>
 internal sealed class ForgottenCalls
@@ -22,7 +22,9 @@ internal sealed class ForgottenCalls
     /// <returns>The corrected relations.</returns>
     public RoomRelations FollowClock(CallReceipts receipts, RoomRelations relations, long now, long longestCall)
     {
-        receipts.ForgottenUpTo = Corrected(receipts.ForgottenUpTo, now, longestCall);
+        // The wrong clock has also dropped the receipts of calls with a correct time, whose resends may still arrive.
+        if (Corrected(receipts.ForgottenUpTo, now, longestCall) != receipts.ForgottenUpTo)
+            receipts.ForgottenUpTo = now + Tolerances.ClockSkew;
         receipts.ResendsForgottenUpTo = Corrected(receipts.ResendsForgottenUpTo, now, longestCall);
         return Corrected(relations.ForgottenUpTo, now, longestCall) is var upTo && upTo == relations.ForgottenUpTo
             ? relations

@@ -140,6 +140,21 @@ public class CallReceiptsSpecs
     }
 
     [Fact]
+    public void A_resend_is_refused_if_a_clock_that_was_briefly_ahead_has_dropped_its_receipt()
+    {
+        const long Now = 1_000_000;
+        const long Wrong = Now + TimeSpan.MillisecondsPerDay;
+        Record(Request(slot: 0, sequence: 1, sentAt: Now - 3000));
+        Record(Request(slot: 1, sequence: 1, sentAt: Wrong));
+        _receipts.Trim(sentBefore: Wrong + 1);
+
+        new ForgottenCalls().FollowClock(_receipts, RoomRelations.None, Now, longestCall: 40_000);
+
+        Assert.Equal(RoomStatus.Forgotten, _receipts.Find(Request(slot: 0, sequence: 1, sentAt: Now - 3000, isResend: true))?.Status);
+        Assert.Null(_receipts.Find(Request(slot: 2, sequence: 1, sentAt: Now + 10_000, isResend: true)));
+    }
+
+    [Fact]
     public void A_first_attempt_is_refused_if_its_resend_may_have_been_dropped()
     {
         Record(Request(slot: 0, sequence: 1, sentAt: 100, isResend: true));
