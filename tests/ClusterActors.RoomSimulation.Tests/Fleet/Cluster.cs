@@ -16,6 +16,9 @@ internal sealed class Cluster(World world)
     // In milliseconds. The manual asks for a rebuild if a release without the projection crashes this early, and no instance is left to notice it.
     private const int FirstSeconds = 3000;
 
+    // The manual also asks for one if such an instance ends this soon after it has joined again.
+    private const int BriefReturn = 1000;
+
     private readonly Dictionary<RoomKey, Member> _owners = [];
     private readonly HashSet<RoomKey> _moving = [];
     private int _started;
@@ -56,7 +59,9 @@ internal sealed class Cluster(World world)
         if (!Instances.Remove(instance))
             return;
         world.Journal.Note($"{(isExpected ? "" : "fault: ")}{instance} {(isExpected ? "has stopped" : "crashes")}");
-        if (!isExpected && Instances.Count == 0 && Scheduler.Now - instance.StartedAt < FirstSeconds)
+        var member = instance.Member!;
+        if ((!isExpected && Instances.Count == 0 && Scheduler.Now - instance.StartedAt < FirstSeconds)
+            || (member.JoinedAt > instance.StartedAt && Scheduler.Now - member.JoinedAt < BriefReturn))
         {
             foreach (var room in instance.Unprojected)
                 world.Ledger[room].NeedsRebuild = true;
@@ -64,7 +69,6 @@ internal sealed class Cluster(World world)
 
         instance.Dispose();
         Died?.Invoke(instance);
-        var member = instance.Member!;
         Scheduler.After(isExpected ? 0 : world.Weather.Lasting(NextLease()), machine: null, () => Remove(member));
     }
 

@@ -11,11 +11,14 @@ internal sealed class Member : IRoomParent
     public Member(World world, Instance instance, int number)
     {
         Instance = instance;
+        JoinedAt = world.Scheduler.Now;
         Address = new UniqueAddress(new Address("akka", "rooms"), number);
         Region = instance.Host.System.ActorOf(Props.Create<RegionActor>(world, this));
     }
 
     public Instance Instance { get; }
+
+    public long JoinedAt { get; }
 
     public UniqueAddress Address { get; }
 
