@@ -246,6 +246,7 @@ public class RoomCallSpecs
         await rooms.Room.CallAsync(new Count());
         var gate = rooms.Store.HoldNextWrite();
         var save = rooms.Room.CallAsync(new Increment());
+        await Eventually.HoldsAsync(() => rooms.Store.Writes >= 2, "the write has begun");
 
         var nested = rooms.RunAsync(async (room, cancel) =>
         {
