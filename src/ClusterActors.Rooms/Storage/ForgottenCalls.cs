@@ -7,7 +7,7 @@ namespace ClusterActors.Rooms.Storage;
 /// <summary>Corrects the times up to which a room has forgotten calls and streams, if a clock that was ahead has put them into the future.</summary>
 /// <remarks>
 /// The room refuses requests from before those times, because they may be repetitions. Without a correction, that would be all requests. It goes on
-/// refusing the resends of calls from before the correction, and this actor also refuses the requests that bear a wrong time too.
+/// refusing the resends of calls from before the correction, and this actor also refuses the requests that bear a wrong time.
 /// It belongs to one <see cref="Lifecycle.RoomActor"/>.
 /// </remarks>
 internal sealed class ForgottenCalls
