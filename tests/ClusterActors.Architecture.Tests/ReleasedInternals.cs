@@ -5,7 +5,7 @@ namespace ClusterActors.Architecture.Tests;
 /// <summary>Internal types and members that released programs name, so that they must keep their names.</summary>
 internal static class ReleasedInternals
 {
-    /// <summary>What ClusterActors.SignalR 0.8 to 0.11 use, as the assembly and the full name. A handler that is loaded by path brings its own copy.</summary>
+    /// <summary>What ClusterActors.SignalR 0.8 to 0.12 use, as the assembly and the full name. A handler that is loaded by path brings its own copy.</summary>
     public static IReadOnlyList<string> UsedByHubs { get; } = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "ReleasedInternals.txt"));
 
     /// <summary>The full names of such types, and of those that Akka settings name.</summary>
