@@ -225,7 +225,8 @@ public abstract class Room
     private static bool Overrides(Type room, string name) => room.GetMethods(BindingFlags.Instance | BindingFlags.NonPublic).Any(method =>
         method.Name == name && method.DeclaringType != typeof(Room) && method.GetBaseDefinition().DeclaringType == typeof(Room));
 
-    private static byte[] Quote(string text) => JsonText.Compact(JsonSerializer.SerializeToUtf8Bytes(text ?? throw new ArgumentNullException(nameof(text))));
+    private static byte[] Quote(string text) =>
+        JsonText.ForApplication(JsonText.Compact(JsonSerializer.SerializeToUtf8Bytes(text ?? throw new ArgumentNullException(nameof(text)))), encoder: null);
 
     private bool IsSubscribed(Subscriber subscriber)
     {

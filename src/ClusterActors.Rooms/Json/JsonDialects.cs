@@ -31,6 +31,7 @@ internal sealed class JsonDialects(RoomJson own, Func<JsonSerializerOptions, Roo
     /// <summary>Reads a value in the dialect that understands most of it. It can throw anything.</summary>
     public ReadValue Read(byte[] bytes, Type type)
     {
+        bytes = own.Escaped(bytes);
         try
         {
             return new(JsonSerializer.Deserialize(bytes, type, own.Strict), own, []);

@@ -11,6 +11,7 @@ internal sealed class PublishedJson
 {
     private readonly ValueWriter _writer;
     private readonly ValueReader _reader;
+    private readonly JavaScriptEncoder? _encoder;
     private readonly bool _keepsEscapes;
 
     /// <param name="rooms">The options, whose <see cref="RoomOptions.Json"/> must be read-only.</param>
@@ -21,6 +22,7 @@ internal sealed class PublishedJson
         var written = rooms.InspectPublished is { } inspect ? Inspected(chosen, inspect) : chosen;
         _writer = new ValueWriter(written, contracts, isExact: rooms.PublishJson is not null);
         _reader = new ValueReader(chosen, contracts);
+        _encoder = chosen.Encoder;
 
         // Hubs have the relaxed encoder by default. Any other is the application's choice.
         _keepsEscapes = chosen.Encoder is { } encoder && encoder != JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
@@ -33,7 +35,7 @@ internal sealed class PublishedJson
     };
 
     /// <summary>Writes a message. If it is declared with an abstract class, it is written as its own class, without that name.</summary>
-    public byte[] Write(object? value, Type type) => WriteAs(value, type is { IsAbstract: true, IsInterface: false } ? typeof(object) : type);
+    public byte[] Write(object? value, Type type) => Escaped(WriteAs(value, type is { IsAbstract: true, IsInterface: false } ? typeof(object) : type));
 
     public byte[] WriteView<TView>(TView view) => WriteAs(view, typeof(TView));
 
@@ -41,7 +43,7 @@ internal sealed class PublishedJson
     {
         try
         {
-            return _reader.Read<TView>(json);
+            return _reader.Read<TView>(Escaped(json));
         }
         catch (Exception failure) when (failure is InvalidOperationException or NotSupportedException or JsonException)
         {
@@ -57,10 +59,12 @@ internal sealed class PublishedJson
             var (own, web) => Equals(own, web),
         };
 
-    private static bool IsDefault(JsonSerializerOptions options) => options.Converters.Count == 0
+    public static bool IsDefault(JsonSerializerOptions options) => options.Converters.Count == 0
         && typeof(JsonSerializerOptions).GetProperties(BindingFlags.Public | BindingFlags.Instance)
             .Where(option => option.Name is not (nameof(options.Converters) or nameof(options.TypeInfoResolverChain)))
             .All(option => HasDefault(options, option));
+
+    private byte[] Escaped(byte[] json) => _keepsEscapes ? json : JsonText.ForApplication(json, _encoder);
 
     private byte[] WriteAs(object? value, Type type) => _keepsEscapes ? _writer.Write(value, type) : JsonText.Compact(_writer.Write(value, type));
 }

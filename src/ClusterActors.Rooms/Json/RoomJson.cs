@@ -57,6 +57,9 @@ internal sealed class RoomJson
 
     public static JsonNode? Parse(byte[] json) => JsonNode.Parse(json, documentOptions: RawJson.Deep);
 
+    /// <summary>Returns stored or received JSON with the escapes that the application expects, as in the raw text of a <see cref="JsonElement"/>.</summary>
+    public byte[] Escaped(byte[] json) => JsonText.ForApplication(json, Configured.Encoder);
+
     /// <summary>Returns the carrier of history entries. It writes a derived class with its name, so that it can be read as any of its bases.</summary>
     public JsonCarrier EntryCarrierOf(Type entry) => _entries.GetOrAdd(entry, static (type, json) => new(json, json.RootOf(type), "history entry"), this);
 

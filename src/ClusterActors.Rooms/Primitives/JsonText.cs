@@ -1,10 +1,13 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using ClusterActors.Rooms.Json;
 
 namespace ClusterActors.Rooms.Primitives;
 
-/// <summary>Changes how the strings in JSON are spelled, and not what they mean. Each method returns its argument if there is nothing to change.</summary>
+/// <summary>Changes how the strings in JSON are spelled, and not what they mean. A method may return its argument.</summary>
 /// <remarks>
 /// It works on finished JSON, and is no encoder. No encoder of .NET leaves emoji alone, and the keys of calls are hashes of the JSON
 /// as the application's options write it.
@@ -46,6 +49,22 @@ internal static class JsonText
 
         output.Write(rest);
         return scratch.Written.ToArray();
+    }
+
+    /// <summary>Restores escapes in JSON that the application will see, because it may put the raw text into a page.</summary>
+    /// <param name="json">The result of <see cref="Compact"/>.</param>
+    /// <param name="encoder">The application's encoder. Without one, only markup is escaped.</param>
+    public static byte[] ForApplication(byte[] json, JavaScriptEncoder? encoder)
+    {
+        if (encoder is null)
+            return json.AsSpan().ContainsAny(Markup) ? EscapeMarkup(json).ToArray() : json;
+        if (encoder == JavaScriptEncoder.UnsafeRelaxedJsonEscaping)
+            return json;
+        using var document = JsonDocument.Parse(json, RawJson.Deep);
+        var output = new ArrayBufferWriter<byte>(json.Length);
+        using (var writer = new Utf8JsonWriter(output, new JsonWriterOptions { Encoder = encoder, MaxDepth = RawJson.Deep.MaxDepth }))
+            document.WriteTo(writer);
+        return output.WrittenSpan.ToArray();
     }
 
     /// <summary>Escapes the characters that could end a script or an attribute of a page.</summary>

@@ -94,7 +94,7 @@ internal sealed class StateFormat(RoomClass room, RoomJson json)
                 $"The state has version {version}, and {room.Type.Name} reads up to version {Version}. Deploy the release that saved it, or a later one.");
         if (version == Version)
             return stored;
-        JsonNode state = NotNull(RoomJson.Parse(stored));
+        JsonNode state = NotNull(RoomJson.Parse(json.Escaped(stored)));
         for (; version < Version; version++)
             state = NotNull(room.Migrate!(state, version));
         return JsonSerializer.SerializeToUtf8Bytes(state, json.Options);

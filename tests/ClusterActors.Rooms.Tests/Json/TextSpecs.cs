@@ -44,6 +44,9 @@ public class TextSpecs
     {
         await using var rooms = new RoomHarness(options: options => options.MaxCallBytes = options.MaxStateBytes = 1000);
         var text = string.Concat(Enumerable.Repeat(letters, 900 / Encoding.UTF8.GetByteCount(letters)));
+
+        // A message goes to clients as it is, so its markup is escaped, and counts that way.
+        var (sent, published) = letters == "<+'&" ? (letters, @"\u003C+\u0027\u0026") : (text, text);
         var gate = RoomHarness.Gate();
         rooms.Script.OnJob = (_, cancel) => gate.Task.WaitAsync(cancel);
         var step = rooms.Script.Step((room, _) =>
@@ -51,8 +54,8 @@ public class TextSpecs
             room.Save(new Tally { Text = text });
             room.History.Append(text);
             room.Jobs.Start("ж", new Work(text));
-            room.Publish(new Work(text));
-            room.PublishText(text);
+            room.Publish(new Work(sent));
+            room.PublishText(sent);
             return Task.FromResult(text);
         });
 
@@ -60,7 +63,7 @@ public class TextSpecs
 
         var record = Encoding.UTF8.GetString((await rooms.Store.ReadAsync(RoomHarness.Key, default))!.Json.Span);
         Assert.DoesNotContain(@"\u", record, StringComparison.Ordinal);
-        await Eventually.EqualsAsync(2, () => rooms.Published.Count(message => message.Contains(text, StringComparison.Ordinal)), "the messages");
+        await Eventually.EqualsAsync(2, () => rooms.Published.Count(message => message.Contains(published, StringComparison.Ordinal)), "the messages");
         await rooms.StopRoomsAsync();
         Assert.Equal(text, (await rooms.Room.WatchAsync<Tally>().FirstAsync()).Text);
         Assert.Equal(text, Assert.Single(await rooms.Room.ReadHistoryAsync<string>()).Value);
@@ -139,6 +142,29 @@ public class TextSpecs
 
         Assert.Contains("</script>'😀", JsonSerializer.Serialize(change, Relaxed), StringComparison.Ordinal);
         Assert.All([change.Json, JsonSerializer.Serialize(change)], json => Assert.Contains(@"\u003C/script\u003E\u0027", json, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("none", @"\u003C/script\u003E\u0026\u0027中")]
+    [InlineData("default", @"\u003C/script\u003E\u0026\u0027\u4E2D")]
+    [InlineData("relaxed", "</script>&'中")]
+    public async Task Raw_JSON_has_the_escapes_of_the_applications_encoder(string encoder, string expected)
+    {
+        await using var rooms = new RoomHarness(options: options => options.Json.Encoder =
+            encoder == "none" ? null : encoder == "default" ? JavaScriptEncoder.Default : JavaScriptEncoder.UnsafeRelaxedJsonEscaping);
+        await rooms.RunAsync(room =>
+        {
+            room.Save(new Tally { Text = "</script>&'中" });
+            room.History.Append(room.State);
+            room.Publish(room.State);
+        });
+
+        var view = await rooms.Room.WatchAsync<JsonElement>().FirstAsync();
+        var read = (await rooms.Room.ReadHistoryAsync<JsonElement>())[0].Value;
+        var member = (JsonElement)(await rooms.Room.WatchHistoryAsync<Dictionary<string, object>>(0).FirstAsync()).Value["text"];
+
+        string[] texts = [view.GetRawText(), read.GetRawText(), member.GetRawText(), rooms.Published.Single()];
+        Assert.All(texts, json => Assert.Contains(expected, json, StringComparison.Ordinal));
     }
 
     [Fact]
