@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Json;
 
@@ -30,6 +31,28 @@ internal sealed class JsonDialects(RoomJson own, Func<JsonSerializerOptions, Roo
 
     /// <summary>Reads a value in the dialect that understands most of it. It can throw anything.</summary>
     public ReadValue Read(byte[] bytes, Type type)
+    {
+        var standard = own.For(type);
+        if (standard == own)
+            return ReadWithOwnOptions(bytes, type);
+
+        // The application's options may have written the product's value. They come first, because an encrypted text is a valid string too.
+        try
+        {
+            var read = ReadWithOwnOptions(bytes, type);
+            if (!read.Unknown.Any())
+                return read with { Dialect = own };
+        }
+        catch (Exception failure) when (!OutOfMemory.HasCaused(failure))
+        {
+            // A converter can throw anything at a spelling that is not its own.
+        }
+
+        return standard.Dialects.ReadWithOwnOptions(bytes, type);
+    }
+
+    /// <summary>Reads a value as <see cref="Read"/> does, but makes no exception for the product's types.</summary>
+    public ReadValue ReadWithOwnOptions(byte[] bytes, Type type)
     {
         bytes = own.Escaped(bytes);
         try

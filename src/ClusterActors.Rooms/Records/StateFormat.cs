@@ -67,7 +67,7 @@ internal sealed class StateFormat(RoomClass room, RoomJson json)
     }
 
     /// <inheritdoc cref="StateSnapshot.Take"/>
-    public StateSnapshot? Snapshot(object state) => StateSnapshot.Take(json, room.State, state);
+    public StateSnapshot? Snapshot(object state) => StateSnapshot.Take(json.For(room.State), room.State, state);
 
     private static T NotNull<T>(T? state) => state ?? throw new JsonException("The state is null.");
 

@@ -1,0 +1,122 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
+using ClusterActors.Rooms.Primitives;
+
+namespace ClusterActors.Rooms.Json;
+
+/// <summary>Writes the values of one type so that they come back unchanged, and reads them without overlooking a member. Thread-safe.</summary>
+internal sealed class JsonCarrier
+{
+    private readonly RoomJson _application;
+    private readonly RoomJson _json;
+    private readonly string _role;
+    private readonly bool _isPlain;
+    private readonly Func<object?, long>? _maxBytes;
+    private readonly Lazy<Func<object?, bool>>? _isExact;
+    private bool? _mayVary;
+
+    /// <param name="json">The serializer.</param>
+    /// <param name="type">The declared type.</param>
+    /// <param name="role">What the values are, for errors, such as <c>state</c>, <c>call</c> or <c>reply</c>.</param>
+    /// <param name="checksEveryValue">Whether to read back even the values of a plain type, if its constructor may reject them.</param>
+    public JsonCarrier(RoomJson json, Type type, string role, bool checksEveryValue = false)
+    {
+        _application = json;
+        _json = json.For(type);
+        _role = role;
+        Contract = _json.Options.GetTypeInfo(type);
+        _isPlain = !checksEveryValue && _json.Comparer.IsPlain(type);
+        _maxBytes = checksEveryValue ? null : _json.Immutable.CompileMaxBytes(type);
+        _isExact = checksEveryValue ? new(() => _json.Immutable.CompileIsExact(type)) : null;
+    }
+
+    public JsonTypeInfo Contract { get; }
+
+    /// <summary>Whether equal values may have different JSON, because the application's code writes some of it.</summary>
+    public bool MayVary => _mayVary ??= ValueHash.IsNeededFor(Contract);
+
+    /// <summary>Returns a value that may pass by reference and certainly fits a size limit; otherwise <see langword="null"/>.</summary>
+    public SharedValue? TryShare(object? value, int limit) => _maxBytes?.Invoke(value) <= limit ? new SharedValue(value, this) : null;
+
+    /// <summary>Writes a value, with its text as UTF-8.</summary>
+    /// <exception cref="RefusedException">The value cannot be written, or would come back different or unreadable.</exception>
+    public byte[] Write(object? value) => JsonText.Compact(WriteEscaped(value));
+
+    /// <summary>Writes a value exactly as the user's options do, and as version 0.11 has sent and stored it.</summary>
+    /// <exception cref="RefusedException">The value cannot be written, or would come back different or unreadable.</exception>
+    public byte[] WriteEscaped(object? value)
+    {
+        byte[] bytes;
+        Difference? difference;
+        try
+        {
+            bytes = JsonSerializer.SerializeToUtf8Bytes(value, Contract);
+            difference = NeedsCheck(value, bytes) ? _json.Comparer.Compare(value, JsonSerializer.Deserialize(bytes, Contract)) : null;
+        }
+        catch (Exception failure) when (!OutOfMemory.HasCaused(failure))
+        {
+            // The constructors, properties and converters of the type can throw anything.
+            throw new RefusedException(RoomStatus.Failed, $"The {_role} {Contract.Type.Name} cannot be written as JSON and read again: {failure.Message}");
+        }
+
+        if (difference is not null)
+            throw new RefusedException(RoomStatus.Failed, $"The {_role} {Contract.Type.Name}{difference.Path} {difference.Problem}.");
+        return _json == _application ? bytes : ForOlderVersions(value, bytes);
+    }
+
+    /// <summary>Writes a value that is limited by <see cref="RoomOptions.MaxCallBytes"/>.</summary>
+    /// <exception cref="RefusedException">The value cannot be written, or is too large.</exception>
+    public byte[] Write(object value, int maxBytes) => Write(value) is var bytes && bytes.Length <= maxBytes
+        ? bytes
+        : throw new RefusedException(
+            RoomStatus.TooLarge, $"The {_role} {value.GetType().Name} has {bytes.Length} bytes; RoomOptions.MaxCallBytes is {maxBytes}.");
+
+    /// <summary>Returns the <see cref="ValueHash"/> of the value that a reader gets; <see langword="null"/> if there is none.</summary>
+    public UInt128? HashOfValue(byte[] bytes)
+    {
+        try
+        {
+            return ValueHash.Of(JsonSerializer.Deserialize(bytes, Contract));
+        }
+        catch (Exception)
+        {
+            // A converter can throw anything, and may lack the key to decrypt here. A room that cannot read the call reports that.
+            return null;
+        }
+    }
+
+    /// <summary>Reads a value.</summary>
+    /// <param name="bytes">The JSON.</param>
+    /// <param name="unknown">The members that the type does not have, with their paths.</param>
+    public object? Read(byte[] bytes, out IEnumerable<(string Path, JsonNode? Value)> unknown)
+    {
+        (var value, _, unknown) = _application.Dialects.Read(bytes, Contract.Type);
+        return value;
+    }
+
+    // Up to version 0.12, the application's options read the product's values too. If a converter accepts only its own spelling, as one
+    // that encrypts does, a mixed fleet and a rollback need that spelling.
+    private byte[] ForOlderVersions(object? value, byte[] standard)
+    {
+        return IfReadable(() => standard) ?? IfReadable(() => JsonSerializer.SerializeToUtf8Bytes(value, Contract.Type, _application.Options)) ?? standard;
+
+        byte[]? IfReadable(Func<byte[]> write)
+        {
+            try
+            {
+                var bytes = write();
+                return _json.Comparer.Compare(value, _application.Dialects.ReadWithOwnOptions(bytes, Contract.Type).Value) is null ? bytes : null;
+            }
+            catch (Exception failure) when (!OutOfMemory.HasCaused(failure))
+            {
+                return null;
+            }
+        }
+    }
+
+    // The writer replaces half of a surrogate pair with U+FFFD. A reply that is declared as object always arrives as a JsonElement.
+    private bool NeedsCheck(object? value, byte[] bytes) => _isPlain
+        ? (value is not null && Contract.Kind != JsonTypeInfoKind.None && value.GetType() != Contract.Type) || bytes.AsSpan().IndexOf(@"\uFFFD"u8) >= 0
+        : _isExact?.Value(value) != true && (Contract.Type != typeof(object) || _role != "reply");
+}
