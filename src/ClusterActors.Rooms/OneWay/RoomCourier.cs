@@ -90,8 +90,14 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
     public void Dispose() => _ = _stop.CancelAsync();
 
     /// <summary>Whether the call itself may be at fault, and has certainly had no effect. An outage ends by itself, and sets no call aside.</summary>
-    private static bool CountsAsAttempt(Exception failure) =>
-        failure is RoomException { MayHaveHappened: false, Error: RoomError.Failed or RoomError.Unknown or RoomError.TooLarge or RoomError.Cycle };
+    private static bool CountsAsAttempt(OneWayCall call, Exception failure) => failure switch
+    {
+        RoomException { MayHaveHappened: true } => false,
+
+        // A lack of memory can be brief. If it repeats, the call may ask for more than any instance has.
+        RoomException { Error: RoomError.Overloaded, ExceptionType: RoomReply.MemoryType } => call.Problem is not null,
+        _ => failure is RoomException { Error: RoomError.Failed or RoomError.Unknown or RoomError.TooLarge or RoomError.Cycle },
+    };
 
     /// <returns>Whether the call is still to be delivered. An operator may have deleted the room meanwhile.</returns>
     private bool TryEndSending(OneWayCall call)
@@ -138,7 +144,7 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
     private RoomRelations AfterFailure(OneWayCall call, long began, Exception failure)
     {
         var now = context.Node.Now;
-        var counts = CountsAsAttempt(failure);
+        var counts = CountsAsAttempt(call, failure);
         var failed = call.AfterFailure(now, failure.Message, counts);
         if (call.EffectsSince == 0 && NestedEffects.MayBeLeftBy(context, call, failure))
             failed = failed with { EffectsSince = began };

@@ -177,6 +177,24 @@ public sealed class OutOfMemorySpecs
         await JobRig.UntilAsync(async () => await rig.Rooms["b"].CallAsync(new Count()) == 1);
     }
 
+    [Fact]
+    public async Task A_one_way_call_that_never_gets_its_memory_is_set_aside_and_the_next_one_arrives()
+    {
+        await using var rig = new JobRig(options => options.MaxSendAttempts = 1);
+        var step = rig.Script.Step(_ => throw Wrapped());
+        await rig.Rooms.RunAsync(room =>
+        {
+            room.Send("b", step);
+            room.Send("b", rig.Script.Step(target => target.Add()));
+        });
+        await JobRig.UntilAsync(async () => (await rig.ReadAsync()).Relations.Outgoing is [{ Problem: not null }, ..]);
+
+        await rig.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        await JobRig.UntilAsync(async () => await rig.Rooms["b"].CallAsync(new Count()) == 1);
+        Assert.Contains((await rig.ReadAsync()).Relations.Outgoing, call => call.IsSetAside);
+    }
+
     private static InvalidOperationException Wrapped() => new("The driver has failed.", new InsufficientMemoryException());
 
     private static async Task IsOverloadedAsync(Task call, bool mayHaveHappened = false)
