@@ -133,7 +133,7 @@ export interface FollowOptions<TValue = any> extends WatchOptions {
   /**
    * Called when the next entries are no longer stored. The entries continue at `first` or later. If you have already seen that number,
    * another history begins, as after a deletion or a change of the login, so clear what you show. Without this callback, `onError` is called,
-   * and the entries of another history are withheld.
+   * and the entries of another room are withheld.
    */
   onTrimmed?: (first: number) => void;
 }

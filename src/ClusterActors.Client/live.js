@@ -462,9 +462,10 @@ globalThis.ClusterActors = (() => {
   const trimNotice = /(?:^| HubException: )The history .*begins at entry (\d+)\.(?: The earlier entries were trimmed\.)?(?: \(trimmed\))?$/;
 
   function parseChange(item, method) {
-    const { number, kind = 0, value, historyid } = Object.fromEntries(Object.entries(item ?? {}).map(([name, member]) => [name.toLowerCase(), member]));
+    const members = Object.entries(item ?? {}).map(([name, member]) => [name.toLowerCase(), member]);
+    const { number, kind = 0, value, historyid, roomtag } = Object.fromEntries(members);
     if (!Number.isSafeInteger(Number(number))) throw new Error(`An item has no number. ${method} must return the result of WatchHistoryAsync.`);
-    return { number: Number(number), kind: changeKinds[kind] ?? String(kind).toLowerCase(), value, historyId: historyid };
+    return { number: Number(number), kind: changeKinds[kind] ?? String(kind).toLowerCase(), value, historyId: historyid, roomTag: roomtag };
   }
 
   function follow(connection, method, args, onValue, { after = 0, last, onReplaced, onErased, onTrimmed, onError } = {}) {
@@ -476,8 +477,8 @@ globalThis.ClusterActors = (() => {
     // The last argument of the hub method: the last number seen, 0 for the oldest entry, or the negative count of the newest ones.
     let position = after === 0 && last ? -last : after;
 
-    // The history that the page has entries of.
-    let history;
+    // The history that the page has entries of, and its room.
+    let history, room;
 
     // Edits do not count against the backlog, because the next stream would send them all again. Only the newest of each entry waits.
     let edits = new Map(), waitingEdits = 0;
@@ -511,6 +512,19 @@ globalThis.ClusterActors = (() => {
       });
     }
 
+    // A page that cannot clear its list continues only in the same room, and from the start of the new history.
+    function enterHistory(historyId, roomTag) {
+      const isSameRoom = Boolean(roomTag) && roomTag === room;
+      const mayContinue = isSameRoom && position <= 0 && !onTrimmed;
+      if (historyId !== (history ?? historyId) && !mayContinue) {
+        const message = isSameRoom
+          ? `The history of ${method} was deleted, and begins again. Pass onTrimmed to clear the old entries.`
+          : `${method} gives another history than before, as after a change of the login. Reload, or pass onTrimmed to continue.`;
+        throw Object.assign(new Error(message), { code: otherHistory, isSameRoom });
+      }
+      [history, room] = [historyId, roomTag ?? room];
+    }
+
     const fail = error => enqueue(() => report(onError, method, error));
     const stream = new Stream(connection, method, onError, {
       mayBeSilent: true,
@@ -518,11 +532,8 @@ globalThis.ClusterActors = (() => {
       isIdle: () => !isCalling,
       open: () => [...args, position],
       receive(item) {
-        const { number, kind, value, historyId } = parseChange(item, method);
-        if (historyId && historyId !== (history ??= historyId)) {
-          const message = `${method} gives another history than before, as after a deletion or a change of the login. Reload, or pass onTrimmed to continue.`;
-          throw Object.assign(new Error(message), { code: otherHistory });
-        }
+        const { number, kind, value, historyId, roomTag } = parseChange(item, method);
+        if (historyId) enterHistory(historyId, roomTag);
         if (kind === "replaced") enqueueEdit(number, () => onReplaced?.(value, number));
         if (kind === "erased") enqueueEdit(number, () => onErased?.(number));
         if (kind !== "appended" || number <= position) return;
@@ -533,6 +544,11 @@ globalThis.ClusterActors = (() => {
         if (error?.code === otherHistory && onTrimmed) {
           [position, history, edits] = [last ? -last : 0, undefined, new Map()];
           enqueue(() => onTrimmed(1));
+          return true;
+        }
+        if (error?.isSameRoom) {
+          [position, edits] = [last ? -last : 0, new Map()];
+          fail(error);
           return true;
         }
         const first = Number(trimNotice.exec(error?.message)?.[1]);

@@ -33,6 +33,10 @@ public sealed record FollowedChange<T>([property: DataMember] long Number, [prop
     [DataMember(EmitDefaultValue = false)]
     public string? HistoryId { get; init; }
 
+    /// <summary>Identifies the room, if the server has sent that. It is not part of the equality.</summary>
+    [DataMember(EmitDefaultValue = false)]
+    public string? RoomTag { get; init; }
+
     /// <inheritdoc/>
     public bool Equals(FollowedChange<T>? other) => other is not null && (Number, Kind, Value).Equals((other.Number, other.Kind, other.Value));
 

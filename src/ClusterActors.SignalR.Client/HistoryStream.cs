@@ -13,15 +13,19 @@ namespace ClusterActors.SignalR.Client;
 /// <summary>Follows a history. Each stream continues after the last entry that has found room in the backlog.</summary>
 internal sealed partial class HistoryStream<T>(HubConnection connection, string method, object?[] args, LiveOptions options) : LiveStream(connection, options)
 {
-    private sealed record JsonItem(long Number, JsonElement Kind, JsonElement Value, string? HistoryId);
+    private sealed record JsonItem(long Number, JsonElement Kind, JsonElement Value, string? HistoryId, string? RoomTag);
 
     // The value is deserialized by the reader, so that the stream is read quickly.
-    private sealed record Change(long Number, FollowedChangeKind Kind, string? HistoryId, Func<T?> ReadValue);
+    private sealed record Change(long Number, FollowedChangeKind Kind, string? HistoryId, string? RoomTag, Func<T?> ReadValue);
 
     private sealed record EditNotice(ConcurrentDictionary<long, Change> Edits, long Number);
 
-    private sealed class OtherHistoryException(string method) : HubException(
-        $"{method} gives another history than before, as after a deletion or a change of the login. Follow it again, or set OnTrimmed to continue.");
+    private sealed class OtherHistoryException(string method, bool isSameRoom) : HubException(isSameRoom
+        ? $"The history of {method} was deleted, and begins again. Set OnTrimmed to clear the old entries."
+        : $"{method} gives another history than before, as after a change of the login. Follow it again, or set OnTrimmed to continue.")
+    {
+        public bool IsSameRoom => isSameRoom;
+    }
 
     private static readonly Lazy<bool> NeedsSystemJson = new(() =>
         new ValueWriter(JsonSerializerOptions.Web, ValueReader.ContractsOf(typeof(T)), whole: typeof(T)).NeedsSystemJson(typeof(T)));
@@ -34,8 +38,9 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
     private long _after = options.After == 0 && options.Last is { } last ? -last : options.After;
     private bool _isJson = true;
 
-    // The history that the reader has entries of.
+    // The history that the reader has entries of, and its room.
     private string? _historyId;
+    private string? _roomTag;
 
     protected override bool MayBeSilent => true;
 
@@ -76,8 +81,8 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
     protected override bool TryReceive(object? item)
     {
         var change = Parse(item);
-        if (change?.HistoryId is { } id && id != (_historyId ??= id))
-            throw new OtherHistoryException(method);
+        if (change?.HistoryId is { } id)
+            EnterHistory(id, change.RoomTag);
         switch (change)
         {
             case { Kind: FollowedChangeKind.Appended } entry when entry.Number > _after:
@@ -108,6 +113,12 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
             return () => clear(1);
         }
 
+        if (failure is OtherHistoryException { IsSameRoom: true })
+        {
+            (_after, _edits) = (-Options.Last ?? 0, new());
+            return () => Options.OnError(failure);
+        }
+
         if (!long.TryParse(FirstEntry().Match(failure.Message).Groups[1].ValueSpan, CultureInfo.InvariantCulture, out var first))
             return null;
 
@@ -133,11 +144,21 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
     [GeneratedRegex(@"(?:^| HubException: )The history .*begins at entry (\d+)\.(?: The earlier entries were trimmed\.)?(?: \(trimmed\))?$")]
     private static partial Regex FirstEntry();
 
+    // A reader that cannot clear its entries continues only in the same room, and from the start of the new history.
+    private void EnterHistory(string id, string? roomTag)
+    {
+        var isSameRoom = roomTag is not null && roomTag == _roomTag;
+        var mayContinue = isSameRoom && _after <= 0 && Options.OnTrimmed is null;
+        if (id != (_historyId ?? id) && !mayContinue)
+            throw new OtherHistoryException(method, isSameRoom);
+        (_historyId, _roomTag) = (id, roomTag ?? _roomTag);
+    }
+
     private Change? Parse(object? item) => item switch
     {
-        FollowedChange<T> { Number: > 0 } typed => new(typed.Number, typed.Kind, typed.HistoryId, () => typed.Value),
+        FollowedChange<T> { Number: > 0 } typed => new(typed.Number, typed.Kind, typed.HistoryId, typed.RoomTag, () => typed.Value),
         JsonElement { ValueKind: JsonValueKind.Object } json when json.Deserialize<JsonItem>(JsonSerializerOptions.Web) is { Number: > 0 } parsed =>
-            KindOf(parsed.Kind) is { } kind ? new(parsed.Number, kind, parsed.HistoryId, () => ValueOf(parsed)) : null,
+            KindOf(parsed.Kind) is { } kind ? new(parsed.Number, kind, parsed.HistoryId, parsed.RoomTag, () => ValueOf(parsed)) : null,
         _ => throw new InvalidDataException($"An item has no number. {method} must return the result of WatchHistoryAsync."),
     };
 

@@ -22,7 +22,7 @@ public sealed class LiveOptions
     /// <summary>
     /// Called when the next entries of a history are no longer stored, with the number at which it continues. If you have already seen
     /// that number, another history begins, as after a deletion or a change of the login, so clear what you have. Without this callback,
-    /// <see cref="OnError"/> is called, and the entries of another history are withheld.
+    /// <see cref="OnError"/> is called, and the entries of another room are withheld.
     /// </summary>
     public Action<long>? OnTrimmed { get; init; }
 

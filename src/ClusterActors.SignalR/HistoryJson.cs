@@ -45,13 +45,16 @@ internal sealed class HistoryJson
     }
 
     private sealed record Erasure(
-        long Number, HistoryChangeKind Kind, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? HistoryId);
+        long Number,
+        HistoryChangeKind Kind,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? HistoryId,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? RoomTag);
 
     // An erased entry has the default value, which cannot be serialized for a struct such as JsonElement or ImmutableArray.
     private sealed class StructChangeConverter<T>(ValueWriter entryWriter, ValueReader entryReader) : Converter<HistoryChange<T>>(entryWriter, entryReader)
     {
         protected override byte[] JsonOf(HistoryChange<T> entry) =>
-            entry.Kind == HistoryChangeKind.Erased ? JsonAs(new Erasure(entry.Number, entry.Kind, entry.HistoryId)) : JsonAs(entry);
+            entry.Kind == HistoryChangeKind.Erased ? JsonAs(new Erasure(entry.Number, entry.Kind, entry.HistoryId, entry.RoomTag)) : JsonAs(entry);
     }
 
     private readonly bool _hasRooms;

@@ -13,7 +13,7 @@ internal sealed class OwnJsonTypes(Func<Type, bool> supplies) : IJsonTypeInfoRes
     private static readonly Assembly[] Assemblies = [typeof(RoomChange).Assembly, typeof(PresenceChange).Assembly, typeof(GroupMember).Assembly];
 
     // The clients know the members of an entry by these names, in any casing.
-    private static readonly string[] EntryMembers = ["Number", "Kind", "Value", "HistoryId"];
+    private static readonly string[] EntryMembers = ["Number", "Kind", "Value", "HistoryId", "RoomTag"];
     private static readonly DefaultJsonTypeInfoResolver ByReflection = new() { Modifiers = { KeepEntryReadable } };
 
     /// <summary>Returns a resolver in which the application's modifiers do not reach the product's types.</summary>

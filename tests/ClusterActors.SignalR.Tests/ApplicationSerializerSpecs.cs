@@ -1,3 +1,4 @@
+using System.Net;
 using System.Runtime.Serialization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -67,7 +68,8 @@ public sealed class ApplicationSerializerSpecs
             return presence.WatchAsync("team", cancel);
         }
 
-        private IRoomRef Room => rooms.Get<TicketRoom>((string?)Context.GetHttpContext()!.Request.Query["room"] ?? "shared");
+        private IRoomRef Room =>
+            rooms.Get<TicketRoom>((string?)Context.GetHttpContext()!.Request.Query["room"] ?? Context.GetHttpContext()!.Request.Cookies["room"] ?? "shared");
     }
 
     private sealed class TextForStaffOnly(IHttpContextAccessor http) : JsonConverter<Card>
@@ -177,19 +179,23 @@ public sealed class ApplicationSerializerSpecs
 
         var entry = await client.Connection.StreamAsync<JsonElement>("Numbers", 0, limit.Token).FirstAsync(limit.Token);
 
-        Assert.Matches("""^{"number":1,"value":0,"historyId":"[0-9a-f]{8}"}$""", entry.GetRawText());
+        Assert.Matches("""^{"number":1,"value":0,"historyId":"[0-9a-f]{8}","roomTag":"[0-9a-f]{8}"}$""", entry.GetRawText());
     }
 
     [Theory]
-    [InlineData(false, true)]
-    [InlineData(true, true)]
-    [InlineData(false, false)]
-    public async Task A_follower_does_not_continue_in_another_history(bool messagePack, bool clears)
+    [InlineData(false, true, "other")]
+    [InlineData(true, true, "other")]
+    [InlineData(false, false, "other")]
+    [InlineData(false, true, "shared")]
+    [InlineData(false, false, "shared")]
+    [InlineData(true, false, "shared")]
+    public async Task A_follower_begins_another_history_only_if_it_clears_or_the_room_is_the_same(bool messagePack, bool clears, string nextRoom)
     {
         await using var app = await StartAsync(hubs => hubs.AddMessagePackProtocol());
         using var limit = new CancellationTokenSource(Eventually.Limit);
         var room = app.Services.GetRequiredService<IRooms>().Get<TicketRoom>("shared");
-        await using var client = await HubClient.ConnectAsync(app.FirstHub, messagePack: messagePack);
+        var login = new CookieContainer();
+        await using var client = await HubClient.ConnectAsync(app.FirstHub, messagePack: messagePack, configure: http => http.Cookies = login);
         List<string?> shown = [];
         var options = new LiveOptions { OnTrimmed = clears ? _ => shown.Clear() : null, OnError = _ => { } };
         await room.CallAsync(new Open("old 1"));
@@ -198,12 +204,14 @@ public sealed class ApplicationSerializerSpecs
 
         await client.Connection.StopAsync(limit.Token);
         await room.DeleteAsync();
+        login.Add(new Uri(app.Url), new Cookie("room", nextRoom));
+        room = app.Services.GetRequiredService<IRooms>().Get<TicketRoom>(nextRoom);
         await room.CallAsync(new Open("new 1"));
         await room.CallAsync(new Open("new 2"));
         await client.Connection.StartAsync(limit.Token);
 
         var next = ShowNextAsync();
-        if (clears)
+        if (clears || nextRoom == "shared")
         {
             await next;
             await ShowNextAsync();
@@ -216,7 +224,7 @@ public sealed class ApplicationSerializerSpecs
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => next);
         }
 
-        Assert.Equal(clears ? ["new 1", "new 2"] : ["old 1"], shown);
+        Assert.Equal(clears ? ["new 1", "new 2"] : nextRoom == "shared" ? ["old 1", "new 1", "new 2"] : ["old 1"], shown);
 
         async Task ShowNextAsync()
         {

@@ -215,6 +215,23 @@ test("A deletion is announced once, also when the new history has another id", a
   assert.deepEqual([firsts, values], [[1], ["3 old", "1 new"]]);
 });
 
+test("A page that cannot clear its list continues after deletions in its room, and never in another room", async context => {
+  const { server, stream, values, errors, statuses } = await begin(context, follow);
+  stream.send({ number: 3, value: "old", historyId: "a", roomTag: "ann" });
+  stream.end("The history begins at entry 1. (trimmed)");
+  (await server.accept()).send({ number: 1, value: "new", historyId: "b", roomTag: "ann" });
+  server.lose();
+  (await server.accept()).send({ number: 2, value: "too early", historyId: "c", roomTag: "ann" });
+  const anew = await server.accept();
+  anew.send({ number: 1, value: "newer", historyId: "c", roomTag: "ann" });
+  anew.end("The history begins at entry 1. (trimmed)");
+  (await server.accept()).send({ number: 1, value: "private", historyId: "d", roomTag: "bo" });
+  await until(() => statuses.at(-1).startsWith("refused: Read gives another history"));
+
+  assert.deepEqual([anew.args, values], [["id", 0], ["3 old", "1 new", "1 newer"]]);
+  assert.match(errors.join(), /was deleted, and begins again/);
+});
+
 test("Edits reach their callbacks, and do not move the position", async context => {
   const edits = [];
   const { server, stream, values } = await begin(context, follow, {

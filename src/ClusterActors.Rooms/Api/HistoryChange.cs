@@ -30,6 +30,11 @@ public sealed record HistoryChange<T>([property: DataMember] long Number, [prope
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? HistoryId { get; init; }
 
+    /// <summary>Identifies the room in a watch, also after a deletion; otherwise <see langword="null"/>. Keep it like <see cref="HistoryId"/>.</summary>
+    [DataMember(EmitDefaultValue = false)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? RoomTag { get; init; }
+
     /// <inheritdoc/>
     public bool Equals(HistoryChange<T>? other) => other is not null && (Number, Kind, Value).Equals((other.Number, other.Kind, other.Value));
 

@@ -53,6 +53,11 @@ public sealed record HistoryEntry<T>([property: DataMember] long Number, [proper
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? HistoryId { get; init; }
 
+    /// <summary>Identifies the room in a watch, also after a deletion; otherwise <see langword="null"/>. Keep it like <see cref="HistoryId"/>.</summary>
+    [DataMember(EmitDefaultValue = false)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? RoomTag { get; init; }
+
     /// <inheritdoc/>
     public bool Equals(HistoryEntry<T>? other) => other is not null && (Number, Value).Equals((other.Number, other.Value));
 

@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using System.Text;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Types;
@@ -11,24 +13,28 @@ namespace ClusterActors.Rooms.Features;
 internal static class HistoryFollower
 {
     /// <summary>Gives each enumeration a follower of its own.</summary>
-    private sealed class Followers<T>(Func<IAsyncEnumerable<T>> follow) : IAsyncEnumerable<T>
+    private sealed class Followers<T>(RoomKey room, Func<string, IAsyncEnumerable<T>> follow) : IAsyncEnumerable<T>
     {
-        public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default) => follow().GetAsyncEnumerator(cancellationToken);
+        public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
+            follow(TagOf(room)).GetAsyncEnumerator(cancellationToken);
     }
 
     /// <inheritdoc cref="IRoomRef.WatchHistoryChangesAsync"/>
     public static IAsyncEnumerable<HistoryChange<T>> ChangesAsync<T>(
         RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
-        new Followers<HistoryChange<T>>(() => new HistoryFollower<T, HistoryChange<T>>(
-                features, type, room, reader, static (id, number, kind, value) => new(number, kind, value) { HistoryId = id })
+        new Followers<HistoryChange<T>>(room, tag => new HistoryFollower<T, HistoryChange<T>>(
+                features, type, room, reader, (id, number, kind, value) => new(number, kind, value) { HistoryId = id, RoomTag = tag })
             .FollowAsync(after, withEdits: true, cancellation));
 
     /// <inheritdoc cref="IRoomRef.WatchHistoryAsync"/>
     public static IAsyncEnumerable<HistoryEntry<T>> EntriesAsync<T>(
         RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
-        new Followers<HistoryEntry<T>>(() => new HistoryFollower<T, HistoryEntry<T>>(
-                features, type, room, reader, static (id, number, _, value) => new(number, value!) { HistoryId = id })
+        new Followers<HistoryEntry<T>>(room, tag => new HistoryFollower<T, HistoryEntry<T>>(
+                features, type, room, reader, (id, number, _, value) => new(number, value!) { HistoryId = id, RoomTag = tag })
             .FollowAsync(after, withEdits: false, cancellation));
+
+    // Clients compare the tags of different instances, so the hash must never change.
+    private static string TagOf(RoomKey room) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{room.Type}/{room.Id}")), 0, 4);
 }
 
 /// <summary>Follows a room's history for one reader. It waits through an outage of any length, and goes past entries that it cannot read.</summary>
