@@ -18,7 +18,8 @@ public class ConnectFailureSpecs
         public override Task OnConnectedAsync() => (string?)Context.GetHttpContext()!.Request.Query["fault"] switch
         {
             "ban" => throw new HubException("You are banned."),
-            _ => throw new AggregateException(new FormatException(), new TimeoutException("The secret database does not reply.")),
+            "rejects" or "stays" => BroadcastAsync(),
+            _ => throw new InvalidOperationException("The secret database does not reply."),
         };
 
         public void Enter() => calls.Enqueue("enter");
@@ -27,6 +28,14 @@ public class ConnectFailureSpecs
         {
             calls.Enqueue("disconnected");
             return Task.CompletedTask;
+        }
+
+        private async Task BroadcastAsync()
+        {
+            await Clients.All.SendAsync("on", "a secret broadcast");
+            if (Context.GetHttpContext()!.Request.Query["fault"] == "stays")
+                await Task.Delay(Timeout.Infinite, Context.ConnectionAborted);
+            throw new FormatException("The key is malformed.");
         }
     }
 
@@ -55,6 +64,18 @@ public class ConnectFailureSpecs
         await host.StartAsync();
 
         await CheckAsync(host, $"{setup.Url}/gate", setup);
+    }
+
+    [Fact]
+    public async Task On_Kestrel_a_broadcast_during_a_connect_skips_a_rejected_client_and_reaches_one_whose_hub_stays_there()
+    {
+        await using var app = await new Deployment<GateHub>(Hosting.Kestrel) { Before = services => services.AddSingleton(_calls) }.StartAsync();
+
+        using var staying = await RawHubClient.ConnectAsync($"{app.FirstHub}?fault=stays");
+        Assert.Contains("secret", (await staying.ReceiveAsync()).GetRawText(), StringComparison.Ordinal);
+
+        using var rejected = await RawHubClient.ConnectAsync($"{app.FirstHub}?fault=rejects");
+        Assert.DoesNotContain("secret", await rejected.ReadToEndAsync(), StringComparison.Ordinal);
     }
 
     private async Task CheckAsync(IHost host, string url, HubHost setup)

@@ -1,6 +1,4 @@
-using System.Data.Common;
-using System.Net;
-using System.Net.Sockets;
+using System.Security;
 using System.Security.Authentication;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms;
@@ -13,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ClusterActors.SignalR.Connections;
 
-/// <summary>Ends a connection whose <see cref="Hub.OnConnectedAsync"/> has thrown. It gets no further message, and may return after an outage.</summary>
+/// <summary>Ends a connection whose <see cref="Hub.OnConnectedAsync"/> has thrown. It gets no further message, and may return unless it was refused.</summary>
 /// <remarks>
 /// SignalR forbids a reconnect after any exception there, so a short outage of a database would end every page that connects during it.
 /// Such an exception must not reach SignalR, because a browser obeys its close message also after another one.
@@ -30,6 +28,7 @@ internal sealed class ConnectFailures : IHubFilter
         try
         {
             await next(context).ConfigureAwait(false);
+            IHubSession.Find(context.Context.Features)?.Accept();
         }
         catch (Exception failure)
         {
@@ -42,7 +41,7 @@ internal sealed class ConnectFailures : IHubFilter
             }
 
             session.Leave();
-            if (refusal is null && !IsOutage(failure))
+            if (refusal is null && IsDeliberate(failure))
                 throw;
             context.Context.Features.Set(this);
             await (refusal is null ? CloseLaterAsync(context, connection, failure) : RefuseAsync(session, connection, refusal)).ConfigureAwait(false);
@@ -55,16 +54,9 @@ internal sealed class ConnectFailures : IHubFilter
     public Task OnDisconnectedAsync(HubLifetimeContext context, Exception? exception, Func<HubLifetimeContext, Exception?, Task> next) =>
         HasFailed(context.Context) ? Task.CompletedTask : next(context, exception);
 
-    // An exception of any other type may be the application's way to reject the client, who would hear the broadcasts of each attempt.
-    private static bool IsOutage(Exception? failure) => failure switch
-    {
-        null or HubException or UnauthorizedAccessException or AuthenticationException or RoomException { Error: RoomError.Refused } => false,
-        HttpRequestException { StatusCode: var status } =>
-            status is null or >= HttpStatusCode.InternalServerError or HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests,
-        TimeoutException or OperationCanceledException or IOException or SocketException or DbException or RoomException or FleetStoreException => true,
-        AggregateException several => several.InnerExceptions.Any(IsOutage),
-        _ => IsOutage(failure.InnerException),
-    };
+    // Any other exception may be an outage, because each driver has its own types.
+    private static bool IsDeliberate(Exception failure) =>
+        failure is HubException or UnauthorizedAccessException or AuthenticationException or SecurityException;
 
     // The filter marks such a connection with itself as a feature. None of the hub's code runs for it any more.
     private static bool HasFailed(HubCallerContext caller) => caller.Features.Get<ConnectFailures>() is not null;

@@ -37,6 +37,11 @@ internal interface IHubSession : IUserOfClient
     Task WriteAsync(HubConnectionContext connection, HubMessage message, CancellationToken cancellation) =>
         connection.WriteAsync(message, cancellation).AsTask();
 
+    /// <summary>Notes that the hub's <see cref="Hub.OnConnectedAsync"/> has succeeded.</summary>
+    void Accept()
+    {
+    }
+
     /// <summary>Stops the delivery of the fleet's messages and ends the presence, while the connection stays open. You can call it again.</summary>
     void Leave();
 

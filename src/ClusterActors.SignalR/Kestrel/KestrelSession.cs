@@ -22,6 +22,7 @@ internal sealed class KestrelSession : HostedClient, IHubSession
     private readonly HostedClients _clients;
     private readonly int _port;
     private readonly bool _isEncrypted;
+    private volatile EarlyMessages? _early;
     private int _hasLeft;
 
     private KestrelSession(FleetHub hub, HubConnectionContext connection, HostedClients clients, string id)
@@ -30,6 +31,7 @@ internal sealed class KestrelSession : HostedClient, IHubSession
         var http = connection.GetHttpContext();
         (Hub, _connection, _port, _isEncrypted) = (hub, connection, http?.Connection.LocalPort ?? 0, http?.Request.IsHttps == true);
         (_clients, State, Encoder) = (clients, this, hub.EncoderOf(connection.Protocol));
+        _early = new(message => _ = IsGone ? Task.CompletedTask : WriteNow(message).AsTask());
     }
 
     public FleetHub Hub { get; }
@@ -68,6 +70,8 @@ internal sealed class KestrelSession : HostedClient, IHubSession
 
     public Task WriteAsync(HubConnectionContext connection, HubMessage message, CancellationToken cancellation)
     {
+        // This message must not overtake those that are held.
+        Accept();
         if (!MustDivert)
             return connection.WriteAsync(message, cancellation).AsTask();
 
@@ -79,6 +83,12 @@ internal sealed class KestrelSession : HostedClient, IHubSession
         return write.Task.Unwrap();
     }
 
+    public void Accept()
+    {
+        _early?.Release();
+        _early = null;
+    }
+
     public void Leave()
     {
         if (Interlocked.Exchange(ref _hasLeft, 1) == 0)
@@ -87,10 +97,12 @@ internal sealed class KestrelSession : HostedClient, IHubSession
 
     public void RequestClose() => Dismiss(new(Protocol.Frames.CloseCode.GoingAway, "this server is moving its clients"));
 
-    protected override ValueTask Write(ExchangeMessage message) =>
-        _connection.WriteAsync(new SerializedHubMessage([new SerializedMessage(_connection.Protocol.Name, message.Payload)]));
+    protected override ValueTask Write(ExchangeMessage message) => _early?.TryHold(message) == true ? default : WriteNow(message);
 
     protected override void CloseConnection(string reason, bool mayReturn) => _ = CloseAsync(reason, mayReturn);
+
+    private ValueTask WriteNow(ExchangeMessage message) =>
+        _connection.WriteAsync(new SerializedHubMessage([new SerializedMessage(_connection.Protocol.Name, message.Payload)]));
 
     private async Task CloseAsync(string reason, bool mayReturn)
     {

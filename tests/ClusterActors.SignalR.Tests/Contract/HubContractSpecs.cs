@@ -14,6 +14,7 @@ namespace ClusterActors.SignalR.Tests.Contract;
 public sealed class HubContractSpecs
 {
     private static readonly string[] Endings = ["a result", "HubException", "a derived HubException", "a bug", "an ArgumentException", "a refusal"];
+    private static readonly string[] Rejections = ["HubException", "a derived HubException", "a refusal", "a wrong key"];
 
     private static readonly ConcurrentDictionary<(string Parts, bool WithOutage), Lazy<Task<Transcript>>> Plain = new();
 
@@ -49,7 +50,7 @@ public sealed class HubContractSpecs
     public Task Two_instances_behave_as_one_of_plain_SignalR(Hosting hosting, string parts, bool areBeforeOurs) =>
         CompareAsync(hosting, parts, areBeforeOurs, instances: 2);
 
-    // The outage takes up to two seconds, so only the slow tests have it.
+    // An unexpected failure of a connect takes up to two seconds, so only the slow tests have those.
     private static async Task CompareAsync(Hosting hosting, string parts, bool areBeforeOurs, int instances)
     {
         var withOutage = instances > 1;
@@ -62,7 +63,7 @@ public sealed class HubContractSpecs
         Assert.Equal("ann: all, bo: all, anonymous: all", ours.Of("send to all: client"));
     }
 
-    private static async Task<Transcript> RunAsync(Hosting hosting, string parts, bool areBeforeOurs, int instances, bool withOutage)
+    internal static async Task<Transcript> RunAsync(Hosting hosting, string parts, bool areBeforeOurs, int instances, bool withOutage)
     {
         await using var app = await new Deployment<GuestHub>(hosting)
         {
@@ -109,7 +110,7 @@ public sealed class HubContractSpecs
 
     private static async Task RecordConnectsAsync(Transcript transcript, Deployment<GuestHub> app, bool withOutage)
     {
-        foreach (var how in Endings.Skip(1).Append("a wrong key").Concat(withOutage ? ["an outage"] : []))
+        foreach (var how in Rejections.Concat(withOutage ? ["an outage", "a bug", "an ArgumentException"] : []))
         {
             await transcript.RecordAsync($"connect with {how}", async () =>
             {

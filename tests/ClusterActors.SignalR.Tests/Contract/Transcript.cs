@@ -17,8 +17,8 @@ public sealed record Difference(string Row, string Observations, string WithUs)
         new("a refusal leaves an endpoint", "^request .* a refusal: client$", "^409 application/problem.json .*funds"),
         new("a refusal leaves an endpoint", "^request .* a refusal: log$", "^$"),
         new("a refusal leaves an endpoint", "^request .* a refusal: handler$", "^$"),
-        new("`OnConnectedAsync` throws because of an outage", "^connect with an outage: client$", "^reconnects"),
-        new("`OnConnectedAsync` throws because of an outage", "^connect with an outage: log$", "^HubHandler"),
+        new("`OnConnectedAsync` fails unexpectedly", "^connect with (an outage|a bug|an ArgumentException): client$", "^reconnects"),
+        new("`OnConnectedAsync` fails unexpectedly", "^connect with (an outage|a bug|an ArgumentException): log$", "^HubHandler"),
         new("`Context.ConnectionId`", "^connection id: client$", "^with the instance$"),
         new("`Clients.User(null)`", "^send to a null user: client$", "^ann: , bo: , anonymous: $"),
         new("a message to a group, a user or all clients", "^send of 2 MiB: (client|log|application)$", "Exception"),
@@ -31,6 +31,8 @@ public sealed record Difference(string Row, string Observations, string WithUs)
 public sealed class Transcript(Journal journal)
 {
     private readonly Dictionary<string, string> _observations = [];
+
+    public IReadOnlyDictionary<string, string> Observations => _observations;
 
     /// <summary>Runs a scenario, whose result or exception is what its client sees.</summary>
     public async Task RecordAsync(string scenario, Func<Task<object?>> run)
@@ -54,7 +56,7 @@ public sealed class Transcript(Journal journal)
         _observations[$"{scenario}: application"] = string.Join(", ", seen[false]);
         _observations[$"{scenario}: handler"] = string.Join(", ", seen[true]);
         _observations[$"{scenario}: log"] =
-            string.Join(", ", log.Select(line => $"{line.Category.Split('.')[^1]} {line.Event} {line.Failure?.GetType().Name}"));
+            string.Join(", ", log.Select(line => $"{line.Category.Split('.')[^1]} {line.Event} {line.Failure?.GetType().Name} ({line.Level})"));
     }
 
     /// <summary>Fails for each observation that differs from that on plain ASP.NET Core in a way that the manual does not list.</summary>

@@ -33,13 +33,13 @@ public sealed class Journal : ILoggerProvider
         public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
             if (IsEnabled(logLevel))
-                journal.Log.Enqueue((category, eventId.Name, formatter(state, exception), exception));
+                journal.Log.Enqueue((category, eventId.Name, formatter(state, exception), exception, logLevel));
         }
     }
 
     public ConcurrentQueue<string> Seen { get; } = new();
 
-    public ConcurrentQueue<(string Category, string? Event, string Text, Exception? Failure)> Log { get; } = new();
+    public ConcurrentQueue<(string Category, string? Event, string Text, Exception? Failure, LogLevel Level)> Log { get; } = new();
 
     public static List<T> Drain<T>(ConcurrentQueue<T> queue)
     {
