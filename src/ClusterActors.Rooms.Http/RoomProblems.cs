@@ -7,8 +7,10 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Http.Json;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -18,56 +20,98 @@ namespace ClusterActors.Rooms.Http;
 
 /// <summary>Turns a room's refusal into a problem response (RFC 9457), and ends the watches in responses when the application stops.</summary>
 /// <remarks>
-/// It does that where the exception would otherwise become the status 500: in <c>UseExceptionHandler</c>, in the developer exception page,
-/// or outside all middleware. Until then, the application's code sees the exception.
+/// The application's code sees the exception until it reaches <c>UseRoomRefusals</c>, the developer exception page or the end of all middleware.
+/// If the application catches it and replies 500, the refusal replaces that reply. Any other reply stands.
 /// </remarks>
 internal sealed class RoomProblems(IServiceProvider services) : IStartupFilter, IExceptionHandler, IDeveloperPageExceptionFilter
 {
     private readonly RoomClass[] _rooms = [.. services.GetServices<RoomClass>()];
+
+    public bool HasRooms => _rooms.Length > 0;
+
+    private bool HasHubs => services.GetRequiredService<IOptions<RoomOptions>>().Value.HubJson is not null;
 
     /// <summary>Registers it before the application's filters and handlers, once.</summary>
     public static void AddTo(IServiceCollection services)
     {
         if (services.Any(service => service.ServiceType == typeof(RoomProblems)))
             return;
-        services.AddSingleton<RoomProblems>();
+        services.AddSingleton<RoomProblems>().AddSingleton<MatcherPolicy, EndpointOutcomes>();
         foreach (var role in new[] { typeof(IStartupFilter), typeof(IExceptionHandler), typeof(IDeveloperPageExceptionFilter) })
             services.Insert(0, ServiceDescriptor.Singleton(role, provider => provider.GetRequiredService<RoomProblems>()));
+
+        // The first condition is the default of ASP.NET Core.
+        services.PostConfigure<ExceptionHandlerOptions>(options => options.SuppressDiagnosticsCallback ??= handled =>
+            handled.ExceptionHandledBy == ExceptionHandledType.ExceptionHandlerService
+            || handled.HttpContext.Features.Get<RequestOutcome>()?.IsMistakenForFailure == true);
     }
 
-    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => _rooms.Length == 0 ? next : app =>
+    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => !HasRooms ? next : app =>
     {
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
         next(app.Use(inner => http => InvokeAsync(http, inner, stopping)));
     };
 
+    // Clients of an application with hubs rely on the problem response. One without hubs may have its own format for refusals.
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
-        if (ReasonOf(exception) is not { } reason)
+        if (RefusedBy(httpContext, exception) is not { } outcome || !HasHubs)
             return false;
-        await EndAsync(httpContext, reason).ConfigureAwait(false);
+        await EndAsync(httpContext, outcome.TakeRefusal()).ConfigureAwait(false);
         return true;
     }
 
     public Task HandleExceptionAsync(ErrorContext errorContext, Func<ErrorContext, Task> next) =>
-        ReasonOf(errorContext.Exception) is { } reason ? EndAsync(errorContext.HttpContext, reason) : next(errorContext);
+        RefusedBy(errorContext.HttpContext, errorContext.Exception) is { } outcome
+            ? EndAsync(errorContext.HttpContext, outcome.TakeRefusal())
+            : next(errorContext);
 
-    // The application's options may know only its own types.
-    private static Task WriteAsync(HttpContext http, ProblemHttpResult problem)
+    /// <summary>Runs the rest of the pipeline, and sends a refusal that it has thrown or mistaken for a failure.</summary>
+    public async Task TranslateAsync(HttpContext http, RequestDelegate next)
     {
-        var options = http.RequestServices.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions;
-        if (new[] { problem.ProblemDetails.GetType(), typeof(string), typeof(bool) }.All(type => options.TryGetTypeInfo(type, out _)))
-            return problem.ExecuteAsync(http);
-        http.Response.StatusCode = problem.StatusCode;
-        return http.Response.WriteAsJsonAsync(problem.ProblemDetails, JsonSerializerOptions.Web, problem.ContentType);
+        if (http.Features.Get<RequestOutcome>() is not { } outcome)
+            http.Features.Set(outcome = new RequestOutcome(http.Response));
+        if (outcome.Refusal is null)
+            outcome.KeepHeaders();
+        var original = http.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
+        var body = new ReplaceableBody(original, outcome);
+        http.Features.Set<IHttpResponseBodyFeature>(body);
+        try
+        {
+            await next(http).ConfigureAwait(false);
+            await body.DrainAsync().ConfigureAwait(false);
+            if (!body.NeedsRefusal)
+                return;
+        }
+        catch (Exception failure) when (outcome.Note(failure))
+        {
+            // The refusal is sent below.
+        }
+        finally
+        {
+            http.Features.Set(original);
+        }
+
+        await EndAsync(http, outcome.TakeRefusal()).ConfigureAwait(false);
     }
 
-    private RoomException? ReasonOf(Exception failure) => failure switch
+    private static RequestOutcome? RefusedBy(HttpContext http, Exception failure) =>
+        http.Features.Get<RequestOutcome>() is { } outcome && outcome.Note(failure) ? outcome : null;
+
+    private static async Task WriteAsync(HttpContext http, ProblemHttpResult problem)
     {
-        _ when _rooms.Length == 0 => null,
-        RoomException { Error: RoomError.Unavailable } stopped when ResponseScope.Current is { HasStopped: true } => stopped,
-        _ => ClientRefusal.Of(failure),
-    };
+        // The application's options may know only its own types.
+        var options = http.RequestServices.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions;
+        if (new[] { problem.ProblemDetails.GetType(), typeof(string), typeof(bool) }.All(type => options.TryGetTypeInfo(type, out _)))
+            await problem.ExecuteAsync(http).ConfigureAwait(false);
+
+        // MVC's writer accepts the problem of any controller, but writes nothing for one without [ApiController].
+        if (http.Response is { HasStarted: false, ContentType: null })
+        {
+            http.Response.StatusCode = problem.StatusCode;
+            await http.Response.WriteAsJsonAsync(problem.ProblemDetails, JsonSerializerOptions.Web, problem.ContentType).ConfigureAwait(false);
+        }
+    }
 
     private async Task InvokeAsync(HttpContext http, RequestDelegate next, CancellationToken stopping)
     {
@@ -77,17 +121,7 @@ internal sealed class RoomProblems(IServiceProvider services) : IStartupFilter, 
             IsExempt = () => http.GetEndpoint()?.Metadata.GetMetadata<HubMetadata>() is not null,
         };
         CommandScope.Enter();
-        try
-        {
-            await next(http).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (ReasonOf(failure) is { } reason)
-        {
-            // As after any exception, the cookies and the cache headers of a success are dropped.
-            if (!http.Response.HasStarted)
-                http.Response.Clear();
-            await EndAsync(http, reason).ConfigureAwait(false);
-        }
+        await TranslateAsync(http, next).ConfigureAwait(false);
     }
 
     private async Task EndAsync(HttpContext http, RoomException reason)

@@ -26,9 +26,9 @@ internal static partial class CommandReplies
     public static string Refusal(string reason, string? code, bool isProven) =>
         isProven ? $"{PrefixWithProof}{reason} ({code})" : $"{Prefix}{reason} ({code}{Effects})";
 
-    /// <summary>Returns the exception for a refusal that proves nothing. Its text can end with a code in parentheses.</summary>
-    public static HubException WithoutProof(string text, Exception cause) =>
-        new(EndsWithCode().IsMatch(text) ? $"{text[..^1]}{Effects})" : $"{text} ({Effects})", cause);
+    /// <summary>Returns the exception for a refusal that proves nothing. A code in parentheses at the end of its text overrides the given one.</summary>
+    public static HubException WithoutProof(string text, Exception cause, string? code = null) =>
+        new(EndsWithCode().IsMatch(text) ? $"{text[..^1]}{Effects})" : $"{text} ({code}{Effects})", cause);
 
     [GeneratedRegex(@" \([A-Za-z0-9._-]{1,64}\)\z")]
     private static partial Regex EndsWithCode();

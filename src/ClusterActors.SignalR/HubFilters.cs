@@ -7,11 +7,29 @@ using Microsoft.Extensions.Options;
 
 namespace ClusterActors.SignalR;
 
-/// <summary>Adds the filters of this package, outside all those of the application, so that these see what they would see without it.</summary>
+/// <summary>Adds the filters of this package. Those that change an outcome are outside the application's, which therefore see no difference.</summary>
 internal sealed class HubFilters(IServiceProvider services) : IConfigureOptions<HubOptions>
 {
+    /// <summary>Adds the innermost filter. It is generic, because each hub can have its own type of options with further filters.</summary>
+    private sealed class Innermost<TOptions>(IServiceProvider services) : IPostConfigureOptions<TOptions>
+        where TOptions : class
+    {
+        public void PostConfigure(string? name, TOptions options)
+        {
+            if (options is HubOptions hubs)
+                AddWitness(hubs, services, keepsReason: false);
+        }
+    }
+
     /// <summary>Options are configured in the order of their registration, and the first filter is the outermost. Call it once.</summary>
-    public static void AddTo(IServiceCollection services) => services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<HubOptions>, HubFilters>());
+    public static void AddTo(IServiceCollection services)
+    {
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<HubOptions>, HubFilters>());
+        services.AddScoped<RewordedFailure>().AddSingleton(typeof(IPostConfigureOptions<>), typeof(Innermost<>));
+
+        // The filters that are registered by now saw no refusals before version 0.12, so they may take one for an unexpected error.
+        services.AddOptions<HubOptions>().Configure<IServiceProvider>((hubs, provider) => AddWitness(hubs, provider, keepsReason: true));
+    }
 
     public void Configure(HubOptions options)
     {
@@ -21,5 +39,11 @@ internal sealed class HubFilters(IServiceProvider services) : IConfigureOptions<
         if (hasRooms)
             options.AddFilter(new RoomRefusals());
         options.AddFilter(new HubMeasurement());
+    }
+
+    private static void AddWitness(HubOptions options, IServiceProvider services, bool keepsReason)
+    {
+        if (services.GetServices<RoomClass>().Any())
+            options.AddFilter(new RewordedFailure.Witness(keepsReason));
     }
 }

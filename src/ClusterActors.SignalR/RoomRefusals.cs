@@ -52,7 +52,7 @@ internal sealed class RoomRefusals : IHubFilter
         {
             return await next(call).ConfigureAwait(false);
         }
-        catch (Exception failure) when (ClientRefusal.Of(failure) is { } refusal)
+        catch (Exception failure) when (RewordedFailure.RefusalOf(call, failure) is { } refusal)
         {
             return RoomProtocol.IsInUse ? new Refusal(ClientRefusal.TextOf(refusal)) : throw new HubException(ClientRefusal.TextOf(refusal), failure);
         }
@@ -66,20 +66,20 @@ internal sealed class RoomRefusals : IHubFilter
             CommandUsers.Check(key, call.Context.UserIdentifier);
             return await next(call).ConfigureAwait(false);
         }
-        catch (Exception failure) when (ClientRefusal.Of(failure) is { } refusal)
+        catch (Exception failure) when (RewordedFailure.RefusalOf(call, failure) is { } refusal)
         {
             return RoomProtocol.IsInUse
                 ? new Refusal(CommandReplies.Refusal(refusal.Message, refusal.Code, calls.ProvesNoEffect(refusal)))
                 : throw CommandReplies.WithoutProof(ClientRefusal.TextOf(refusal), failure);
         }
-        catch (RoomException failure) when (IsWorthRepeating(failure))
+        catch (Exception failure) when (IsWorthRepeating(RewordedFailure.CauseOf(call, failure)))
         {
             throw new HubException(CommandReplies.NoResult, failure);
         }
         catch (HubException refusal)
         {
             // Even without a call in this scope, the hub may have handed its call to a queue.
-            throw CommandReplies.WithoutProof(refusal.Message, refusal);
+            throw CommandReplies.WithoutProof(refusal.Message, refusal, RewordedFailure.CauseOf(call, refusal)?.Code);
         }
     }
 
@@ -97,7 +97,7 @@ internal sealed class RoomRefusals : IHubFilter
             (result as IRoomStream)?.ResumeInline();
             return stream is null || result is null ? result : wrap(stream, result);
         }
-        catch (Exception failure) when (ClientRefusal.Of(failure) is { } refusal)
+        catch (Exception failure) when (RewordedFailure.RefusalOf(call, failure) is { } refusal)
         {
             if (stream is null)
                 throw new HubException(ClientRefusal.TextOf(refusal), failure);
@@ -123,7 +123,7 @@ internal sealed class RoomRefusals : IHubFilter
         return null;
     }
 
-    private static bool IsWorthRepeating(RoomException failure) =>
+    private static bool IsWorthRepeating(RoomException? failure) =>
         failure is { Error: RoomError.Timeout or RoomError.Overloaded or RoomError.Unavailable }
             or { Error: RoomError.Failed, ExceptionType: "ClusterActors.Rooms.RoomException", MayHaveHappened: true };
 }

@@ -25,7 +25,10 @@ public class DutyProjectSpecs
     public void Every_public_type_of_a_duty_is_forwarded_from_the_package_assembly()
     {
         var forwarded = Assemblies.ModuleOf(Package).ExportedTypes.Select(type => type.FullName);
-        var moved = ProjectReferenceRule.Duties.SelectMany(duty => Assemblies.ModuleOf(duty).Types).Where(type => type.IsPublic).Select(type => type.FullName).ToArray();
+
+        // The package assembly must not name types that need ASP.NET Core, and it has never contained any.
+        var moved = ProjectReferenceRule.Duties.Except(["ClusterActors.Rooms.Http"])
+            .SelectMany(duty => Assemblies.ModuleOf(duty).Types).Where(type => type.IsPublic).Select(type => type.FullName).ToArray();
 
         Assert.NotEmpty(moved);
         Assert.Empty(moved.Except(forwarded));

@@ -6,6 +6,7 @@ builder.Services.AddSignalR().AddClusterActors().WithoutStickySessions();
 builder.Services.AddRoom<AuctionRoom>();
 
 var app = builder.Build();
+app.UseRoomRefusals();
 app.UseFileServer();
 app.MapClusterActorsScripts();
 app.MapHub<AuctionHub>("/hubs/auction");
