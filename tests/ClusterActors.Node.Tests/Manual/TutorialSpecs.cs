@@ -19,6 +19,7 @@ public sealed class TutorialSpecs
     [InlineData("docs/develop/aspnet-core.md")]
     public void The_runtime_options_are_those_of_the_template(string file)
     {
+        const string Condition = "'$(NoBuild)' != 'true' and '$(_IsPublishing)$(MSBuildIsRestoring)$(RuntimeIdentifier)' != ''";
         var ofTemplate = Options("templates/content/web/Shop-1.csproj");
 
         Assert.NotEmpty(ofTemplate);
@@ -28,7 +29,7 @@ public sealed class TutorialSpecs
         static List<string> Options(string path) =>
         [
             .. File.ReadLines(Path.Combine(NodeProcess.Root, path))
-                .Select(line => line.Trim().Replace("'$(_IsPublishing)' == 'true'", "'$(NoBuild)' != 'true'", StringComparison.Ordinal))
+                .Select(line => line.Trim().Replace("'$(_IsPublishing)' == 'true'", Condition, StringComparison.Ordinal))
                 .Where(line => line.Split(' ')[0] is "<PublishReadyToRun" or "<RuntimeHostConfigurationOption"),
         ];
     }
