@@ -192,10 +192,22 @@ internal sealed class MemberSettings
         // What the user has appended is below the node's defaults, among the defaults that Akka.Hosting appends. It overrides both.
         HoconLeaf? Appended(HoconLeaf ofNode)
         {
+            HoconLeaf? ignored = null;
             for (var layer = code.Fallback; layer is not null; layer = layer.Fallback)
             {
-                if (AkkaConfigConversion.LeafAt(layer, ofNode.Path, InFleetActors) is { } leaf && !Has(defaults, leaf) && !Has(AkkaDefaults.All, leaf))
+                if (AkkaConfigConversion.LeafAt(layer, ofNode.Path, InFleetActors) is not { } leaf || Has(defaults, leaf))
+                    continue;
+                if (!Has(AkkaDefaults.All, leaf))
                     return leaf;
+                if (!AkkaDefaults.AreIn(layer, leaf) && above.Find(leaf.Path) is null)
+                    ignored = leaf;
+            }
+
+            // No release has applied such a value, and one such as the mode of sharding must not change during a rolling upgrade.
+            if (ignored is not null)
+            {
+                Warn($"{InFleetActors}: the appended {ignored.Key} = {ignored.Value.Display} is ignored, because that is the default of Akka.NET. "
+                    + $"The node uses {ofNode.Value.Display}. To change that, add the value with HoconAddMode.Prepend");
             }
 
             return null;

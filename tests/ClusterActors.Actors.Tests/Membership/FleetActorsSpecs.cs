@@ -108,6 +108,27 @@ public sealed class FleetActorsSpecs
 
     [Fact]
     [Trait("Category", "Slow")]
+    public async Task An_appended_default_of_Akka_causes_a_warning_and_those_that_Akka_Hosting_appends_do_not()
+    {
+        await using var app = Instance(akka => akka
+            .WithClustering()
+            .WithSingleton<Idle>("clock", Props.Create<Idle>())
+            .WithShardRegion<Account>("accounts", _ => Props.Create<Idle>(), HashCodeMessageExtractor.Create(1, _ => "one"), new ShardOptions())
+            .WithShardedDaemonProcess<Count>("readers", 1, (_, _, _) => _ => Props.Create<Idle>())
+            .WithDistributedPubSub("")
+            .WithDistributedData(_ => { })
+            .WithClusterClientReceptionist()
+            .AddHocon("akka.cluster.sharding.state-store-mode = persistence\nakka.log-dead-letters = 10", HoconAddMode.Append));
+
+        await (await app.StartAsync()).MemberAsync();
+
+        await app.HasLoggedAsync("Warning: AddFleetActors: the appended akka.cluster.sharding.state-store-mode = persistence is ignored");
+        await app.HasLoggedAsync("Warning: AddFleetActors: the appended akka.log-dead-letters = 10 is ignored");
+        Assert.All(app.Log, line => Assert.DoesNotMatch(@"the appended (?!\S*(state-store-mode|log-dead-letters) )", line));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
     public async Task Actors_that_fail_to_start_are_started_again_while_the_node_runs()
     {
         var (starts, startups) = (0, 0);
