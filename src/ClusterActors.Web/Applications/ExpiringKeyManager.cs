@@ -5,12 +5,10 @@ namespace ClusterActors.Web.Applications;
 
 /// <summary>Adds a way to expire the key ring that Data Protection caches for a day. All else is left to the inner manager. Thread-safe.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The sources have no timer.")]
-internal sealed class ExpiringKeyManager(XmlKeyManager inner) : IDeletableKeyManager
+internal sealed class ExpiringKeyManager(IKeyManager inner) : IKeyManager
 {
     private readonly Lock _lock = new();
     private CancellationTokenSource? _expiry;
-
-    public bool CanDeleteKeys => inner.CanDeleteKeys;
 
     /// <summary>Makes the next use of the key ring read it again.</summary>
     public void ExpireCache()
@@ -40,6 +38,4 @@ internal sealed class ExpiringKeyManager(XmlKeyManager inner) : IDeletableKeyMan
     public void RevokeKey(Guid keyId, string? reason = null) => inner.RevokeKey(keyId, reason);
 
     public void RevokeAllKeys(DateTimeOffset revocationDate, string? reason = null) => inner.RevokeAllKeys(revocationDate, reason);
-
-    public bool DeleteKeys(Func<IKey, bool> shouldDelete) => inner.DeleteKeys(shouldDelete);
 }

@@ -15,16 +15,24 @@ internal sealed class KeyRingRefresher(IServiceProvider services, EntryProgram p
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>Registers the service, and wraps the key manager that <c>AddDataProtection</c> has registered.</summary>
+    /// <summary>Registers the service. Only the cache of the key ring gets a wrapped key manager, because applications cast theirs.</summary>
     public static void AddTo(IServiceCollection services)
     {
-        services.AddHostedService<KeyRingRefresher>();
-        var registered = services.LastOrDefault(service => service.ServiceType == typeof(IKeyManager) && !service.IsKeyedService);
-        if (registered?.ImplementationType != typeof(XmlKeyManager))
-            return;
-        services.Remove(registered);
-        services.TryAddSingleton<XmlKeyManager>();
-        services.AddSingleton<IKeyManager>(provider => new ExpiringKeyManager(provider.GetRequiredService<XmlKeyManager>()));
+        services.AddHostedService<KeyRingRefresher>().TryAddSingleton<ExpiringKeyManager>();
+        if (ClassOf<IKeyRingProvider>() is { } rings && rings.Assembly == typeof(IKeyRingProvider).Assembly)
+        {
+            services.Replace(ServiceDescriptor.Singleton(
+                provider => (IKeyRingProvider)ActivatorUtilities.CreateInstance(provider, rings, provider.GetRequiredService<ExpiringKeyManager>())));
+        }
+
+        // Applications also inject the class itself.
+        if (ClassOf<IKeyManager>() == typeof(XmlKeyManager))
+        {
+            services.TryAddSingleton<XmlKeyManager>();
+            services.Replace(ServiceDescriptor.Singleton<IKeyManager>(provider => provider.GetRequiredService<XmlKeyManager>()));
+        }
+
+        Type? ClassOf<TService>() => services.LastOrDefault(service => service.ServiceType == typeof(TService) && !service.IsKeyedService)?.ImplementationType;
     }
 
     public Task StartAsync(CancellationToken cancellationToken)
@@ -51,14 +59,12 @@ internal sealed class KeyRingRefresher(IServiceProvider services, EntryProgram p
 
     private async Task RefreshAsync(CancellationToken cancellation)
     {
-        var manager = services.GetRequiredService<IKeyManager>();
+        var manager = services.GetRequiredService<ExpiringKeyManager>();
         var rings = services.GetRequiredService<IKeyRingProvider>();
         var stored = manager.GetAllKeys();
         if (IsCurrent())
             return;
-        if (manager is not ExpiringKeyManager expiring)
-            throw new InvalidOperationException($"the application has its own key manager, {manager.GetType().Name}, so the instance needs a restart");
-        expiring.ExpireCache();
+        manager.ExpireCache();
 
         // Data Protection reads the keys in the background, and answers from the old ring meanwhile.
         for (var started = TimeProvider.System.GetTimestamp(); !IsCurrent();)

@@ -41,6 +41,14 @@ public sealed class DataProtectionSpecs
     }
 
     [Fact]
+    public async Task The_key_manager_is_that_of_the_framework()
+    {
+        await using var app = await new WebApp(Add).StartAsync();
+
+        Assert.Same(app.Get<XmlKeyManager>(), app.Get<IKeyManager>());
+    }
+
+    [Fact]
     public async Task Keys_and_revocations_that_an_operator_adds_are_all_stored()
     {
         await using var app = await new WebApp(Add).StartAsync();
