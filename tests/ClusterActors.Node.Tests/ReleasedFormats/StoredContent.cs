@@ -61,6 +61,8 @@ internal sealed class StoredContent(RestoredNode node, ReleasedData data)
         await CheckEditsAsync();
         await CheckAccessAsync();
         await CheckStoppedWorkAsync();
+        if (data.IsAtLeast("0.12"))
+            Assert.Equal((2, 1), (await Aliases.ChargeAsync(Rooms, "new"), await Aliases.ChargeAsync(Rooms, "stored")));
     }
 
     /// <summary>Reads a history, and then appends enough for another segment.</summary>
