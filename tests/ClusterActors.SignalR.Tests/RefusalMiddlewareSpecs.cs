@@ -1,0 +1,81 @@
+using System.Buffers;
+using ClusterActors.Rooms;
+using ClusterActors.SignalR.Tests.Harness;
+using ClusterActors.SignalR.Tests.Released;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.SignalR.Tests;
+
+/// <summary>What becomes of a refusal on its way through the application's middleware.</summary>
+public sealed class RefusalMiddlewareSpecs
+{
+    private const string Refusal = @"^409 application/problem\+json \[.*X-Request\] {""title"":""Conflict"",.*""code"":""funds"",""mayHaveHappened"":false}$";
+
+    [Theory]
+    [InlineData(Hosting.Kestrel)]
+    [InlineData(Hosting.WithoutHubs)]
+    public async Task Monitoring_before_UseRoomRefusals_sees_the_status_and_a_unit_of_work_after_it_does_not_commit(Hosting hosting)
+    {
+        await using var app = await WalletSite.StartAsync(hosting, pipeline => pipeline.Use(async (http, next) =>
+        {
+            await next(http);
+            http.RequestServices.GetRequiredService<Journal>().Note($"responded {http.Response.StatusCode}");
+        }).UseRoomRefusals());
+
+        Assert.Matches(Refusal, await WalletSite.GetAsync($"{app.Url}/refusal?errors=a catch-all"));
+        Assert.Matches(Refusal, await WalletSite.GetAsync($"{app.Url}/controller-refusal?errors=IExceptionHandler"));
+        Assert.Matches("^400 .*invalid-id", await WalletSite.GetAsync($"{app.Url}/invalid-id?errors=a lambda"));
+
+        Assert.Equal(["responded 409", "responded 409", "responded 400"], app.Journal.Seen);
+        Assert.DoesNotContain(app.Journal.Log, line => line.Failure is not null);
+        Assert.Matches("^500 .*Internal error", await WalletSite.GetAsync($"{app.Url}/later-bug?errors=a catch-all"));
+    }
+
+    [Fact]
+    public async Task UseRoomRefusals_without_the_services_names_the_missing_call()
+    {
+        await using var app = WebFleet.CreateBuilder().Build();
+
+        Assert.Contains("AddClusterActors", Assert.Throws<InvalidOperationException>(app.UseRoomRefusals).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_refusal_replaces_only_a_status_500_that_it_has_caused()
+    {
+        await using var app = await WalletSite.StartAsync(Hosting.Kestrel, pipeline => pipeline.Use(ReplyAsync));
+
+        foreach (var reply in new[] { "nothing", "text", "stream", "unflushed", "file", "completed" })
+        {
+            Assert.Matches(Refusal, await WalletSite.GetAsync($"{app.Url}/refusal?status=500&reply={reply}"));
+            Assert.Matches(reply == "nothing" ? "^422 .*] $" : "^422 .*] MZ$", await WalletSite.GetAsync($"{app.Url}/refusal?status=422&reply={reply}"));
+        }
+
+        foreach (var errors in new[] { "nothing", "UseExceptionHandler" })
+        {
+            Assert.Matches(Refusal, await WalletSite.GetAsync($"{app.Url}/refusal?reply=wrapped&errors={errors}"));
+            Assert.Matches("^500 ", await WalletSite.GetAsync($"{app.Url}/refusal?reply=failed rollback&errors={errors}"));
+        }
+    }
+
+    private static async Task ReplyAsync(HttpContext http, RequestDelegate next)
+    {
+        var (response, body) = (http.Response, http.Response.Body);
+        var refusal = await Assert.ThrowsAsync<RoomException>(() => next(http));
+        response.StatusCode = http.Request.Query["status"] == "422" ? 422 : 500;
+        string? reply = http.Request.Query["reply"];
+        if (reply is "unflushed" or "completed")
+            response.BodyWriter.Write("MZ"u8);
+        await (reply switch
+        {
+            "text" => response.WriteAsync("MZ"),
+            "stream" => body.WriteAsync("MZ"u8.ToArray()).AsTask(),
+            "file" => response.SendFileAsync(typeof(WalletSite).Assembly.Location, offset: 0, count: 2),
+            "completed" => response.CompleteAsync(),
+            "wrapped" => throw new InvalidOperationException("The request has failed.", refusal),
+            "failed rollback" => throw new TimeoutException(),
+            _ => Task.CompletedTask,
+        });
+    }
+}
