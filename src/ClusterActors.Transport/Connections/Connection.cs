@@ -28,6 +28,7 @@ public sealed class Connection : IChannelHandler
     private ConnectionStage _stage = ConnectionStage.New;
     private ConnectionEnd _end = ConnectionEnd.ClosedHere;
     private bool _peerClosed;
+    private volatile bool _dropsOutput;
     private bool _notifyOnLowOutput;
     private ArrivingMessage _arriving;
 
@@ -261,8 +262,20 @@ public sealed class Connection : IChannelHandler
     /// </summary>
     internal bool DefersEnd { get; set; }
 
+    /// <summary>
+    /// Whether a send that finds the peer gone only drops the output. The connection then ends when its input has been read, or when the
+    /// actor closes it.
+    /// </summary>
+    internal bool OutlivesOutput { get; set; }
+
+    /// <summary>Whether output is dropped, because of <see cref="OutlivesOutput"/>. Thread-safe.</summary>
+    internal bool DropsOutput => _dropsOutput;
+
+    /// <summary>Whether all of the peer's input has been read.</summary>
+    internal bool IsInputEnded => _reader.IsAtEnd;
+
     /// <summary>Whether the connection is broken, as opposed to half-closed by a peer that may still read.</summary>
-    internal bool IsBroken => _stage == ConnectionStage.Ended || _socket.Poll(0, SelectMode.SelectError);
+    internal bool IsBroken => _stage == ConnectionStage.Ended || DropsOutput || _socket.Poll(0, SelectMode.SelectError);
 
     /// <summary>Locates bytes being delivered to the actor in their buffer. The segment has no array if they are elsewhere.</summary>
     internal ArraySegment<byte> Locate(ReadOnlySpan<byte> bytes) => _reader.Locate(bytes);
@@ -406,6 +419,21 @@ public sealed class Connection : IChannelHandler
             Disconnect(_end, SocketError.Success);
         else
             _stage = ConnectionStage.Flushing;
+    }
+
+    /// <summary>Handles a failed send. Returns whether the connection stays open without its output.</summary>
+    internal bool SendFailed(SocketError error)
+    {
+        var isPeerGone = error is SocketError.ConnectionReset or SocketError.ConnectionAborted or SocketError.Shutdown && TlsOutcome?.Failure is null;
+        if (!OutlivesOutput || !isPeerGone || IsClosing || IsInputEnded)
+        {
+            Broken(error);
+            return false;
+        }
+
+        _dropsOutput = true;
+        OnPeerClosed?.Invoke();
+        return true;
     }
 
     internal void Broken(SocketError error) =>

@@ -43,6 +43,8 @@ internal sealed class ConnectionReader(Connection connection)
 
     public bool IsDiscarding => _discarding;
 
+    public bool IsAtEnd => _atEnd;
+
     public void Start(IChannel channel) => _channel = channel;
 
     public void OnReadable(bool ending)
@@ -210,6 +212,14 @@ internal sealed class ConnectionReader(Connection connection)
     private void EndOfStream()
     {
         _atEnd = true;
+
+        // The system reports a reset only once, and a send has received it.
+        if (connection.DropsOutput)
+        {
+            connection.Broken(SocketError.ConnectionReset);
+            return;
+        }
+
         if (connection.DefersEnd && !_discarding)
         {
             _paused = true;

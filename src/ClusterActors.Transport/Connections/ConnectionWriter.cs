@@ -204,13 +204,12 @@ internal sealed class ConnectionWriter(Connection connection)
                 return;
             }
 
-            if (result.Error != SocketError.Success)
-            {
-                connection.Broken(result.Error);
+            if (result.Error == SocketError.Success)
+                Consume(result.Count);
+            else if (connection.SendFailed(result.Error))
+                Consume(Next.Length);
+            else
                 return;
-            }
-
-            Consume(result.Count);
             connection.Progressed();
         }
 

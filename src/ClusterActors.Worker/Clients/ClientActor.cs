@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Telemetry;
@@ -34,6 +35,7 @@ internal sealed class ClientActor : AcceptedActor
     private bool _wasOpen;
     private bool _isDispatching;
     private bool _isLost;
+    private bool _isSocketGone;
     private ConnectionEnd? _ended;
     private bool _isCshBBrain;
     private bool _isWebSocket;
@@ -81,6 +83,9 @@ internal sealed class ClientActor : AcceptedActor
     /// <summary>Whether output is waiting for the client to read.</summary>
     internal bool IsStuck => Connection.IsStuck;
 
+    /// <summary>Whether the client has gone, and its unread input may still end with a close frame.</summary>
+    private bool SeeksCloseFrame => _isSocketGone && !IsCloseRequested;
+
     /// <summary>The client as operators see it.</summary>
     internal ClientView Describe() => new(
         _handle.Id,
@@ -117,6 +122,8 @@ internal sealed class ClientActor : AcceptedActor
     {
         if (HasPeerClosed && OwnCode is null)
             ExtendClose(CloseGrace);
+        else if (SeeksCloseFrame)
+            Connection.SetDeadline(CloseGrace);
     }
 
     /// <summary>Logs an exception of the handler and closes the connection with code 1011.</summary>
@@ -215,6 +222,8 @@ internal sealed class ClientActor : AcceptedActor
             Connection.SetQuietLimit(TimeSpan.FromSeconds(seconds));
         }
 
+        // A client may close its socket right after its close frame. A failed reply must not cost it its other messages.
+        Connection.OutlivesOutput = true;
         if (_dispatcher.CanCancel)
             Connection.OnPeerClosed = CancelWhenGone;
 
@@ -243,6 +252,7 @@ internal sealed class ClientActor : AcceptedActor
     protected override void OnCloseDelayed()
     {
         Connection.PauseReading();
+        Connection.OutlivesOutput = HasPeerClosed;
         _dispatcher.BeginClose();
 
         // Shutdown and a closing port bring their own limits. A client that closes by itself waits for a blocking handler.
@@ -254,6 +264,18 @@ internal sealed class ClientActor : AcceptedActor
     {
         _handle.WritePushes();
         _handle.Gone();
+    }
+
+    protected override void OnDeadline()
+    {
+        if (!SeeksCloseFrame)
+            base.OnDeadline();
+        else if (!_dispatcher.IsBusy)
+            Connection.SetDeadline(CloseGrace);
+        else if (Connection.DropsOutput)
+            Connection.Broken(SocketError.ConnectionReset);
+        else
+            _handle.Cancel();
     }
 
     protected override void OnSilent()
@@ -379,8 +401,20 @@ internal sealed class ClientActor : AcceptedActor
     // A raw client may close its side after a request and wait for the reply. A WebSocket that does so without a close frame is gone.
     private void CancelWhenGone()
     {
-        if (Connection.IsPaused && _dispatcher.IsBusy && !HasPeerClosed && (_isWebSocket || Connection.IsBroken))
-            _handle.Cancel();
+        if (HasPeerClosed || !(_isWebSocket || Connection.IsBroken))
+            return;
+        if (Connection.IsInputEnded || IsCloseRequested)
+        {
+            if (_dispatcher.IsBusy)
+                _handle.Cancel();
+        }
+        else if (!_isSocketGone)
+        {
+            // Until the input has been read, each call gets the time that it would get after a close frame.
+            _isSocketGone = true;
+            _dispatcher.BeginClose();
+            Connection.SetDeadline(CloseGrace);
+        }
     }
 
     private void WriteHeartbeat() => Heartbeat.Write(

@@ -104,7 +104,7 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
 
     public bool Send(MessageKind kind, ReadOnlySpan<byte> payload)
     {
-        if (_gone)
+        if (_gone || connection.DropsOutput)
             return false;
         var opcode = ToOpcode(kind);
         var scope = HandlerScope.OfThisThread;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients.Dispatch;
 
@@ -84,9 +85,11 @@ internal sealed class DispatchScript
     public ConcurrentQueue<string> Journal { get; } = new();
 
     /// <summary>Starts a lone worker whose clients all share one event loop and one worker thread.</summary>
-    public Task<TestNode> StartAsync(Mode mode, string hocon = "", Action<IServiceCollection>? services = null) => TestNode.StartAsync(
+    public Task<TestNode> StartAsync(
+        Mode mode, string hocon = "", Action<IServiceCollection>? services = null, FakeTimeProvider? time = null) => TestNode.StartAsync(
         $"clustersSwitch = 0, worker {{ readerWriters = 1, threads = 1, execution = {(mode == Mode.AsyncOnThreads ? "threads" : "auto")} }}\n{hocon}",
         mode is Mode.AsyncOnLoop or Mode.AsyncOnThreads ? new AsyncHandler(this, mode) : new SyncHandler(this, mode),
+        time: time,
         services: services);
 
     public Task HasSeenAsync(string entry) => Eventually.HoldsAsync(() => Journal.Contains(entry), $"the handler has seen {entry}");

@@ -1,0 +1,69 @@
+using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Actors.Worker;
+
+namespace ClusterActors.Actors.Tests.Gateway.Clients.Dispatch;
+
+/// <summary>A client whose socket is gone while its messages wait for the handler.</summary>
+public sealed class GoneClientSpecs
+{
+    // With their overhead, so many short messages overfill the dispatcher's queue, and still fit into the socket's buffer.
+    private const int MoreThanQueue = 2500;
+
+    private static readonly byte[] CloseFrame = Wire.Frame(Wire.CloseOpcode, Wire.ClosePayload(1000), masked: true);
+
+    [Theory]
+    [InlineData(Mode.Blocking, "auto", 10)]
+    [InlineData(Mode.Blocking, "sockets", MoreThanQueue)]
+    [InlineData(Mode.AsyncOnLoop, "auto", 10)]
+    [InlineData(Mode.AsyncOnLoop, "auto", MoreThanQueue)]
+    [InlineData(Mode.AsyncOnLoop, "sockets", MoreThanQueue)]
+    [InlineData(Mode.AsyncOnThreads, "auto", MoreThanQueue)]
+    public async Task Messages_before_a_close_frame_are_handled_although_their_replies_fail(Mode mode, string engine, int count)
+    {
+        var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var script = new DispatchScript
+        {
+            Message = mode == Mode.Blocking ? (_, _) => release.Task.Wait(Eventually.Limit) : null,
+            MessageAsync = async (client, text, cancellation) =>
+            {
+                await release.Task;
+                cancellation.ThrowIfCancellationRequested();
+                client.Send(text);
+            },
+        };
+
+        // The clock stands still, so that no grace period ends on a busy machine.
+        await using var node = await script.StartAsync(mode, $"connection.engine = {engine}", time: new());
+
+        await SendAndLeaveAsync(node, script, count, CloseFrame);
+        await SendsFailAsync(script.Clients.Single());
+        release.SetResult();
+
+        await script.HasSeenAsync("disconnected");
+        Assert.Equal(["first", .. Enumerable.Range(0, count).Select(number => $"{number}"), "disconnected"], script.Journal);
+    }
+
+    [Theory]
+    [InlineData(false, MoreThanQueue)]
+    [InlineData(true, 10)]
+    public async Task A_call_that_does_not_complete_is_cancelled(bool sendsCloseFrame, int count)
+    {
+        var script = new DispatchScript { MessageAsync = (_, _, cancellation) => new(Task.Delay(Timeout.Infinite, cancellation)) };
+        await using var node = await script.StartAsync(Mode.AsyncOnLoop);
+
+        await SendAndLeaveAsync(node, script, count, sendsCloseFrame ? CloseFrame : []);
+        await SendsFailAsync(script.Clients.Single());
+
+        await script.HasSeenAsync("disconnected");
+    }
+
+    private static async Task SendAndLeaveAsync(TestNode node, DispatchScript script, int count, byte[] end)
+    {
+        using var client = await FramePeer.UpgradeAsync(node.BusinessPort);
+        await client.SendAsync(Wire.Masked("first"));
+        await script.HasSeenAsync("first");
+        await client.SendAsync([.. Enumerable.Range(0, count).Select(number => Wire.Masked($"{number}")), end]);
+    }
+
+    private static Task SendsFailAsync(IClient client) => Eventually.HoldsAsync(() => !client.Send("news"), "a send has found the socket gone");
+}
