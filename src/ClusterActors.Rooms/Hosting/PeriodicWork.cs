@@ -21,7 +21,8 @@ internal static class PeriodicWork
     public static PeriodicRunner Start(RoomRuntime runtime, StoreProbe? probe = null) =>
         new(runtime.Clock, TasksOf(runtime, probe), runtime.Monitor.PeriodicTaskFailed);
 
-    private static IEnumerable<PeriodicTask> TasksOf(RoomRuntime runtime, StoreProbe? probe)
+    /// <summary>Returns the tasks that <see cref="Start"/> repeats.</summary>
+    public static IEnumerable<PeriodicTask> TasksOf(RoomRuntime runtime, StoreProbe? probe)
     {
         var gate = runtime.Node.Gate;
         if (probe is not null)

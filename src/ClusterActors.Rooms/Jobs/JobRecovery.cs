@@ -134,16 +134,16 @@ internal sealed class JobRecovery(RoomContext context, RoomClock clock)
 
     private async Task SweepAsync(ParallelOptions limit)
     {
-        var active = List(IndexEntry.WorkMarker.WithActiveJobs, after: null, mayLag: false, limit);
+        var active = List(IndexEntry.WorkMarker.WithActiveJobs, after: null, mayLag: false);
         await Parallel.ForEachAsync(active, limit, VisitAsync).ConfigureAwait(false);
-        var idle = List(IndexEntry.WorkMarker.WithoutActiveJobs, after: null, mayLag: false, limit);
+        var idle = List(IndexEntry.WorkMarker.WithoutActiveJobs, after: null, mayLag: false);
         await Parallel.ForEachAsync(idle, limit, CheckAsync).ConfigureAwait(false);
         _nextPatrol = Now + PatrolPause;
     }
 
     private async Task PatrolAsync(ParallelOptions limit)
     {
-        var markers = await List(IndexEntry.WorkMarker.All, _patrolled, mayLag: true, limit)
+        var markers = await List(IndexEntry.WorkMarker.All, _patrolled, mayLag: true)
             .Take(PatrolStep).ToListAsync(limit.CancellationToken).ConfigureAwait(false);
         await Parallel.ForEachAsync(markers, limit, LookAtAsync).ConfigureAwait(false);
         _patrolled = markers.Count == PatrolStep ? markers[^1] : null;
@@ -154,8 +154,8 @@ internal sealed class JobRecovery(RoomContext context, RoomClock clock)
             IndexEntry.Of(marker) is IndexEntry.WorkMarker { HasActiveJobs: true } ? VisitAsync(marker, cancel) : CheckAsync(marker, cancel);
     }
 
-    private IAsyncEnumerable<AlarmEntry> List(IndexRange range, AlarmEntry? after, bool mayLag, ParallelOptions limit) =>
-        MarkerListing.ListAsync(context.Node.Store, range, after, mayLag, context.Options.CurrentCallTimeout, clock, limit.CancellationToken);
+    private IAsyncEnumerable<AlarmEntry> List(IndexRange range, AlarmEntry? after, bool mayLag) =>
+        MarkerListing.ListAsync(context.Node.Store, range, after, mayLag, context.Options.CurrentCallTimeout, clock);
 
     /// <summary>Visits a room that has nothing to run only if its record does not name the marker.</summary>
     private async ValueTask CheckAsync(AlarmEntry marker, CancellationToken cancel)

@@ -28,8 +28,8 @@ internal sealed record WorkListing(WorkPhase? Phase = null, string? RoomType = n
     {
         Dictionary<string, SetAsideCounts> counts = [];
         HashSet<RoomKey> seen = [];
-        var markers = Markers(context, IndexEntry.WorkMarker.WithSetAside, after: null, mayLag: true, cancellation);
-        await foreach (var marker in markers.ConfigureAwait(false))
+        var markers = Markers(context, IndexEntry.WorkMarker.WithSetAside, after: null, mayLag: true);
+        await foreach (var marker in markers.WithCancellation(cancellation).ConfigureAwait(false))
         {
             if (IndexEntry.Of(marker) is IndexEntry.WorkMarker work && seen.Add(marker.Room))
                 counts[marker.Room.Type] = counts.GetValueOrDefault(marker.Room.Type) + work.SetAside;
@@ -51,7 +51,8 @@ internal sealed record WorkListing(WorkPhase? Phase = null, string? RoomType = n
         HashSet<RoomKey> listed = [];
         AlarmEntry? last = null;
         var count = 0;
-        await foreach (var markers in Markers(context, range, ParseAfter(), mayLag: false, cancellation).Chunk(ConcurrentReads).ConfigureAwait(false))
+        var chunks = Markers(context, range, ParseAfter(), mayLag: false).Chunk(ConcurrentReads);
+        await foreach (var markers in chunks.WithCancellation(cancellation).ConfigureAwait(false))
         {
             var rooms = await Task.WhenAll(markers.Select(marker => ItemsOfAsync(context, marker, cancellation))).ConfigureAwait(false);
             foreach (var (marker, found) in markers.Zip(rooms))
@@ -68,11 +69,10 @@ internal sealed record WorkListing(WorkPhase? Phase = null, string? RoomType = n
         return new WorkPage(items, Next: null);
     }
 
-    private static IAsyncEnumerable<AlarmEntry> Markers(
-        RoomContext context, IndexRange range, AlarmEntry? after, bool mayLag, CancellationToken cancellation) =>
+    private static IAsyncEnumerable<AlarmEntry> Markers(RoomContext context, IndexRange range, AlarmEntry? after, bool mayLag) =>
         context.Hosting.State.Conflict is { } conflict
             ? throw new InvalidOperationException(conflict)
-            : MarkerListing.ListAsync(context.Node.Store, range, after, mayLag, context.Options.CurrentCallTimeout, context.Clock, cancellation);
+            : MarkerListing.ListAsync(context.Node.Store, range, after, mayLag, context.Options.CurrentCallTimeout, context.Clock);
 
     private AlarmEntry? ParseAfter()
     {

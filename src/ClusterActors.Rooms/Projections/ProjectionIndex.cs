@@ -18,9 +18,8 @@ internal sealed class ProjectionIndex(ProjectionClass projection)
         AlarmIndex.EntryOf(new RoomKey(projection.RoomType, id), IndexEntry.ProjectionMarker.For(projection.Hash, now).NewPosition());
 
     /// <summary>Lists the markers that were created between two times in Unix milliseconds.</summary>
-    public IAsyncEnumerable<AlarmEntry> ListMarkersAsync(
-        IRoomStore store, long from, long until, TimeSpan timeout, RoomClock clock, CancellationToken cancellation) =>
-        MarkerListing.ListAsync(store, RangeOf(from, until), after: null, mayLag: true, timeout, clock, cancellation)
+    public IAsyncEnumerable<AlarmEntry> ListMarkersAsync(IRoomStore store, long from, long until, TimeSpan timeout, RoomClock clock) =>
+        MarkerListing.ListAsync(store, RangeOf(from, until), after: null, mayLag: true, timeout, clock)
             .Where(marker => marker.Room.Type == projection.RoomType);
 
     // Without an upper limit, no store answers from a cache.

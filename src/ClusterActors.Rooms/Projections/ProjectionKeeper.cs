@@ -163,7 +163,7 @@ internal sealed class ProjectionKeeper(RoomContext context, Projection projectio
             .Where(marker => !projection.With((_, ledger) => ledger.Contains(marker)));
 
         IAsyncEnumerable<AlarmEntry> List(long from, long until) =>
-            projection.Index.ListMarkersAsync(Store, from, until, context.Options.CurrentCallTimeout, context.Clock, projection.Stopped);
+            projection.Index.ListMarkersAsync(Store, from, until, context.Options.CurrentCallTimeout, context.Clock);
     }
 
     private async ValueTask AdoptAsync(AlarmEntry marker)

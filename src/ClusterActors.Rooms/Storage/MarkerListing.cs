@@ -16,8 +16,15 @@ internal static class MarkerListing
     /// <param name="mayLag">Whether the store may answer from a cache that lacks the markers of the last second. This suits periodic passes.</param>
     /// <param name="timeout">The limit for each read.</param>
     /// <param name="clock">Measures that limit.</param>
-    /// <param name="cancellation">Ends the enumeration.</param>
-    public static async IAsyncEnumerable<AlarmEntry> ListAsync(
+    /// <remarks>
+    /// Give the cancellation token to the enumerator. An iterator that also has a token of its own links the two, and never disposes of that
+    /// link if it is enumerated on another thread than the one that has created it.
+    /// </remarks>
+    public static IAsyncEnumerable<AlarmEntry> ListAsync(
+        IRoomStore store, IndexRange range, AlarmEntry? after, bool mayLag, TimeSpan timeout, RoomClock clock) =>
+        ReadAsync(store, range, after, mayLag, timeout, clock, CancellationToken.None);
+
+    private static async IAsyncEnumerable<AlarmEntry> ReadAsync(
         IRoomStore store,
         IndexRange range,
         AlarmEntry? after,

@@ -106,7 +106,7 @@ public sealed class PostgreSqlFleetStoreSpecs(SharedDatabase shared) : FleetStor
             await store.AddAlarmAsync(AlarmIndex.EntryOf(room, new IndexPosition(range.Until, count)), Limit);
             await store.AddAlarmAsync(AlarmIndex.EntryOf(room, new IndexPosition(long.MaxValue, count)), Limit);
 
-            Assert.Equal(count, await MarkerListing.ListAsync(store, range, after: null, mayLag: false, Eventually.Limit, RoomClock.System, Limit).CountAsync());
+            Assert.Equal(count, await MarkerListing.ListAsync(store, range, after: null, mayLag: false, Eventually.Limit, RoomClock.System).CountAsync(Limit));
         }
     }
 
