@@ -90,6 +90,21 @@ public sealed class HandlerLoadingSpecs : IDisposable
         Assert.Equal("real", (await AskAsync()).Answer);
     }
 
+    [Fact]
+    public async Task A_running_handler_keeps_its_code_and_its_location_when_its_files_are_overwritten()
+    {
+        CompileHandler("""return $"{Library.Text} {typeof(Handler).Assembly.Location}";""", references: CompileLibrary("Driver.dll", "old"));
+        await using var node = Start();
+        await NodeProcess.ReadyAsync(node);
+
+        // A copy first truncates the file.
+        _files.Write("Shop.dll", "");
+        _files.Write("Driver.dll", "");
+
+        await using var client = await TextClient.ConnectAsync(node);
+        Assert.Equal($"old {Within("Shop.dll")}", await client.AskAsync("?"));
+    }
+
     [SkippableFact]
     public async Task A_native_library_under_runtimes_is_found()
     {
