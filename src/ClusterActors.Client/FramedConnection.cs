@@ -102,9 +102,12 @@ internal sealed class FramedConnection : IAsyncDisposable
     {
         var options = Options("");
         options.RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null;
-        var certificate = await EncryptAsync(
-            options, _ => new LinkException("does not use TLS: it has no secret, or is a CshBBrain (Java) server"), cancellation);
+        var certificate = await EncryptAsync(options, Explain, cancellation);
         Binding = Convert.ToBase64String(SHA256.HashData(certificate.GetRawCertData()));
+
+        static LinkException Explain(Exception failure) => new(failure is AuthenticationException
+            ? "does not use TLS: it has no secret, or is a CshBBrain (Java) server"
+            : "closed the connection during the TLS handshake: it is stopping, or is a CshBBrain (Java) server");
     }
 
     /// <summary>

@@ -64,6 +64,8 @@ public static class ConfigurationSummary
 
         if (UnreachableAddress(settings) is { } unreachable)
             warnings.Add(unreachable);
+        else if (MissingSecret(settings) is { } missing)
+            warnings.Add(missing);
 
         if (settings.ClustersSwitch && settings.Voters.Count() == 2)
         {
@@ -120,6 +122,15 @@ public static class ConfigurationSummary
         return IPAddress.TryParse(advertised, out var address) && !address.Equals(bound)
             ? $"Other nodes are given the address {advertised}, but the cluster ports listen on {bound}. "
                 + $"To run several nodes on one machine, give all of them the address {bound}, and each its own ports."
+            : null;
+    }
+
+    private static string? MissingSecret(NodeSettings settings)
+    {
+        var remote = settings.ClustersServer.Where(manager => !NodeSettings.IsLoopback(manager.Host)).ToList();
+        return settings is { ClustersSwitch: true, Security: { Secret: null, Insecure: false } } && remote.Count > 0
+            ? $"This node has no secret, and a manager on another machine ({remote[0]}) requires one, unless it is a CshBBrain (Java) server. "
+                + "Set security.secretFile to the same secret on all nodes."
             : null;
     }
 

@@ -178,7 +178,7 @@ public sealed record NodeSettings
 
     private IPAddress Loopback => HostAndPort.IsIPv6(Host) ? IPAddress.IPv6Loopback : IPAddress.Loopback;
 
-    private static bool IsLoopback(string host) =>
+    internal static bool IsLoopback(string host) =>
         IPAddress.TryParse(host, out var ip) ? IPAddress.IsLoopback(ip) : host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Reads the settings from a configuration that overrides reference.hocon.</summary>

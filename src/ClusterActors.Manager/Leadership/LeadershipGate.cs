@@ -99,6 +99,12 @@ internal static class NoLeader
         }
 
         var outside = reached.Where(name => !IsAdmitted(newest, name)).Select(newest.NodeOf).ToArray();
+        if (outside.Length == reached.Length && state.Voter is not { NeedsReadmission: true })
+        {
+            var absent = string.Join(", ", voters.Voters.Except(reached).Select(newest.NodeOf));
+            return $"a new fleet elects its first leader when all voters have reached each other{(absent.Length > 0 ? $"; start {absent}" : "")}";
+        }
+
         if (reached.Length - outside.Length < voters.Majority)
             return $"{string.Join(", ", outside)} may not vote: its ballot is new and not yet known to all other voters, or it was lost (use readmit)";
         if (state.CandidateState is { } candidacy)

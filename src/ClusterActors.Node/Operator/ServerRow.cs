@@ -194,8 +194,10 @@ internal sealed record VoterRow(string Node, string Address, string Link, string
 
     private static IEnumerable<string> Remarks(VoterView voter, ViewReply view)
     {
+        // Only admitted voters can readmit another, and a new fleet has none.
+        var isNewFleet = !view.Voters.Any(other => other.Admitted == true);
         if (voter.Admitted == false)
-            yield return $"not admitted (readmit {voter.Node ?? voter.Address})";
+            yield return isNewFleet ? "not admitted (waiting for all voters)" : $"not admitted (readmit {voter.Node ?? voter.Address})";
         if (voter is { Lease: > 0 and var lease, Holder: { } holder })
             yield return $"bound to {NameOf(holder, view)} for {Duration(lease)}";
         if (voter.Silent is > 0 and var silent)

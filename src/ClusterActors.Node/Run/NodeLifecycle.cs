@@ -41,6 +41,10 @@ internal static class NodeLifecycle
         {
             var system = host.Services.GetRequiredService<ActorSystem>();
             using var hangup = StopSignals.HasTerminal ? null : PosixSignalRegistration.Create(PosixSignal.SIGHUP, _ => Reload(system));
+
+            // A warning may be the reason why the node never becomes ready.
+            foreach (var warning in ConfigurationSummary.Warnings(settings))
+                system.Log.Warning("{Warning}", warning);
             var notices = 0;
             var isReady = StartWait.IsReadyAsync(startup, system.WhenTerminated, StartNotice, reason => ReportWait(reason, ++notices, system.Log), stop);
 
@@ -111,8 +115,6 @@ internal static class NodeLifecycle
 
     private static void Announce(NodeSettings settings, OpenPorts ports, Uri? dashboard, ActorSystem system, bool isFirst)
     {
-        foreach (var warning in ConfigurationSummary.Warnings(settings))
-            system.Log.Warning("{Warning}", warning);
         if (settings.RunsWorker && !BusinessHandlers.IsBuiltIn(settings.Worker.Handler) && !Cultures.AreAvailable)
         {
             system.Log.Info(

@@ -48,6 +48,12 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
 
     public string? Failure => _session?.Failure;
 
+    // A dialed server that only closes the connection, as a stopping one does, has not refused TLS.
+    string? ITlsOutcome.Failure => role is TlsRole.Dialer && _hasEnded ? null : Failure;
+
+    /// <summary>Whether the peer has sent nothing yet, so that it may expect TLS or plain text.</summary>
+    public bool IsUndecided => _session is null && !_isPlain;
+
     /// <summary>Attaches to the channel of a socket.</summary>
     public void Begin(IChannel socket)
     {
@@ -62,7 +68,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
     {
         _ending |= ending;
         _isDrained = false;
-        if (_session is null && !_isPlain)
+        if (IsUndecided)
             Detect();
         if (_session is not null && !_isOpen && Failure is null)
             AdvanceHandshake();

@@ -72,4 +72,10 @@ public class NoLeaderSpecs
         node.Advance(4);
         Assert.Equal("an election is due", Why(node, Server("m1")));
     }
+
+    [Fact]
+    public void A_new_fleet_names_the_voter_that_it_waits_for() =>
+        Assert.Equal(
+            "a new fleet elects its first leader when all voters have reached each other; start m2",
+            Why(new AuthorityDriver(ballot: BallotOf("m0", admitted: false)), Server("m1", admitted: false)));
 }

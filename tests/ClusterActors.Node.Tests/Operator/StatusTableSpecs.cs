@@ -213,6 +213,14 @@ public class StatusTableSpecs
         Assert.Contains("\u001b[91munreachable\u001b[0m", written.ToString(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void The_voters_of_a_new_fleet_get_no_advice_to_readmit_them()
+    {
+        var view = Views.WithVoters with { Voters = [new("10.0.0.1:9292") { Linked = true, Admitted = false }, new("10.0.0.2:9292")] };
+
+        Assert.Equal(["not admitted (waiting for all voters)", "never seen"], VoterRow.Of(view).Select(row => row.Notes));
+    }
+
     private static IReadOnlyList<string> Rendered(ViewReply view, int width)
     {
         var captured = new CapturedConsole(width);

@@ -177,8 +177,9 @@ export function troubles(fleet, rows, others = []) {
   }
   const voters = spareVoters(fleet);
   if (voters?.all > 2 && voters.spare === 0) found.push({ level: Level.warning, text: "The fleet has no leader if one more voter fails" });
+  const remedy = fleet.voters?.some(voter => voter.admitted) ? "it is readmitted" : "all voters have started";
   for (const voter of fleet.voters ?? []) {
-    if (voter.admitted === false) found.push({ level: Level.warning, node: voter.node ?? voter.address, text: "cannot vote until it is readmitted" });
+    if (voter.admitted === false) found.push({ level: Level.warning, node: voter.node ?? voter.address, text: `cannot vote until ${remedy}` });
   }
 
   // At the same level, fleet-wide problems come first.
