@@ -8,6 +8,7 @@ using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
+using ClusterActors.Transport.Tls;
 
 namespace ClusterActors.Gateway;
 
@@ -150,6 +151,10 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
     protected override void OnOpeningRefused(bool late, string reason)
     {
         OnRefused(late ? ClientCount.RefusedTimeout : ClientCount.RefusedLeaving);
+
+        // A server that is about to begin TLS would conclude from plain text that this one has no secret.
+        if (!late && !takesHttp && Connection.TlsOutcome is TlsChannel { IsUndecided: true })
+            return;
         if (!_isHttp)
             HandshakeWriter.WriteRefusal(Connection.Output, reason);
         else if (late)
@@ -277,7 +282,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
             request.WriteRedirect(Connection.Output, worker);
             EndNegotiation();
         }
-        else if (Settings.IsWorker && Readiness.Of(Context.System).NotReadyReason is null)
+        else if (Settings.IsWorker && Readiness.Of(Context.System).Verdict.Refusal is null)
         {
             // The client has reached a worker that can serve it, so it does not have to wait for an election.
             Admit(allocating.Peer, allocating.Opening);

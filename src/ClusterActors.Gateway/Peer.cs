@@ -215,7 +215,7 @@ internal readonly ref struct PeerReader(GatewaySettings settings, int port, Read
     {
         if (request.Path != HealthPath && !request.IsOptions)
             return false;
-        WebSocketWriter.WriteRefusal(output, HttpRefusal.Health(readiness!.NotReadyReason ?? readiness.LocalImpairment) with { OmitsText = request.IsHead });
+        WebSocketWriter.WriteRefusal(output, HttpRefusal.Health(readiness!.NotReadyReason) with { OmitsText = request.IsHead });
         return true;
     }
 }

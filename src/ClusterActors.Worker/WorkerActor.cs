@@ -246,13 +246,8 @@ internal sealed class WorkerActor : PartActor
                 FailureCode.OutOfRange, $"this server has no log part {Wording.Name(part)}; use one of {string.Join(", ", levels.All.Keys)}");
     }
 
-    private void UpdateReadiness() => _readiness.NotReadyReason = _diskStall ?? _writes switch
-    {
-        _ when _draining => "this server is draining",
-        LocalWrites.NotYet => "this server is starting, and its store accepts no writes yet",
-        LocalWrites.Rejected => "this server is not accepting writes",
-        _ => null,
-    };
+    private void UpdateReadiness() => _readiness.SetWorker(
+        new WorkerFacts(_draining, AwaitsWrites: _writes == LocalWrites.NotYet, RejectsWrites: _writes == LocalWrites.Rejected, _diskStall));
 
     private void StartThread()
     {
@@ -361,10 +356,7 @@ internal sealed class WorkerActor : PartActor
 
     private WorkerQueries.Status Describe()
     {
-        var hasFault = _writes == LocalWrites.Rejected || _diskStall is not null;
-        var cannotWrite = hasFault || _writes == LocalWrites.NotYet;
-        var isLastResort = _readiness.IsLastResort;
-        var isNotReady = !_draining && (cannotWrite || isLastResort);
+        var report = _readiness.Verdict.Report;
         var status = new WorkerQueries.Status(
             _options.ClientCount(),
             _options.MaxClientCount(),
@@ -372,11 +364,11 @@ internal sealed class WorkerActor : PartActor
             _threads.Waiting,
             _ports.Open,
             [.. _leases],
-            _draining || isNotReady)
+            report.Draining)
         {
-            IsNotReady = isNotReady,
-            IsLastResort = isNotReady && !cannotWrite,
-            IsStarting = isNotReady && !hasFault && !_readiness.IsLeaving,
+            IsNotReady = report.NotReady,
+            IsLastResort = report.LastResort,
+            IsStarting = report.Starting,
             ClientTotal = _options.ClientTotal(),
             MessageTotal = _options.MessageTotal(),
         };

@@ -104,7 +104,7 @@ public static class WorkerQueries
         /// <summary>Whether <see cref="Draining"/> is set although no operator has drained the worker.</summary>
         public bool IsNotReady { get; init; }
 
-        /// <summary>Whether <see cref="IsNotReady"/> is set only because the worker is starting or stopping.</summary>
+        /// <summary>Whether <see cref="IsNotReady"/> is set only because the worker is starting, stopping or impaired.</summary>
         internal bool IsLastResort { get; init; }
 
         /// <summary>Whether <see cref="IsNotReady"/> is set only because the worker is starting.</summary>

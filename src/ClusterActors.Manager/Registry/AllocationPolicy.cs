@@ -56,7 +56,7 @@ internal static class AllocationPolicy
         return (state, choice is null ? null : choice with { Avoided = avoided });
     }
 
-    /// <summary>Picks a worker that is starting or stopping, so that a fleet that has just started refuses no client.</summary>
+    /// <summary>Picks a worker that is starting, stopping or impaired, so that a state that all workers share refuses no client.</summary>
     private static Choice? LastResort(ManagerState state, string? key, ImmutableArray<string> impossible, TimeSpan now)
     {
         if (state.Registry.CountOf(Eligibility.Starting) + state.Registry.CountOf(Eligibility.NotReady) == 0)

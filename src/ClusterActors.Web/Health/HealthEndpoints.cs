@@ -23,14 +23,10 @@ internal static class HealthEndpoints
     /// <summary>Returns the reasons why a node should get no new clients and a rollout should wait for it, or none if it is ready.</summary>
     public static IEnumerable<string> WhyNotReady(Startup startup, Readiness readiness)
     {
-        if (!startup.Ready.IsCompletedSuccessfully)
-            yield return startup.WaitsFor is { } reason ? $"the client ports are not open yet: {reason}" : "not all ports are open yet";
-        if (readiness.NotReadyReason is { } refusal)
-            yield return refusal;
-        if (readiness.FleetProblem is { } problem)
-            yield return problem;
-        foreach (var impairment in readiness.Impairments.Values.Where(static impairment => impairment.IsLocal))
-            yield return impairment.Reason;
+        var portProblem = startup.Ready.IsCompletedSuccessfully ? null
+            : startup.WaitsFor is { } reason ? $"the client ports are not open yet: {reason}"
+            : "not all ports are open yet";
+        return ReadinessTable.Judge(readiness.Facts with { PortProblem = portProblem }).NotReady;
     }
 
     private static Task ReplyAsync(HttpContext context, string[] reasons)

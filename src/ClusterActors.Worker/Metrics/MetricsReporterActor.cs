@@ -78,11 +78,12 @@ internal sealed class MetricsReporterActor : PartActor
             Log.Warning("Some figures cannot be measured here: {Missing}", missing);
         _gateway.Tell(GatewayCommands.Subscribe.Instance);
         _commands.Tell(WorkerCommands.Subscribe.Instance);
-        _readiness.LastResortChanged += ReportNow;
+        Context.System.EventStream.Subscribe<WorkerEvents.EventOccurred>(Self);
+        _readiness.ReportChanged += ReportNow;
         Timers.StartPeriodicTimer(nameof(Tick), new Tick(), _settings.Interval);
     }
 
-    protected override void PostStop() => _readiness.LastResortChanged -= ReportNow;
+    protected override void PostStop() => _readiness.ReportChanged -= ReportNow;
 
     protected override void OnReceive(object message)
     {

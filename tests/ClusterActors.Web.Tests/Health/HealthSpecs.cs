@@ -27,7 +27,7 @@ public sealed class HealthSpecs
         Assert.Equal("ok\n", await node.Client.GetStringAsync(new Uri("/livez", UriKind.Relative)));
         await IsReadyAsync(node);
 
-        Readiness.Of(node.System).NotReadyReason = "this server is draining";
+        Readiness.Of(node.System).SetWorker(new WorkerFacts(IsDrained: true));
 
         using var response = await node.SendAsync("GET", "/readyz");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
