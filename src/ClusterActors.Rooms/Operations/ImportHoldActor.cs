@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Rooms.Context;
@@ -47,9 +48,13 @@ internal sealed class ImportHoldActor(RoomFeatures? rooms) : UntypedActor
                     _log.Error("The import by {By} has failed, so rooms run again. They may be restored only in part. Run the import again", ended.By);
                 else
                     _log.Info("audit: rooms run again after the import by {By}", ended.By);
+                if (request.IsPartial)
+                    RecordFailure(ended.By, "has failed");
                 Sender.Tell(ended.Status.ToReply());
                 break;
-            case HoldRequest:
+            case HoldRequest request:
+                if (request.IsPartial)
+                    RecordFailure(request.By, "has failed");
                 Sender.Tell(new HoldStatus(Hold: null).ToReply());
                 break;
             case Lapsed lapsed when lapsed.Renewal == _renewals && _hold is { } abandoned:
@@ -59,6 +64,7 @@ internal sealed class ImportHoldActor(RoomFeatures? rooms) : UntypedActor
                         + "Unless that import reports success, run it again",
                     abandoned.By,
                     HoldRequest.Lease.TotalSeconds);
+                RecordFailure(abandoned.By, "has stopped responding");
                 break;
             case Lapsed:
                 break;
@@ -84,6 +90,10 @@ internal sealed class ImportHoldActor(RoomFeatures? rooms) : UntypedActor
 
         return failed;
     }
+
+    /// <summary>Adds an event to this worker's next report. Managers accept only commands and refusals there, and set the time and the node.</summary>
+    private static void RecordFailure(string? by, string outcome) => Context.System.EventStream.Publish(new WorkerEvents.EventOccurred(
+        new FleetEvent(0, FleetEventKind.Refused, "", $"backup import {outcome}, so the data may be restored only in part") { By = by }));
 
     private Hold Begin(HoldRequest request)
     {

@@ -91,6 +91,14 @@ internal sealed class FleetHold(TransferFleet fleet) : IAsyncDisposable
     public async Task<IReadOnlyList<string>> EndAsync(bool isPartial) =>
         [.. (await AskAllAsync(_request with { Ends = true, IsPartial = isPartial }, CancellationToken.None)).Select(failed => failed.Node)];
 
+    /// <summary>Has the workers that can be reached record the failure of an import that has held no rooms.</summary>
+    public static async Task ReportFailureAsync(TransferFleet fleet)
+    {
+        await using var hold = new FleetHold(fleet);
+        await hold.TryAsync(hold.ListWorkersAsync, CancellationToken.None);
+        await hold.EndAsync(isPartial: true);
+    }
+
     public ValueTask DisposeAsync() => _own.Managers.DisposeAsync();
 
     /// <summary>Asks each worker once. Returns why rooms may still be running, or null.</summary>

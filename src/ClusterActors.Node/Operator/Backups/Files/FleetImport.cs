@@ -47,7 +47,12 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
         var replacesRooms = overwrite == true && plan.Steps.Zip(_imports).Any(each => each.First.Target is null && each.Second.HasRooms);
         var writing = replacesRooms ? ReplaceRoomsAsync(collisions > 0, cancellation) : ExplainEndAsync(WriteAsync(overwrite, cancellation), cancellation);
         if (await writing is { } failure)
+        {
+            if (!replacesRooms)
+                await FleetHold.ReportFailureAsync(fleet);
             throw new TransferException($"{failure} The import is incomplete. You can safely run it again.");
+        }
+
         foreach (var (step, import) in plan.Steps.Zip(_imports))
             _output.Written(step, import.Counts);
         var stale = plan.Steps.Any(step => step.Target is null) ? await RefreshWorkersAsync(cancellation) : null;

@@ -172,6 +172,16 @@ public sealed class FleetHoldSpecs : IAsyncLifetime, IDisposable
         Assert.Equal((0, 0), ((await ImportAsync(options.Split(' '))).Code, requests));
     }
 
+    [Fact]
+    public async Task An_import_that_holds_no_rooms_also_reports_its_failure_to_the_workers()
+    {
+        _fleet.Entries.Clear();
+        _fleet.Intercept = (_, request, execute) =>
+            request.Operation == StoreOperation.Put ? StoreResponse.Failed(request.Id, StoreStatus.Invalid, "no") : execute();
+
+        Assert.Equal((1, true), ((await ImportAsync("--missing-only")).Code, _endedAsPartial));
+    }
+
     private Reply Hold(string node, HoldRequest request)
     {
         _endedAsPartial = request.IsPartial;
