@@ -15,7 +15,6 @@ public class BannedCallSpecs
         new("ClusterActors.Store.Files.BusyFiles", "System.Threading.Thread::Sleep", "its callers block on the disk anyway, and Windows reports no closing of a file"),
         new("ClusterActors.Web.Applications.Blocking", "System.Runtime.CompilerServices.TaskAwaiter::GetResult", "IDistributedCache has synchronous members"),
         new("ClusterActors.Web.Applications.Blocking", "System.Runtime.CompilerServices.TaskAwaiter`1::GetResult", "IXmlRepository has only synchronous members"),
-        new("ClusterActors.Node.Dev.DevFleet", "System.Threading.Channels.ChannelReader`1::ReadAsync", "it is cancelled only when the program ends"),
     ];
 
     private static readonly Allowance[] RealTimeAllowances =

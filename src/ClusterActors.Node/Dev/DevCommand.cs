@@ -93,16 +93,20 @@ internal static class DevCommand
             stop.Cancel();
         });
         using PosixSignalRegistration interrupt = StopOn(PosixSignal.SIGINT), terminate = StopOn(PosixSignal.SIGTERM), hangUp = StopOn(PosixSignal.SIGHUP);
+        using var background = DevInput.AllowBackground();
+        var prompt = DevInput.CreatePrompt(console);
+        if (prompt is not null)
+            console = console with { Print = prompt.PrintAbove };
         string? data = null;
         try
         {
             data = Directory.CreateTempSubdirectory("clusteractors-dev-").FullName;
             if (options.Project is null)
-                return await new DevFleet(DevLayout.Create(options, data), console, options).RunAsync(stop.Token);
+                return await new DevFleet(DevLayout.Create(options, data), console, options, prompt).RunAsync(stop.Token);
             var layout = DevLayout.Create(options, data, await DevProject.BuildAsync(options.Project, options.Builds, data, console, stop.Token));
             await using var front = new DevFront(layout, options, console);
             await front.StartAsync(stop.Token);
-            return await new DevFleet(layout, console, options, front).RunAsync(stop.Token);
+            return await new DevFleet(layout, console, options, prompt, front).RunAsync(stop.Token);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {

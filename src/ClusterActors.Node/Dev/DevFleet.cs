@@ -1,4 +1,3 @@
-using System.Threading.Channels;
 using ClusterActors.Client;
 using ClusterActors.Core;
 using ClusterActors.Manager.Leadership.Database;
@@ -11,7 +10,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Node.Dev;
 
 /// <summary>Starts the nodes, executes typed commands and reports what changes. One loop owns all state.</summary>
-internal sealed class DevFleet(DevLayout layout, OperatorConsole console, DevOptions options, DevFront? front = null) : ITourNodes
+internal sealed class DevFleet(DevLayout layout, OperatorConsole console, DevOptions options, DevPrompt? prompt, DevFront? front = null) : ITourNodes
 {
     private const string Commands = "Commands: kill NODE, stop NODE, start NODE, restart NODE, quit (or Ctrl-C).";
     private const string MoreCommands = "Also: wipe NODE, which deletes its disk, and the operator's commands, such as status. Type help to list them.";
@@ -47,11 +46,13 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, DevOpt
             console.WriteLine($"Starting {layout.Nodes.Count} nodes with temporary data in {layout.DataDirectory}");
             foreach (var node in layout.Nodes)
                 Start(node);
-            var input = options.Tours ? Channel.CreateBounded<string>(1) : DevInput.Open();
-            var typed = input.ReadAsync(stop).AsTask();
+            var input = new DevInput(prompt);
+            Task<string>? typed = null;
             while (true)
             {
-                await Task.WhenAny([view, _isReady ? typed : view, .. _running.Select(node => node.Exited), .. _starting.Select(node => node.Ready)]);
+                if (_isReady)
+                    typed ??= input.ReadLineAsync();
+                await Task.WhenAny([view, typed ?? (Task)view, .. _running.Select(node => node.Exited), .. _starting.Select(node => node.Ready)]);
                 if (stop.IsCancellationRequested)
                     return _exitCode;
                 if (await ReportNodesAsync() is { } exitCode)
@@ -66,11 +67,11 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, DevOpt
 
                 if (_isReady && options.Tours)
                     return await TourAsync(stop);
-                if (_isReady && typed.IsCompletedSuccessfully)
+                if (typed is { IsCompleted: true })
                 {
                     if (!await ExecuteAsync(DevOperator.Split(await typed), stop))
                         return _exitCode;
-                    typed = input.ReadAsync(stop).AsTask();
+                    typed = null;
                 }
             }
         }
@@ -80,6 +81,7 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, DevOpt
         }
         finally
         {
+            prompt?.Hide();
             await polling.CancelAsync();
             await ((Task)view).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             console.WriteError("Stopping the nodes and deleting their temporary data.");
@@ -194,9 +196,6 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, DevOpt
         }
     }
 
-    private static bool Serves(ServerView node) =>
-        node.State == ServerState.Up && node.Report?.Origins.Any(store => store.State is OriginState.Restoring or OriginState.Waiting) != true;
-
     private void ReportView(ViewReply? view)
     {
         ReportDatabase(view);
@@ -214,7 +213,7 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, DevOpt
         if (leader != _leader)
             console.WriteLine($"{leader} is the leader.");
         _leader = leader;
-        if (_isReady || _starting.Count > 0 || view.Nodes.Count(Serves) < layout.Nodes.Count(node => node.Settings.RunsWorker))
+        if (_isReady || _starting.Count > 0 || !layout.IsServedIn(view))
             return;
         _isReady = true;
         if (options.Tours)

@@ -5,6 +5,7 @@ using ClusterActors.Actors.Gateway;
 using ClusterActors.Client;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Gateway;
+using ClusterActors.Protocol.Messages;
 using Microsoft.Extensions.Configuration;
 
 namespace ClusterActors.Node.Dev;
@@ -132,6 +133,21 @@ internal sealed record DevLayout(IReadOnlyList<DevNodeOptions> Nodes, string Dat
         if (worker.Handler == "chat")
             yield return $"To write a key at one worker and read it at another, run: {program} dev --handler store";
         yield return "";
+    }
+
+    /// <summary>Whether a view shows that each worker can serve a client.</summary>
+    public bool IsServedIn(ViewReply view) => Nodes.Where(node => node.Settings.RunsWorker)
+        .All(worker => view.Nodes.Any(server => server.Node == worker.Settings.Node && Serves(worker, server)));
+
+    private static bool Serves(DevNodeOptions worker, ServerView server)
+    {
+        if (server is not { State: ServerState.Up, Report: { } report }
+            || report.Origins.Any(store => store.State is OriginState.Restoring or OriginState.Waiting))
+            return false;
+
+        // The first reports can lack the port and the store. An application has a port of its own.
+        var lacksStore = DevChatHandler.Applies(worker.Settings) && !report.Origins.Any(store => store.Origin == server.Node);
+        return worker.Instance is not null || (report.Port > 0 && !lacksStore);
     }
 
     private static void RejectOverrides(IReadOnlyList<string> sets, string[] own)

@@ -31,6 +31,9 @@ internal sealed record OperatorConsole(IAnsiConsole Out, TextWriter Error, TimeP
     /// <summary>Whether standard output still has a reader.</summary>
     public Func<bool> IsRead { get; init; } = () => true;
 
+    /// <summary>Writes a line to one of the two streams. A prompt replaces it, to stay below the output.</summary>
+    public Action<TextWriter, string> Print { get; init; } = (stream, line) => stream.WriteLine(line);
+
     /// <summary>The refresh interval of <c>status --watch</c> and <c>drain --wait</c>.</summary>
     public TimeSpan WatchInterval { get; init; } = TimeSpan.FromSeconds(1);
 
@@ -71,13 +74,13 @@ internal sealed record OperatorConsole(IAnsiConsole Out, TextWriter Error, TimeP
     }
 
     /// <summary>Prints a line to standard output without wrapping it.</summary>
-    public void WriteLine(string line) => Out.Profile.Out.Writer.WriteLine(PlainText.Of(line));
+    public void WriteLine(string line) => Print(Out.Profile.Out.Writer, PlainText.Of(line));
 
     public void WriteError(string sentence)
     {
         try
         {
-            Error.WriteLine(PlainText.Of(sentence));
+            Print(Error, PlainText.Of(sentence));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -1,8 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Client.Tests;
 using ClusterActors.Node.Dev;
 using ClusterActors.Node.Tests.Operator;
+using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Tests.Dev;
 
@@ -69,6 +71,21 @@ public sealed class DevLayoutSpecs
         Assert.Equal(2, await console.RunAsync("dev", option, value));
         Assert.Contains(error, console.Errors, StringComparison.Ordinal);
         Assert.Empty(console.Output);
+    }
+
+    [Theory]
+    [InlineData("worker-1", 9101, OriginState.Serving, true)]
+    [InlineData("worker-1", 9101, OriginState.Restoring, false)]
+    [InlineData("worker-1", 9101, null, false)]
+    [InlineData("worker-1", 0, OriginState.Serving, false)]
+    [InlineData("manager", 9090, OriginState.Serving, false)]
+    public void The_fleet_is_ready_when_each_worker_has_reported_its_port_and_its_store(string node, int port, OriginState? store, bool isReady)
+    {
+        var layout = DevLayout.Create(new DevOptions(Workers: 1, ["worker.handler=chat"], RandomPorts: true, Verbose: false), "data");
+        var report = new ServerReport { Port = port, Origins = store is { } state ? [new OriginView(node, state)] : [] };
+        var server = Views.Mixed.Nodes[0] with { Node = node, State = ServerState.Up, Report = report };
+
+        Assert.Equal(isReady, layout.IsServedIn(Views.Mixed with { Nodes = [server] }));
     }
 
     private static List<NodeSettings> Create(int workers, params string[] sets) =>
