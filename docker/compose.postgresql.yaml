@@ -1,6 +1,6 @@
 # Identical instances without a disk, on PostgreSQL. Create their secret and the database's password once, then start them:
 #   (umask 077; head -c 32 /dev/urandom | base64 > docker/fleet.secret; echo "POSTGRES_PASSWORD=$(openssl rand -hex 24)" > docker/.env)
-#   sudo chown 1654 docker/fleet.secret     # the container user must be able to read it
+#   [ "$(uname)" != Linux ] || sudo chown 1654 docker/fleet.secret    # the user in the containers; a Mac shares files as you
 #   docker compose -f docker/compose.postgresql.yaml up --build
 # To change the number of instances, up to 10:
 #   docker compose -f docker/compose.postgresql.yaml up -d --scale node=5
@@ -22,6 +22,7 @@ services:
     read_only: true
     environment:
       ClusterActors__postgreSql__connectionString: "Host=postgres;Database=fleet;Username=fleet;Password=${POSTGRES_PASSWORD:?set it in docker/.env}"
+      HANDLER: "store" # the default, data, needs a disk
       SECRET_FILE: "/run/secrets/fleet"
       CLUSTERACTORS_SECRET_FILE: "/run/secrets/fleet" # for operators' commands in the container
       # Otherwise anyone who reaches a client port could list the nodes and their addresses.

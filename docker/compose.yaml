@@ -1,6 +1,6 @@
 # Two managers and two workers. Create their shared secret once, then start them:
 #   (umask 077; head -c 32 /dev/urandom | base64 > docker/fleet.secret)
-#   sudo chown 1654 docker/fleet.secret     # the container user must be able to read it
+#   [ "$(uname)" != Linux ] || sudo chown 1654 docker/fleet.secret    # the user in the containers; a Mac shares files as you
 #   docker compose -f docker/compose.yaml up --build
 # To show the fleet's status or send commands:
 #   docker compose -f docker/compose.yaml exec manager-1 clusteractors status
@@ -14,9 +14,7 @@ name: clusteractors
 
 x-node: &node
   image: clusteractors
-  build:
-    context: ..
-    dockerfile: docker/Dockerfile
+  pull_policy: never # manager-1 builds it, because simultaneous builds of one tag can fail
   networks: [fleet]
   secrets: [fleet]
   restart: unless-stopped
@@ -35,6 +33,9 @@ x-fleet: &fleet
 services:
   manager-1:
     <<: *node
+    build:
+      context: ..
+      dockerfile: docker/Dockerfile
     environment:
       <<: *fleet
       NODE: manager-1
@@ -53,13 +54,14 @@ services:
     ports: ["9091:9090", "127.0.0.1:9281:9280"]
     volumes: ["manager-2:/data"]
 
-  # HOST is advertised to clients, and CLUSTERS_HOST to other nodes.
+  # Clients are sent to PUBLIC_ADDRESS and PORT, and other nodes to CLUSTERS_HOST. Set PUBLIC_HOST for clients on other machines.
   worker-1:
     <<: *node
     environment:
       <<: *fleet
       NODE: worker-1
       HOST: ${PUBLIC_HOST:-127.0.0.1}
+      PUBLIC_ADDRESS: ${PUBLIC_HOST:-127.0.0.1}
       CLUSTERS_HOST: worker-1
       PORT: "9101"
       CLUSTERS_ROLE: "1"
@@ -72,6 +74,7 @@ services:
       <<: *fleet
       NODE: worker-2
       HOST: ${PUBLIC_HOST:-127.0.0.1}
+      PUBLIC_ADDRESS: ${PUBLIC_HOST:-127.0.0.1}
       CLUSTERS_HOST: worker-2
       PORT: "9102"
       CLUSTERS_ROLE: "1"

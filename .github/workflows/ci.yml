@@ -64,6 +64,40 @@ jobs:
         name: Let the runner save its cache
         run: sudo chown -R "$USER" ~/.nuget ~/.cache
 
+  compose:
+    name: ${{ matrix.file }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { file: compose.yaml, service: manager-1 }
+          - { file: compose.postgresql.yaml, service: node }
+    env:
+      COMPOSE_FILE: docker/${{ matrix.file }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - name: Create the secrets
+        run: |
+          umask 077
+          head -c 32 /dev/urandom | base64 > docker/fleet.secret
+          echo "POSTGRES_PASSWORD=$(openssl rand -hex 24)" > docker/.env
+          sudo chown 1654 docker/fleet.secret
+      - run: docker compose -f "$COMPOSE_FILE" up --build --wait --wait-timeout 300
+      - name: Write a key through a published port
+        run: |
+          address=$(docker compose -f "$COMPOSE_FILE" port --index 1 ${{ matrix.service }} 9090)
+          for _ in $(seq 30); do
+            docker run --rm --network host clusteractors try 'op=put&key=a&value=1' --manager "127.0.0.1:${address##*:}" | grep '< ok=1' && exit 0
+            sleep 2
+          done
+          exit 1
+      - if: failure()
+        run: docker compose -f "$COMPOSE_FILE" logs
+
   # Most tests that start a node as a process need Linux. These projects run their nodes inside the test process.
   platform:
     name: ${{ matrix.os }}, .NET ${{ matrix.runtime }}

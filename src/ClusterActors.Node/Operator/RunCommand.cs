@@ -83,6 +83,13 @@ internal static class CheckConfigCommand
         try
         {
             var (settings, akka) = options.Load();
+            if (settings is { RunsWorker: true, PostgreSql.IsOn: true, Worker.Handler: "data" })
+            {
+                console.WriteError(
+                    "worker.handler = data, the default, needs a disk, and nodes on PostgreSQL have none. Set it to store or to your own handler.");
+                return ExitCodes.Configuration;
+            }
+
             var warnings = akka.IsEmpty ? [] : MemberSettings.Check(settings, akka, LoadHandler(settings) ? Akka.Configuration.Config.Empty : null);
             foreach (var line in ConfigurationSummary.Describe(settings).Concat(warnings.Select(warning => $"Warning: {warning}.")))
                 console.WriteLine(line);
