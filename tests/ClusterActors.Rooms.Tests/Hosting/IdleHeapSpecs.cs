@@ -39,7 +39,10 @@ public sealed class IdleHeapSpecs
                 clock.Advance(TimeSpan.FromSeconds(20));
                 if (pass % 2 == 0)
                     rooms.Runtime.Recovery.NoteWorkerGone();
-                var running = Task.WhenAll(tasks.Select(task => task.RunAsync(stop.Token)));
+
+                // The passes begin outside the pool, so that they are sure to continue on another thread.
+                var running = await Task.Factory.StartNew(
+                    () => Task.WhenAll(tasks.Select(task => task.RunAsync(stop.Token))), stop.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
                 // Some passes pause on the clock.
                 while (await Task.WhenAny(running, Task.Delay(10)) != running)
