@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
@@ -123,6 +124,16 @@ public sealed record GatewaySettings
     {
         var host = ClusterEndpoint is { } own ? new HostAndPort(Host, own.Port).ToString() : Host;
         return WithChallenge(new HandshakeRequest(host, HandshakeKey.Create(), HandshakeRequest.Clusters));
+    }
+
+    /// <summary>Creates a handshake that only the node with this id accepts. Without an id, any node does.</summary>
+    internal HandshakeRequest ToPeer(string? node)
+    {
+        var (request, bytes) = (ToPeer() with { ToNode = node }, new ArrayBufferWriter<byte>());
+        HandshakeWriter.WriteRequest(bytes, request);
+
+        // A fleet whose limit has no room for the id would refuse all of its links.
+        return bytes.WrittenCount <= MaxHandshakeBytes ? request : request with { ToNode = null };
     }
 
     /// <summary>Adds the authentication challenge to a handshake if a secret is configured.</summary>

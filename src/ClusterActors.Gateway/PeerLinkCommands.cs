@@ -29,7 +29,7 @@ public static class PeerLinkCommands
         /// <summary>Whether to ask for a shared link (PROTOCOL.md section 4.19).</summary>
         internal bool IsShared { get; init; }
 
-        /// <summary>Node id of the other worker, whose shared link may carry the stream.</summary>
+        /// <summary>Node id of the other worker. Its shared link may carry the stream, and any other node refuses the link.</summary>
         internal string? Peer { get; init; }
     }
 
@@ -118,6 +118,12 @@ public static class PeerLinkEvents
     {
         /// <inheritdoc cref="LinkEvents.Ended.RefusalCode"/>
         internal string? RefusalCode { get; init; }
+
+        /// <summary>The node that was dialed, if the failure may not apply to another node at that address.</summary>
+        internal string? Peer { get; init; }
+
+        /// <summary>Whether this ends the dial of a node. A node and its predecessor can be dialed at one address at the same time.</summary>
+        internal bool Ends(string node, HostAndPort? dialing) => dialing == Address && (Peer ?? node) == node;
     }
 
     /// <summary>A message has arrived.</summary>
@@ -155,7 +161,7 @@ internal static class ExchangeLinkCommands
     /// <see cref="ExchangeLinkEvents.Failed"/>. The sender owns the link, which closes when the sender stops.
     /// </summary>
     /// <param name="Address">Cluster port of the other worker.</param>
-    /// <param name="To">The sender's name for that worker. Every event of the link carries it.</param>
+    /// <param name="To">Its node id, so that any other node refuses the link, or its address. Every event of the link carries it.</param>
     public sealed record Dial(HostAndPort Address, string To) : INoSerializationVerificationNeeded;
 
     /// <summary>Sends a request on a dialed link. The reply has the same number. A closing link drops the request.</summary>

@@ -97,7 +97,7 @@ internal sealed class SharedLinksActor(string node, IActorRef gateway, ReplicaLe
                 HandleOpened(opened);
                 break;
             case PeerLinkEvents.Failed failed:
-                foreach (var peer in _peers.Values.Where(peer => peer.Dialing == failed.Address))
+                foreach (var (_, peer) in _peers.Where(peer => failed.Ends(peer.Key, peer.Value.Dialing)))
                     HandleDialFailure(peer, failed.Reason);
                 break;
             case PeerLinkEvents.Ended ended:
@@ -137,7 +137,7 @@ internal sealed class SharedLinksActor(string node, IActorRef gateway, ReplicaLe
         if (peer.Dialing is not null)
             return;
         peer.Dialing = dial.Address;
-        gateway.Tell(new PeerLinkCommands.Dial(dial.Address, FleetPartitions.Origin, StreamUse.Forward, node) { IsForReserved = true, IsShared = true });
+        gateway.Tell(dial with { Origin = FleetPartitions.Origin, Use = StreamUse.Forward, Node = node, IsForReserved = true, IsShared = true });
     }
 
     private void OpenWaiting(Peer peer)
@@ -201,7 +201,7 @@ internal sealed class SharedLinksActor(string node, IActorRef gateway, ReplicaLe
         peer.Dialing = null;
         AnswerHeld(peer, accepts: true);
         foreach (var (dial, owner) in peer.Waiting)
-            owner.Tell(new PeerLinkEvents.Failed(dial.Address, reason));
+            owner.Tell(new PeerLinkEvents.Failed(dial.Address, reason) { Peer = dial.Peer });
         peer.Waiting.Clear();
     }
 
@@ -290,6 +290,8 @@ internal sealed class SharedLinksActor(string node, IActorRef gateway, ReplicaLe
     private static void End(LinkChannel channel, string reason)
     {
         channel.Link.Channels.Remove(channel.Number);
-        channel.Owner?.Tell(channel.Dialing is { } address ? new PeerLinkEvents.Failed(address, reason) : new PeerLinkEvents.Ended(channel, reason));
+        channel.Owner?.Tell(channel.Dialing is { } address
+            ? new PeerLinkEvents.Failed(address, reason) { Peer = channel.Link.Node }
+            : new PeerLinkEvents.Ended(channel, reason));
     }
 }

@@ -144,7 +144,7 @@ internal sealed class StoreRouterActor : PartActor
                 HandleOpened(opened);
                 break;
             case PeerLinkEvents.Failed failed:
-                foreach (var peer in _peers.Values.Where(peer => peer.Dialing == failed.Address))
+                foreach (var peer in _peers.Values.Where(peer => failed.Ends(peer.Node, peer.Dialing)))
                     HandleDialFailure(peer, failed.Reason);
                 break;
             case PeerLinkEvents.Ended ended:

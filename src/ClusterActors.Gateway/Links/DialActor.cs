@@ -176,7 +176,7 @@ internal sealed class PeerLinksActor : UntypedActor
                 Dial(
                     dial.Address,
                     (connection, dialer) => PeerLinkActor.Props(connection, settings, dial, owner, dialer),
-                    (reason, code) => owner.Tell(new PeerLinkEvents.Failed(dial.Address, reason) { RefusalCode = code }),
+                    (reason, code) => owner.Tell(new PeerLinkEvents.Failed(dial.Address, reason) { RefusalCode = code, Peer = dial.Peer }),
                     settings.MaxStoreLinks,
                     dial.IsForReserved);
                 break;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Akka.Actor;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Frames;
@@ -23,7 +24,7 @@ internal sealed class ExchangeLinkActor : DialedActor
     private int _pendingReplies;
 
     public ExchangeLinkActor(Connection connection, GatewaySettings settings, string to, IActorRef owner, IActorRef dialer)
-        : base(connection, settings with { IdleTimeout = settings.LinkTimeout }, settings.ToPeer(), "the peer", dialer)
+        : base(connection, settings with { IdleTimeout = settings.LinkTimeout }, settings.ToPeer(NodeOf(to)), "the peer", dialer)
     {
         _to = to;
         _owner = owner;
@@ -101,6 +102,8 @@ internal sealed class ExchangeLinkActor : DialedActor
                 break;
         }
     }
+
+    private static string? NodeOf(string to) => HostAndPort.TryParse(to, out _) ? null : to;
 
     private static ExchangeReply ToReply(Message message)
     {

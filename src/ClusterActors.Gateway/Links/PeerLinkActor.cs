@@ -22,7 +22,7 @@ internal sealed class PeerLinkActor : DialedActor
     private bool _granted;
 
     public PeerLinkActor(Connection connection, GatewaySettings settings, PeerLinkCommands.Dial dial, IActorRef consumer, IActorRef dialer)
-        : base(connection, settings, settings.ToPeer(), "the peer", dialer)
+        : base(connection, settings, settings.ToPeer(dial.Peer), "the peer", dialer)
     {
         _dial = dial;
         _consumer = consumer;

@@ -4,9 +4,11 @@ using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Core.Certificates;
 using ClusterActors.Core.Logs;
+using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Frames;
+using ClusterActors.Protocol.Handshake;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 
@@ -48,6 +50,15 @@ internal abstract class RequestActor : AcceptedActor
     protected override int MaxMessageBytes => _access.IsAnonymous ? Math.Min(MaxAnonymousBytes, Settings.MaxMessageBytes) : Settings.MaxMessageBytes;
 
     protected override AccessChallenge? Challenge => _access.Challenge;
+
+    // An address outlives its node. A node that answered for its predecessor too would get each message twice.
+    protected override void Admit(Peer peer, ReadOnlySpan<byte> opening)
+    {
+        if (peer is Peer.Raw { Request.ToNode: { } expected } && expected != Settings.Node)
+            Reject(peer, HttpRefusal.BadRequest($"the link is for {Wording.Name(expected)}, but another node has this address"), ClientCount.RefusedOpening);
+        else
+            Accept(peer);
+    }
 
     protected override void OnAccepted(Peer peer)
     {

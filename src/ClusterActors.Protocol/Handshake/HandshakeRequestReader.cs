@@ -82,6 +82,10 @@ public static class HandshakeRequestReader
         {
             parsed = parsed with { Token = Encoding.ASCII.GetString(value) };
         }
+        else if (Ascii.EqualsIgnoreCase(name, "To-Node"u8))
+        {
+            parsed = parsed with { ToNode = Uri.UnescapeDataString(Encoding.ASCII.GetString(value)) };
+        }
         else if (Ascii.EqualsIgnoreCase(name, "Heartbeat"u8))
         {
             parsed = parsed with { HeartbeatSeconds = Heartbeat.ReadSeconds(value) };
@@ -125,6 +129,9 @@ public sealed record HandshakeRequest(string Host, string Key, string Protocol, 
 
     /// <summary>The access token for a client port that requires one, or <see langword="null"/>.</summary>
     public string? Token { get; init; }
+
+    /// <summary>The id of the node that the dialer expects, or <see langword="null"/> if any node at the address will do.</summary>
+    internal string? ToNode { get; init; }
 
     /// <summary>The standard protocol name.</summary>
     public const string Clusters = "Clusters";

@@ -18,7 +18,7 @@ public static class HandshakeWriter
 
     /// <summary>
     /// Writes a request: <c>CshBBrain</c>, <c>Host</c>, <c>Key</c>, the optional <c>Lease</c>, <c>Token</c>,
-    /// <c>Heartbeat</c> and <c>Auth</c>, and <c>Protocol</c>.
+    /// <c>Heartbeat</c>, <c>Auth</c> and <c>To-Node</c>, and <c>Protocol</c>.
     /// </summary>
     /// <exception cref="ArgumentException">A header value or the lease is invalid.</exception>
     public static void WriteRequest(IBufferWriter<byte> writer, HandshakeRequest request)
@@ -48,6 +48,8 @@ public static class HandshakeWriter
             WriteHeader(writer, "Heartbeat:"u8, heartbeat.ToString(CultureInfo.InvariantCulture));
         if (request.Auth != AccessScope.Anonymous)
             WriteHeader(writer, "Auth:"u8, request.Auth.ToWord());
+        if (request.ToNode is { } node)
+            WriteHeader(writer, "To-Node:"u8, Uri.EscapeDataString(node));
         WriteHeader(writer, "Protocol:"u8, request.Protocol);
     }
 

@@ -110,7 +110,7 @@ internal sealed class FailoverActor : PartActor
                     Prefetch();
                 break;
             case PeerLinkEvents.Failed failed
-                when _connections.FirstOrDefault(connection => connection.Value.Dialing == failed.Address) is { Key: { } node }:
+                when _connections.FirstOrDefault(connection => failed.Ends(connection.Key, connection.Value.Dialing)) is { Key: { } node }:
                 HandleLinkLost(node, failed.Reason);
                 if (failed.RefusalCode == FailureCode.UnknownNode || (_state.Phase == FailoverPhase.Surveying && failed.RefusalCode != FailureCode.Unreachable))
                     Step(new FailoverInput.Replied(node, null));
@@ -276,7 +276,7 @@ internal sealed class FailoverActor : PartActor
         if (!connection.Link.IsNobody() || connection.IsDialing || Now < connection.DialAt || _peers.GetValueOrDefault(node) is not { } peer)
             return;
         connection.Dialing = peer.Address;
-        _options.Gateway.Tell(new PeerLinkCommands.Dial(peer.Address, _options.Origin, StreamUse.Read, _options.Node), Self);
+        _options.Gateway.Tell(new PeerLinkCommands.Dial(peer.Address, _options.Origin, StreamUse.Read, _options.Node) { Peer = node }, Self);
     }
 
     private void HandleLinkLost(string node, string reason)

@@ -164,7 +164,7 @@ internal sealed class PrimaryReplicas : IDisposable
                 Step(new PrimaryInput.Linked(opened.Node));
                 return true;
             case PeerLinkEvents.Failed failed
-                when _connections.FirstOrDefault(connection => connection.Value.Dialing == failed.Address) is { Key: { } node }:
+                when _connections.FirstOrDefault(connection => failed.Ends(connection.Key, connection.Value.Dialing)) is { Key: { } node }:
                 HandleLinkLost(node);
                 return true;
             case PeerLinkEvents.Ended ended when NodeOf(ended.Link) is { } node:
