@@ -25,9 +25,13 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     /// <param name="Reason">A human-readable reason for the peer.</param>
     /// <param name="GracePeriod">How long to wait for the reply to a message in progress; null for no limit.</param>
     /// <param name="Linger">How long the peer then has to close its side; null for <c>connection.closeTimeout</c>.</param>
-    /// <param name="KeepsStreamsOpen">Whether links that carry replication and exchanges stay open, because the last calls of the handler need them.</param>
+    /// <param name="KeepsStreamsOpen">Whether links that carry replication and exchanges stay open, because requests in progress may need them.</param>
     internal sealed record CloseRequest(int Code, string Reason, TimeSpan? GracePeriod = null, TimeSpan? Linger = null, bool KeepsStreamsOpen = false)
-        : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+        : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        /// <summary>Whether only a worker's clients are closed, and no link of a server or an operator.</summary>
+        public bool KeepsLinksOpen { get; init; }
+    }
 
     /// <summary>The node's settings or secrets have been reloaded.</summary>
     internal sealed record SettingsChanged : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -358,6 +362,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         switch (message)
         {
             case CloseRequest { KeepsStreamsOpen: true } when Connection.IsLast:
+            case CloseRequest { KeepsLinksOpen: true } when this is DialedActor or RequestActor:
                 break;
             case CloseRequest closeRequest:
                 Leave(closeRequest);

@@ -52,9 +52,11 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
     private HostAndPort? _self;
     private IActorRef _reporter = ActorRefs.Nobody;
     private IActorRef _membership = ActorRefs.Nobody;
+    private IActorRef _withdrawRequester = ActorRefs.Nobody;
     private IActorRef _leaveRequester = ActorRefs.Nobody;
     private IActorRef _questions = ActorRefs.Nobody;
     private int _dialCount;
+    private bool _hasReportedDrain;
 
     public GatewayActor(GatewayOptions options)
     {
@@ -111,8 +113,10 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
         switch (message)
         {
             case GatewayCommands.SendReport report:
-                foreach (var dial in Dials)
-                    dial.Tell(new LinkEvents.SendReport(report.Report));
+                SendReport(report);
+                break;
+            case GatewayCommands.Withdraw withdraw:
+                Withdraw(withdraw);
                 break;
             case GatewayCommands.Describe:
                 Sender.Tell(new GatewayCommands.Status(Links, _options.Loops.Count, _acceptors.Count));
@@ -158,6 +162,7 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
                 // An open port, or a link that the gateway has not hung up, must not stop.
                 if (_acceptors.Remove(ended.ActorRef) || _dials.ContainsValue(ended.ActorRef))
                     Context.System.MarkVital(ended.ActorRef);
+                ContinueWithdrawing();
                 break;
             case GatewayCommands.DialManager dial when _open is not null:
                 Dial(dial);
@@ -226,6 +231,29 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
                 Unhandled(message);
                 break;
         }
+    }
+
+    private void SendReport(GatewayCommands.SendReport send)
+    {
+        foreach (var dial in Dials)
+            dial.Tell(new LinkEvents.SendReport(send.Report));
+        _hasReportedDrain = send.Report.Draining && !send.Report.LastResort;
+        ContinueWithdrawing();
+    }
+
+    private void Withdraw(GatewayCommands.Withdraw withdraw)
+    {
+        _withdrawRequester = Sender;
+        foreach (var name in _linked.Where(manager => manager != _self).Select(manager => manager.ToString()).Except(withdraw.Kept).ToList())
+            HangUp(name, new LinkEvents.Leave());
+    }
+
+    private void ContinueWithdrawing()
+    {
+        if (_withdrawRequester.IsNobody() || !_hasReportedDrain || Dials.Any(dial => !_dials.ContainsValue(dial)))
+            return;
+        _withdrawRequester.Tell(new GatewayEvents.Withdrawn());
+        _withdrawRequester = ActorRefs.Nobody;
     }
 
     private void HandleManagerLinked(GatewayEvents.ManagerLinked linked)
@@ -352,7 +380,7 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
         if (Dials.Any(dial => !dial.Equals(ended)))
             return;
 
-        // The handler's last calls may still send to other workers.
+        // A last call that has outlasted its time may still send to other workers.
         foreach (var child in Context.GetChildren().Except([_exchanges, _questions]))
             Context.Stop(child);
         if (_acceptors.Count == 0)

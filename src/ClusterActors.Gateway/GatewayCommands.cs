@@ -96,6 +96,13 @@ public static class GatewayCommands
         public string? From { get; init; }
     }
 
+    /// <summary>
+    /// Leaves the managers that may know no drain, such as CshBBrain servers. The reply is <see cref="GatewayEvents.Withdrawn"/>, once
+    /// their links are closed and the other managers have been sent a report by which they allocate no clients here.
+    /// </summary>
+    /// <param name="Kept">The cluster addresses of the servers that take part in leadership, whose links the last calls need.</param>
+    internal sealed record Withdraw(IEnumerable<string> Kept) : INoSerializationVerificationNeeded;
+
     /// <summary>Notifies the managers, then closes the gateway's ports. The reply is <see cref="GatewayEvents.Left"/>.</summary>
     public sealed record Leave : INoSerializationVerificationNeeded
     {
@@ -181,6 +188,9 @@ public static class GatewayEvents
     /// <summary>The leader's reply to <see cref="GatewayCommands.AskAllocation"/>.</summary>
     /// <param name="Reply">The reply; <see langword="null"/> if the leader was unreachable or did not reply.</param>
     public sealed record AllocationAnswered(Reply? Reply) : IGatewayEvent, INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>The reply to <see cref="GatewayCommands.Withdraw"/>.</summary>
+    internal sealed record Withdrawn : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Every manager has been notified and every port of the gateway is closed.</summary>
     public sealed record Left : IGatewayEvent

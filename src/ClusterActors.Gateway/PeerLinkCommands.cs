@@ -167,6 +167,9 @@ internal static class ExchangeLinkCommands
     /// <summary>Sends a request on a dialed link. The reply has the same number. A closing link drops the request.</summary>
     public sealed record Send(long Number, ExchangeRequest Request) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    /// <summary>Sends an action without parameters on a dialed link. The reply has the number 0, and the parameter <c>content</c> as its text.</summary>
+    public sealed record Ask(int Action) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     /// <summary>Closes a dialed link that is no longer needed.</summary>
     public sealed record Close : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 

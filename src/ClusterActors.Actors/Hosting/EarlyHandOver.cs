@@ -17,6 +17,8 @@ internal static class EarlyHandOver
 
     public static async Task RunAsync(NodeContext node)
     {
+        StopProgress.Of(node.System).Begin();
+
         // A local store is written until its clients have left, so its copies must be checked then.
         if (!node.Startup.Ready.IsCompletedSuccessfully || node.Handler is { UsesData: true })
             return;

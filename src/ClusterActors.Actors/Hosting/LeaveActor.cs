@@ -9,340 +9,274 @@ using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Membership.Hosting;
 using ClusterActors.Protocol.Frames;
+using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Worker.Clients.Dispatch;
-using ClusterActors.Worker.Hosting;
 
 namespace ClusterActors.Actors.Hosting;
 
 /// <summary>
-/// Takes a node out of its fleet, one state per step. ListingWorkers finds the workers to which the handler's last calls may send.
-/// HandingOver passes on leadership. TellingManagers stops allocation to this node.
-/// ClosingPorts and EmptyingConnections send every client a close frame. FinishingCalls waits for the handler's last calls, and
-/// Flushing for what they sent and stored. EndingStreams then closes the links to other workers, and EndingThreads ends the worker
-/// threads. Each state is left when its step is done or has taken too long.
+/// Takes a node out of its fleet. A node gives up a duty only when neither its own code nor another stopping worker needs it.
+/// Each step is a state, which is left when the step is done or has taken too long.
+/// <list type="number">
+/// <item>A worker stops its allocation, closes its ports and clients, and waits for the handler's last calls and their output.</item>
+/// <item>The node waits until the other stopping workers have done so. Then it gives up leadership and membership.</item>
+/// <item>A worker flushes what its rooms and actors have sent and stored, and waits until the others have done so.</item>
+/// <item>The node leaves its managers, closes its links with those of the stores last, and ends its worker threads.</item>
+/// </list>
 /// </summary>
-internal sealed class LeaveActor : PartActor
+internal sealed class LeaveActor(
+    IActorRef io, IActorRef? authority, IActorRef gateway, LeavingWorker? worker, LoopGroup loops, Action done, LeavingFleet? fleet) : PartActor
 {
-    private sealed record Emptied : INoSerializationVerificationNeeded;
-
-    private sealed record WorkersListed : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-    private sealed record CallsFinished : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-    private sealed record Flushed(string What) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-    private sealed record ActorsStopped : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    private sealed record Completed(Task Task) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record StepTookTooLong : INoSerializationVerificationNeeded;
 
-    // Each is rarely needed. All of them together end with the phase of the coordinated shutdown that this runs in (reference-akka.hocon).
+    // Each is rarely needed.
     private static readonly TimeSpan AuthorityLimit = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan ManagersLimit = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan WithdrawLimit = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PortsLimit = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ConnectionsLimit = TimeSpan.FromSeconds(6);
     private static readonly TimeSpan StreamsLimit = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ThreadsLimit = TimeSpan.FromSeconds(2);
 
-    // The last calls and their flush may use all of the phase, except for what the steps after them need.
+    // What this flush leaves unconfirmed gets the time of the second one too.
+    private static readonly TimeSpan FirstFlushLimit = TimeSpan.FromSeconds(3);
+
+    // The last calls and their flush may use all of the phase (reference-akka.hocon), except for what the steps after them need.
     private static readonly TimeSpan AfterCalls = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan AfterFlush = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan FlushAfterActors = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(3);
-    private static readonly FramedActor.CloseRequest ShutdownCloseRequest = new(
-        CloseCode.GoingAway, "this server is leaving", CloseTimeout, KeepsStreamsOpen: true);
+    private static readonly FramedActor.CloseRequest Goodbye = new(CloseCode.GoingAway, "this server is leaving", TimeSpan.FromSeconds(3));
 
-    private readonly HashSet<string> _unflushed = [];
-    private readonly TimeSpan _deadline;
-    private readonly IActorRef _io;
-    private readonly IActorRef? _authority;
-    private readonly IActorRef _gateway;
-    private readonly LeavingWorker? _worker;
-    private readonly LoopGroup _loops;
-    private readonly Action _done;
-
-    public LeaveActor(IActorRef io, IActorRef? authority, IActorRef gateway, LeavingWorker? worker, LoopGroup loops, Action done)
-    {
-        _deadline = Now + CoordinatedShutdown.Get(Context.System).Timeout(CoordinatedShutdown.PhaseBeforeServiceUnbind);
-        _io = io;
-        _authority = authority;
-        _gateway = gateway;
-        _worker = worker;
-        _loops = loops;
-        _done = done;
-    }
+    private readonly StopProgress _progress = StopProgress.Of(Context.System);
+    private TimeSpan _deadline = Now + CoordinatedShutdown.Get(Context.System).Timeout(CoordinatedShutdown.PhaseBeforeServiceUnbind);
+    private IActorRef? _peers;
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(IActorRef io, IActorRef? authority, IActorRef gateway, LeavingWorker? worker, LoopGroup loops, Action done) =>
-        Akka.Actor.Props.Create(() => new LeaveActor(io, authority, gateway, worker, loops, done));
+    public static Props Props(
+        IActorRef io, IActorRef? authority, IActorRef gateway, LeavingWorker? worker, LoopGroup loops, Action done, LeavingFleet? fleet = null) =>
+        Akka.Actor.Props.Create(() => new LeaveActor(io, authority, gateway, worker, loops, done, fleet));
+
+    // Without its child, each wait for the other workers ends at its limit.
+    protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Stop);
 
     protected override void PreStart()
     {
-        if (_worker is null || _authority is null)
+        if (worker is null)
         {
-            HandOver();
-            return;
+            FollowPeers();
+            AwaitCallsOfPeers();
         }
-
-        _worker.RefreshWorkers().PipeTo(Self, success: static () => new WorkersListed());
-        Limit(MinWait);
-        Become(ListingWorkers);
+        else if (worker.Reporter is { } reporter)
+        {
+            StopAllocation(reporter);
+        }
+        else
+        {
+            ClosePorts();
+        }
     }
 
     protected override void OnReceive(object message) => Unhandled(message);
 
-    private void ListingWorkers(object message)
+    private static TimeSpan Longer(TimeSpan one, TimeSpan other) => one > other ? one : other;
+
+    private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    private static Task CallbackOf(Action<Action> begin) => NodeStages.StepAsync(begin, Timeout.InfiniteTimeSpan);
+
+    private void FollowPeers() => _peers = fleet is null ? null : Context.ActorOf(StoppingPeersActor.Props(gateway, fleet.Gate), "peers");
+
+    private void StopAllocation(IActorRef reporter)
     {
-        if (message is WorkersListed or StepTookTooLong)
-            HandOver();
-        else
-            Unhandled(message);
+        gateway.Tell(new GatewayCommands.Withdraw(fleet!.Gate.Newest?.Servers.Keys ?? []));
+        worker!.Actor.Tell(new WorkerCommands.Execute(0, new ServerCommand.Drain(true)), ActorRefs.NoSender);
+        reporter.Tell(WorkerEvents.Changed.Instance, ActorRefs.NoSender);
+        Await<GatewayEvents.Withdrawn>(WithdrawLimit, _ => ListWorkers());
     }
 
-    private void HandOver()
+    private void ListWorkers()
     {
-        if (_authority is null)
+        var refreshed = worker!.RefreshWorkers();
+        FollowPeers();
+        Await<StoppingPeersActor.Listed>(MinWait, _ => Await(refreshed, MinWait, ClosePorts));
+    }
+
+    private void ClosePorts()
+    {
+        worker!.Actor.Tell(WorkerCommands.ClosePorts.Instance);
+        Await<WorkerEvents.PortsClosed>(PortsLimit, _ => CloseClients());
+    }
+
+    private void CloseClients()
+    {
+        // A connection may have been accepted in the moment in which its port was closed.
+        loops.TellConnections(Goodbye with { KeepsLinksOpen = true }, andLaterOnes: true);
+        var finished = CallbackOf(worker!.Calls.WhenFinished);
+        Await(finished, TimeLeft(AfterCalls), () =>
         {
-            NotifyManagers();
+            if (worker.Calls.Unfinished is > 0 and var count)
+                Log.Warning("The handler's last calls for {Count} clients did not complete in time and are cut off by the shutdown", count);
+            Await(worker.FlushCallsAsync(), Shorter(FirstFlushLimit, TimeLeft(AfterFlush) / 2), AwaitCallsOfPeers);
+        });
+    }
+
+    private void AwaitCallsOfPeers()
+    {
+        // The others may still be handing over, so this wait also gets the time that this node's hand-over has left.
+        var (began, spare) = (Now, fleet?.SpareTime() ?? TimeSpan.Zero);
+        var (step, reserve) = worker is null ? (StopStep.Flushed, AfterFlush) : (StopStep.Flushing, AfterCalls);
+        AwaitPeers(step, TimeLeft(reserve - spare), stopping =>
+        {
+            _deadline += Shorter(Now - began, spare);
+            HandOverLeadership(stopping);
+        });
+    }
+
+    private void HandOverLeadership(IReadOnlyList<string> stopping)
+    {
+        if (authority is null)
+        {
+            LeaveMembership();
             return;
         }
 
-        _authority.Tell(new LeadershipCommands.Leave());
-        Limit(AuthorityLimit);
-        Become(HandingOver);
+        authority.Tell(new LeadershipCommands.Leave { AlsoStopping = stopping });
+        Await<LeadershipEvents.LeaveCompleted>(AuthorityLimit, _ => LeaveMembership());
     }
 
-    private void HandingOver(object message)
+    private void LeaveMembership()
     {
-        if (message is LeadershipEvents.LeaveCompleted or StepTookTooLong)
-            NotifyManagers();
+        var handedOff = fleet?.Membership?.LeaveAsync() ?? Task.CompletedTask;
+
+        // Users' actors have their own time limit.
+        if (worker is null)
+            LeaveManagers();
+        else if (fleet?.Membership is { HasUsersActors: true })
+            Await(handedOff, limit: null, () => Flush(handedOff, Longer(TimeLeft(AfterFlush), FlushAfterActors)));
         else
-            Unhandled(message);
+            Flush(handedOff, TimeLeft(AfterFlush));
     }
 
-    private void NotifyingManagers(object message)
+    private void Flush(Task handedOff, TimeSpan limit)
     {
-        if (message is not (GatewayEvents.Left or StepTookTooLong))
-            Unhandled(message);
-        else if (_worker is null)
-            EmptyConnections();
-        else
-            ClosePorts(_worker.Actor);
-    }
-
-    private void ClosingPorts(object message)
-    {
-        if (message is WorkerEvents.PortsClosed or StepTookTooLong)
-            EmptyConnections();
-        else
-            Unhandled(message);
-    }
-
-    private void EmptyingConnections(object message)
-    {
-        if (message is not (Emptied or StepTookTooLong))
-            Unhandled(message);
-        else if (_worker is null)
-            EndStreams();
-        else
-            FinishCalls(_worker);
-    }
-
-    private void FinishingCalls(object message)
-    {
-        switch (message)
+        var flushes = worker!.Additions.Outputs.Select(output => (output.What, Task: FlushAsync(output.Flush))).ToList();
+        Await(Task.WhenAll(flushes.Select(flush => flush.Task)), limit, () =>
         {
-            case CallsFinished:
-                Flush(_worker!);
-                break;
-            case StepTookTooLong:
-                Log.Warning(
-                    "The handler's last calls for {Count} clients did not complete in time and are cut off by the shutdown", _worker!.Calls.Unfinished);
-                Flush(_worker);
-                break;
-            default:
-                Unhandled(message);
-                break;
+            string[] unconfirmed = [.. flushes.Where(flush => !flush.Task.IsCompletedSuccessfully).Select(flush => flush.What)];
+            if (unconfirmed.Length > 0)
+                Log.Warning("The handler's last {What} were not confirmed in time and may be lost in the shutdown", string.Join(" and ", unconfirmed));
+            AwaitPeers(StopStep.Flushed, TimeLeft(AfterFlush), _ => LeaveManagers());
+        });
+
+        async Task FlushAsync(Func<Task> flush)
+        {
+            await handedOff.ConfigureAwait(false);
+            await flush().ConfigureAwait(false);
         }
     }
 
-    private void Flushing(object message)
+    private void LeaveManagers()
     {
-        switch (message)
-        {
-            case Flushed flushed:
-                if (_unflushed.Remove(flushed.What) && _unflushed.Count == 0)
-                    EndStreams();
-                break;
-            case ActorsStopped:
-                LimitLeaving(AfterFlush, atLeast: FlushAfterActors);
-                break;
-            case StepTookTooLong:
-                Log.Warning("The handler's last {What} were not confirmed in time and may be lost in the shutdown", string.Join(" and ", _unflushed));
-                EndStreams();
-                break;
-            default:
-                Unhandled(message);
-                break;
-        }
+        if (_peers is not null)
+            Context.Stop(_peers);
+        gateway.Tell(GatewayCommands.Leave.Instance);
+        Await<GatewayEvents.Left>(ManagersLimit, _ => CloseLinks());
     }
 
-    private void EndingStreams(object message)
-    {
-        switch (message)
-        {
-            case Emptied or StepTookTooLong when _worker is not null:
-                EndThreads(_worker.Actor);
-                break;
-            case Emptied or StepTookTooLong:
-                Finish();
-                break;
-            default:
-                Unhandled(message);
-                break;
-        }
-    }
+    private void CloseLinks() => Close(keepsStreams: true, ConnectionsLimit, () => Close(keepsStreams: false, StreamsLimit, EndThreads));
 
-    private void EndingThreads(object message)
+    private void EndThreads()
     {
-        if (message is WorkerEvents.ThreadsEnded or StepTookTooLong)
+        if (worker is null)
+        {
             Finish();
-        else
-            Unhandled(message);
-    }
-
-    private void NotifyManagers()
-    {
-        _gateway.Tell(GatewayCommands.Leave.Instance);
-        Limit(ManagersLimit);
-        Become(NotifyingManagers);
-    }
-
-    private void ClosePorts(IActorRef worker)
-    {
-        worker.Tell(WorkerCommands.ClosePorts.Instance);
-        Limit(PortsLimit);
-        Become(ClosingPorts);
-    }
-
-    private void EmptyConnections()
-    {
-        // A connection may have been accepted in the moment in which its port was closed.
-        _loops.TellConnections(ShutdownCloseRequest, andLaterOnes: true);
-        NotifyWhenEmpty(butForLast: true);
-        Limit(ConnectionsLimit);
-        Become(EmptyingConnections);
-    }
-
-    private void FinishCalls(LeavingWorker worker)
-    {
-        var self = Self;
-        worker.Calls.WhenFinished(() => self.Tell(new CallsFinished(), ActorRefs.NoSender));
-        LimitLeaving(AfterCalls);
-        Become(FinishingCalls);
-    }
-
-    private void Flush(LeavingWorker worker)
-    {
-        foreach (var (what, flush) in worker.Outputs)
-        {
-            _unflushed.Add(what);
-            flush().PipeTo(Self, success: () => new Flushed(what));
+            return;
         }
 
-        if (worker.ActorsStopped is { } stopped)
-        {
-            Timers.Cancel(nameof(StepTookTooLong));
-            stopped.PipeTo(Self, success: static () => new ActorsStopped());
-        }
-        else
-        {
-            LimitLeaving(AfterFlush);
-        }
-
-        Become(Flushing);
-    }
-
-    private void EndStreams()
-    {
-        _loops.TellConnections(ShutdownCloseRequest with { KeepsStreamsOpen = false }, andLaterOnes: true);
-        NotifyWhenEmpty(butForLast: false);
-        Limit(StreamsLimit);
-        Become(EndingStreams);
-    }
-
-    private void EndThreads(IActorRef worker)
-    {
-        worker.Tell(new WorkerCommands.EndThreads(ThreadsLimit));
-        Limit(ThreadsLimit * 2);
-        Become(EndingThreads);
+        worker.Actor.Tell(new WorkerCommands.EndThreads(ThreadsLimit));
+        Await<WorkerEvents.ThreadsEnded>(ThreadsLimit * 2, _ => Finish());
     }
 
     private void Finish()
     {
-        _done();
+        done();
         Context.Stop(Self);
     }
 
-    private void NotifyWhenEmpty(bool butForLast)
+    private void Close(bool keepsStreams, TimeSpan limit, Action next)
     {
-        var self = Self;
-        _io.Tell(new IoActor.WhenEmpty(() => self.Tell(new Emptied()), butForLast));
+        loops.TellConnections(Goodbye with { KeepsStreamsOpen = keepsStreams }, andLaterOnes: true);
+        Await(CallbackOf(emptied => io.Tell(new IoActor.WhenEmpty(emptied, keepsStreams))), limit, next);
     }
 
-    private void LimitLeaving(TimeSpan reserve) => LimitLeaving(reserve, MinWait);
+    /// <summary>Announces that this node has reached a step, and waits until the other stopping workers have. <paramref name="next"/> gets them.</summary>
+    private void AwaitPeers(StopStep step, TimeSpan limit, Action<IReadOnlyList<string>> next)
+    {
+        _progress.Reach(step);
+        if (_peers is null)
+        {
+            next([]);
+            return;
+        }
 
-    private void LimitLeaving(TimeSpan reserve, TimeSpan atLeast) => Limit(_deadline - reserve - Now is var left && left > atLeast ? left : atLeast);
+        _peers.Tell(new StoppingPeersActor.Wait(step, limit));
+        Await<StoppingPeersActor.Waited>(limit + MinWait, waited => next(waited?.Stopping ?? []));
+    }
 
-    private void Limit(TimeSpan time) => Timers.StartSingleTimer(nameof(StepTookTooLong), new StepTookTooLong(), time);
+    private void Await(Task task, TimeSpan? limit, Action next)
+    {
+        var completed = new Completed(task);
+        task.PipeTo(Self, success: () => completed, failure: _ => completed);
+        Await(completed.Equals, limit, _ => next());
+    }
+
+    /// <summary>Waits for a message. After the limit, <paramref name="next"/> gets null instead.</summary>
+    private void Await<TMessage>(TimeSpan limit, Action<TMessage?> next)
+        where TMessage : class => Await(message => message is TMessage, limit, message => next(message as TMessage));
+
+    private void Await(Func<object, bool> isAwaited, TimeSpan? limit, Action<object> next)
+    {
+        if (limit is { } time)
+            Timers.StartSingleTimer(nameof(StepTookTooLong), new StepTookTooLong(), time);
+        else
+            Timers.Cancel(nameof(StepTookTooLong));
+
+        // Any other message is the late result of an earlier step.
+        Become(message =>
+        {
+            if (message is StepTookTooLong || isAwaited(message))
+                next(message);
+        });
+    }
+
+    private TimeSpan TimeLeft(TimeSpan reserve) => Longer(_deadline - reserve - Now, MinWait);
 }
 
 /// <summary>The parts of a worker that a leaving node waits for.</summary>
 /// <param name="Actor">The worker actor.</param>
+/// <param name="Reporter">Reports to the managers; null if the worker is in no fleet.</param>
 /// <param name="Calls">The handler's unfinished calls.</param>
-/// <param name="RefreshWorkers">Updates the list of workers.</param>
-/// <param name="Outputs">What the handler sends and stores: a name for the log, and a function that waits for all that was accepted so far.</param>
-internal sealed record LeavingWorker(
-    IActorRef Actor, HandlerWork Calls, Func<Task> RefreshWorkers, IReadOnlyList<(string What, Func<Task> Flush)> Outputs)
+/// <param name="RefreshWorkers">Updates the list of workers, to which the last calls may send.</param>
+/// <param name="Additions">Has the outputs: what the handler sends and stores.</param>
+internal sealed record LeavingWorker(IActorRef Actor, IActorRef? Reporter, HandlerWork Calls, Func<Task> RefreshWorkers, WorkerAdditions Additions)
 {
-    /// <summary>Completes when users' actors have stopped, which the flush waits for. They have their own time limit. Null if there are none.</summary>
-    public Task? ActorsStopped { get; init; }
-}
-
-/// <summary>Makes a node leave its fleet gracefully when it stops, as on SIGTERM and Ctrl-C.</summary>
-internal sealed class LeaveFeature : INodeFeature
-{
-    public void Start(StartStage stage, NodeContext node)
+    /// <summary>Waits for what the last calls have begun without awaiting it.</summary>
+    public async Task FlushCallsAsync()
     {
-        if (stage != StartStage.Listen)
-            return;
-        var additions = node.Get<WorkerAdditions>();
-        var worker = node.Find<StartedWorker>() is { } started
-            ? new LeavingWorker(
-                started.Actor, started.Calls, started.RefreshWorkers, [.. additions.Outputs.Select(output => (output.What, Last(output.Flush)))])
-            : null;
-        var (io, leadership, gateway) = (node.GetActor<IoActor>(), node.FindActor<LeadershipActor>(), node.GetActor<GatewayActor>());
-        if (node.Find<FleetMembership>() is { } membership)
-        {
-            worker = worker is null ? null : worker with { ActorsStopped = membership.ActorsStopped };
-            membership.OnLeave("leave", LeaveAsync);
-        }
-        else
-        {
-            node.System.OnStop(StopStage.Leave, "leave", LeaveAsync);
-        }
-
-        Task LeaveAsync() => NodeStages.StepAsync(
-            done => node.System.ActorOf(LeaveActor.Props(io, leadership, gateway, worker, node.Loops, done), "leave"), Timeout.InfiniteTimeSpan);
-
-        Func<Task> Last(Func<Task> flush) => async () =>
-        {
-            foreach (var step in additions.BeforeFlush)
-                await step().ConfigureAwait(false);
-            await flush().ConfigureAwait(false);
-        };
+        foreach (var step in Additions.BeforeFlush)
+            await step().ConfigureAwait(false);
+        await Task.WhenAll(Additions.Outputs.Select(output => output.Flush())).ConfigureAwait(false);
     }
 }
+
+/// <summary>What a leaving node has only in a fleet.</summary>
+/// <param name="Gate">Knows the linked servers.</param>
+/// <param name="Membership">Its membership in the Akka.Cluster, if any.</param>
+/// <param name="SpareTime">Returns what is left of <c>fleetStore.handOverTimeout</c>.</param>
+internal sealed record LeavingFleet(LeadershipGate Gate, FleetMembership? Membership, Func<TimeSpan> SpareTime);

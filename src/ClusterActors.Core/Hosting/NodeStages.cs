@@ -54,10 +54,10 @@ internal enum StopStage
     /// <summary>Data, rooms and clients move to other workers. All links are still open, and clients are served.</summary>
     HandOver,
 
-    /// <summary>The handler is notified. The node gives up leadership, closes its clients, flushes what they wrote, and leaves the fleet.</summary>
+    /// <summary>The handler is notified. The node closes its clients, flushes what they wrote, gives up leadership, and leaves the fleet.</summary>
     Leave,
 
-    /// <summary>The tasks of <see cref="Leave"/> that wait for users' actors end. They have their own limit.</summary>
+    /// <summary>The tasks of <see cref="Leave"/> that wait for other workers or for users' actors end. They have their own limit.</summary>
     FinishLeaving,
 
     /// <summary>What the handler's last calls may have used stops, such as the rooms of a standalone server.</summary>

@@ -95,6 +95,6 @@ internal sealed class WorkerAdditions
     /// <summary>What the handler sends and stores: a name for the log, and a function that waits for all that was accepted so far.</summary>
     public List<(string What, Func<Task> Flush)> Outputs { get; } = [];
 
-    /// <summary>Run in a shutdown between the handler's last calls and the flush of each output, so they may be called several times.</summary>
+    /// <summary>Run in a shutdown between the handler's last calls and the flush of the outputs.</summary>
     public List<Func<Task>> BeforeFlush { get; } = [];
 }

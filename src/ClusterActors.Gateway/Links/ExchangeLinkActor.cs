@@ -94,6 +94,9 @@ internal sealed class ExchangeLinkActor : DialedActor
             case ExchangeLinkCommands.Send send:
                 Send(send);
                 break;
+            case ExchangeLinkCommands.Ask ask:
+                Ask(ask.Action);
+                break;
             case ExchangeLinkCommands.Close:
                 CloseWith(CloseCode.Normal, "the link is no longer needed");
                 break;
@@ -118,6 +121,14 @@ internal sealed class ExchangeLinkActor : DialedActor
         _pendingReplies--;
         _owner.Tell(new ExchangeLinkEvents.Answered(_to, number, ToReply(message)), Self);
         CloseWhenIdle();
+    }
+
+    private void Ask(int action)
+    {
+        if (Connection.IsClosing || _hasPeerClosed)
+            return;
+        _pendingReplies++;
+        Connection.Output.WriteMessage(new FeatureRequest(action, []) { Seq = "0" });
     }
 
     private void Send(ExchangeLinkCommands.Send send)

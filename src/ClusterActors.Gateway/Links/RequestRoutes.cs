@@ -81,6 +81,9 @@ internal record Route(IActorRef Target, object Question)
 
     public static Route Refuse(Reply refusal) => new(ActorRefs.Nobody, refusal) { Refusal = refusal };
 
+    /// <summary>Serves a request whose reply needs no actor.</summary>
+    public static Route Answer(Reply reply) => Refuse(reply);
+
     /// <summary>Passes the request on, if the target has answered that another actor must serve it.</summary>
     public virtual bool TryForward(object answer) => false;
 

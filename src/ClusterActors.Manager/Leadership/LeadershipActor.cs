@@ -156,8 +156,8 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
                 if (ChangeOfLease.Plan(Snapshot, Now) is not null)
                     _voterChanges.Tell(new VoterChangeActor.LeaseDue());
                 break;
-            case LeadershipCommands.Leave:
-                Leave();
+            case LeadershipCommands.Leave leave:
+                Leave(leave.AlsoStopping);
                 break;
             case LeadershipQueries.Move or LeadershipQueries.Force or LeadershipQueries.Readmit:
                 _requests.Handle(message, Sender, Snapshot, _options.Gate);
@@ -394,10 +394,11 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
         }
     }
 
-    private void Leave()
+    private void Leave(IReadOnlyList<string> alsoStopping)
     {
         _leaveRequester = Sender;
-        if (_state.MayAct(Now) && Successor.Of(Snapshot, Now) is { } successor)
+        var stopping = Snapshot.Servers.Where(server => alsoStopping.Contains(server.Value.Status.Node)).Select(server => server.Key);
+        if (_state.MayAct(Now) && Successor.Of(Snapshot with { Servers = Snapshot.Servers.RemoveRange(stopping) }, Now) is { } successor)
             Submit(new LeadershipInput.HandOver(successor));
         Submit(LeadershipInput.Leave.Instance);
     }

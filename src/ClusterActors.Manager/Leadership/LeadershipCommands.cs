@@ -31,7 +31,11 @@ internal static class LeadershipCommands
     /// Hands leadership over, if this node has it, and starts no more elections. The reply is
     /// <see cref="LeadershipEvents.LeaveCompleted"/>.
     /// </summary>
-    public sealed record Leave : INoSerializationVerificationNeeded;
+    public sealed record Leave : INoSerializationVerificationNeeded
+    {
+        /// <summary>The ids of the nodes that must not become the successor, because they stop too.</summary>
+        public IReadOnlyList<string> AlsoStopping { get; init; } = [];
+    }
 }
 
 /// <summary>Leadership messages for a link to send.</summary>

@@ -1,11 +1,9 @@
-using System.Diagnostics;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Membership;
 using ClusterActors.Core.Hosting;
-using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Manager;
 using ClusterActors.Manager.Leadership;
@@ -28,7 +26,6 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
     // A whole stop may take 20 s longer than fleetStore.handOverTimeout. The steps after the member's need the rest of that.
     private static readonly TimeSpan AfterHandOver = TimeSpan.FromSeconds(15);
 
-    private readonly Lazy<long> _stopBegan = new(Stopwatch.GetTimestamp);
     private readonly TaskCompletionSource _handedOff = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<Done> _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private MemberWorkload? _workload = workload;
@@ -41,17 +38,18 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
     /// <summary>Raised for each actor system of the member. A member that was removed from the cluster gets a new one.</summary>
     public event Action<ActorSystem>? SystemCreated;
 
-    /// <summary>Completes when the actors of <c>AddFleetActors</c> have stopped, or their time is over; null without such actors.</summary>
-    public Task? ActorsStopped => HasUsersActors ? Task.WhenAny(_handedOff.Task, _left.Task) : null;
+    /// <summary>Completes after <see cref="LeaveAsync"/>, when the node has left the cluster or has given up.</summary>
+    public Task Left => _left.Task;
 
-    private bool HasUsersActors => _workload is { HasUsersActors: true };
+    /// <summary>Whether the node runs actors of <c>AddFleetActors</c>.</summary>
+    public bool HasUsersActors => _workload is { HasUsersActors: true };
 
     /// <summary>How much longer than <see cref="MembershipSystemActor.LeaveTimeout"/> a leave that begins now may take.</summary>
-    private TimeSpan ExtraTime
+    public TimeSpan ExtraTime
     {
         get
         {
-            var left = node.Settings.FleetStore.HandOverTimeout + AfterHandOver - Stopwatch.GetElapsedTime(_stopBegan.Value);
+            var left = node.Settings.FleetStore.HandOverTimeout + AfterHandOver - StopProgress.Of(node.System).Elapsed;
             return HasUsersActors && left > MembershipSystemActor.LeaveTimeout ? left - MembershipSystemActor.LeaveTimeout : TimeSpan.Zero;
         }
     }
@@ -78,7 +76,6 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
         if (_workload is { HasUsersActors: true, Start: var start })
             _workload = _workload with { Start = system => StartActorsAsync(start, system) };
         _membership = node.StartActor<MembershipSystemActor>(MembershipSystemActor.Props(node.Startup, CreateOrFailAsync, node.Time), "membership");
-        LeaveOnStop();
 
         async Task StartActorsAsync(Func<ActorSystem, Task> startActors, ActorSystem system)
         {
@@ -144,31 +141,12 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
         LeaderView Leader() => LeaderView.Of(gate);
     }
 
-    /// <summary>Runs a task of <see cref="StopStage.Leave"/> that waits for the member, and so may take <see cref="ExtraTime"/> longer.</summary>
-    public void OnLeave(string name, Func<Task> task)
+    /// <summary>Begins to leave the cluster. Completes when the rooms and actors of this node have stopped, or their time is over.</summary>
+    public Task LeaveAsync()
     {
-        if (HasUsersActors)
-            node.System.OnLongLeave(name, task, () => ExtraTime);
-        else
-            node.System.OnStop(StopStage.Leave, name, task);
-    }
-
-    /// <summary>
-    /// A host leaves after its handler's last calls, which may use rooms, and before the final flush, which must include what the
-    /// rooms publish and save while they are handed off.
-    /// </summary>
-    private void LeaveOnStop()
-    {
-        var waitsForHandler = _workload is not null && node.Handler is not null;
-        if (waitsForHandler)
-            node.Get<WorkerAdditions>().BeforeFlush.Add(HandOffAsync);
-        node.System.OnStop(StopStage.HandOver, "note-the-time", () => Task.FromResult(_stopBegan.Value));
-        OnLeave("leave-akka-cluster", () =>
-        {
-            if (!waitsForHandler)
-                _ = HandOffAsync();
-            return _left.Task;
-        });
+        if (Interlocked.Exchange(ref _isLeaving, 1) == 0)
+            _membership.Tell(new MembershipSystemActor.Leave(() => _left.TrySetResult(Done.Instance), ExtraTime), ActorRefs.NoSender);
+        return _workload is null ? Task.CompletedTask : Task.WhenAny(_handedOff.Task, _left.Task);
     }
 
     /// <summary>Sharding prefers the members with the newest version. Akka takes the program's, which says nothing about a handler that it loads.</summary>
@@ -178,11 +156,4 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
         && handler.Assembly.GetName().Version is { } version
             ? ConfigurationFactory.ParseString($"akka.cluster.app-version = \"{version.ToString(3)}\"")
             : Config.Empty;
-
-    private async Task HandOffAsync()
-    {
-        if (Interlocked.Exchange(ref _isLeaving, 1) == 0)
-            _membership.Tell(new MembershipSystemActor.Leave(() => _left.TrySetResult(Done.Instance), ExtraTime), ActorRefs.NoSender);
-        await Task.WhenAny(_handedOff.Task, _left.Task).ConfigureAwait(false);
-    }
 }

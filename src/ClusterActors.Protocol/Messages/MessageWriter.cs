@@ -90,6 +90,9 @@ public static class MessageWriter
             case ReadmitRequest readmit:
                 Begin(writer, 72, readmit.Seq).AddIfAny("by"u8, readmit.By);
                 break;
+            case FeatureRequest feature:
+                WriteValues(Begin(writer, feature.Action, feature.Seq), feature.Values);
+                break;
             case Reply reply:
                 WriteReply(writer, reply);
                 break;

@@ -258,6 +258,19 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_leader_that_leaves_hands_nothing_over_to_managers_that_stop_too()
+    {
+        var leader = (await ManagersAsync())[0];
+        await Eventually.HoldsAsync(
+            () => leader.Gate.Newest!.Servers.Count == 2 && Successor.Of(leader.Gate.Newest, leader.Gate.Now) is not null, "another one votes");
+        var leave = new LeadershipCommands.Leave { AlsoStopping = [.. leader.Gate.Newest!.Servers.Values.Select(server => server.Status.Node)] };
+
+        await leader.Authority.Ask<LeadershipEvents.LeaveCompleted>(leave, Eventually.Limit);
+
+        Assert.NotNull(leader.Gate.Epoch);
+    }
+
+    [Fact]
     public async Task Force_authority_makes_a_server_the_leader_when_the_other_voters_are_lost()
     {
         var node = _fleet.Start("m:1", Three);
