@@ -162,6 +162,13 @@ public sealed partial class NodeProcess : IAsyncDisposable
         Assert.Equal(0, Kill(_process.Id, (int)signal));
     }
 
+    /// <summary>Sends a signal to a process that may be ending.</summary>
+    public void SendIfRunning(Signal signal)
+    {
+        if (!_process.HasExited)
+            _ = Kill(_process.Id, (int)signal);
+    }
+
     /// <summary>Stops it until <see cref="Signal.Continue"/>. A signal returns before the last thread has taken notice: what is sent to it after this finds none awake.</summary>
     public Task PauseAsync()
     {

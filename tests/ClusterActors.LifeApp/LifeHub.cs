@@ -1,0 +1,32 @@
+using ClusterActors.SignalR;
+using Microsoft.AspNetCore.SignalR;
+
+namespace ClusterActors.LifeApp;
+
+/// <summary>Runs the commands of <see cref="LifeHandler"/>, except for exchanges and the local store.</summary>
+public sealed class LifeHub(Counters counters, IHubPresence<LifeHub> presence) : Hub
+{
+    public async Task Run(string command) => await Clients.Caller.SendAsync("text", await ReplyAsync(command.Split(' ')));
+
+    public override Task OnDisconnectedAsync(Exception? exception) => counters.SaveAsync(Context.Items.TryGetValue("play", out var play) ? play : null);
+
+    private async Task<string> ReplyAsync(string[] words)
+    {
+        switch (words)
+        {
+            case ["join"]:
+                await Groups.AddToGroupAsync(Context.ConnectionId, LifeHandler.Group);
+                return "ok";
+            case ["say", var sender, var number]:
+                await Clients.Group(LifeHandler.Group).SendAsync("text", $"said {sender} {number}");
+                return "ok";
+            case ["who"]:
+                return LifeHandler.Describe(await presence.GetMembersAsync(LifeHandler.Group));
+            case ["play", _, _]:
+                Context.Items["play"] = words;
+                return "ok";
+            default:
+                return await counters.RunAsync(words);
+        }
+    }
+}
