@@ -48,7 +48,10 @@ internal sealed class ManagerFeature : INodeFeature
         var manager = node.Add(new ManagerOnDemand(() => node.System.StartVital(
             ManagerActor.Props(settings, node.Time, Random.Shared, gate, node.GetActor<LeadershipActor>(), gateway).WithDispatcher(SleepingDispatcher.Name),
             "manager")));
-        var links = new ManagerLinks(manager, gate, node.Settings.ClustersSwitch ? StartLeadership(node, manager, gate, gateway) : null);
+        var links = new ManagerLinks(manager, gate, node.Settings.ClustersSwitch ? StartLeadership(node, manager, gate, gateway) : null)
+        {
+            HasDatabase = node.Settings.ClustersSwitch && node.Find<ILeaseDatabase>() is not null,
+        };
         node.Add<IManagerLinks>(links);
         node.Add(new ManagerRoutes(links, node.Get<GatewaySettings>(), gateway)).AddTo(node.Get<RequestRoutes>());
         if (node.Settings.RunsManager)

@@ -58,7 +58,7 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
         _links = links;
         _authority = new LeadershipCodec(context.IsClusterPort ? links.Authority : null, connection, accepted: true);
         _registers = new RegisterRequestHandler(links.Authority, links.Gate);
-        _peer = new ListedPeerCheck(links.Gate);
+        _peer = new ListedPeerCheck(links.Gate, links.HasDatabase);
         _relay = context.IsClusterPort ? new ReportRelay(context.Time) : null;
         _reports = links.ReportsOf(connection.LaneNumber);
     }

@@ -16,6 +16,9 @@ internal sealed record ManagerLinks(ManagerOnDemand Manager, LeadershipGate Gate
 {
     private readonly ReportOutboxes _reports = new();
 
+    /// <summary>Whether the leader is elected through a database.</summary>
+    public bool HasDatabase { get; init; }
+
     public string? Leader => Gate.Leader?.Node;
 
     public bool IsLeader => Gate.Epoch is not null && Manager.Current is not null;
