@@ -7,11 +7,14 @@ namespace ClusterActors.LifeApp;
 public sealed class Counters(IFleetStore store, IRooms rooms)
 {
     /// <summary>Runs <c>store NAME AMOUNT</c> or <c>room NAME AMOUNT</c>. Returns <c>ok VALUE</c>, <c>failed REASON</c> or <c>unknown REASON</c>.</summary>
+    /// <remarks>An amount of 0 only reads.</remarks>
     public async Task<string> RunAsync(string[] words)
     {
         var (name, amount) = (words[1], int.Parse(words[2], null));
         try
         {
+            if (words is ["store", _, "0"])
+                return $"ok {await store.GetTextAsync(name) ?? "0"}";
             return $"ok {(words[0] == "room" ? await rooms.Get<CounterRoom>(name).CallAsync(new Add(amount)) : await store.AddAsync(name, amount))}";
         }
         catch (Exception failure) when (failure is RoomException or FleetStoreException)

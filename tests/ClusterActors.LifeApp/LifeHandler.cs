@@ -52,7 +52,7 @@ public class LifeHandler(IBusinessHost host, Counters counters) : IAsyncBusiness
     {
         try
         {
-            return $"ok {await host.Data.AddAsync(name, amount)}";
+            return amount == 0 ? $"ok {await host.Data.GetTextAsync(name) ?? "0"}" : $"ok {await host.Data.AddAsync(name, amount)}";
         }
         catch (DataUnavailableException failure)
         {

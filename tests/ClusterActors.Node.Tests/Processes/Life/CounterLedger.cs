@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace ClusterActors.Node.Tests.Processes.Life;
 
-/// <summary>Increments one counter, and checks that no increment is lost or doubled. Thread-safe.</summary>
+/// <summary>Increments one counter, and checks that no increment is lost or doubled, and that no read is stale. Thread-safe.</summary>
 /// <param name="name">The kind of the counter and its key, such as <c>room c1</c>.</param>
 /// <param name="journal">Receives the violations.</param>
 internal sealed class CounterLedger(string name, LifeJournal journal)
@@ -18,6 +18,15 @@ internal sealed class CounterLedger(string name, LifeJournal journal)
 
     /// <summary>Whether an increment that began after a timestamp was acknowledged.</summary>
     public bool HasServedSince(long timestamp) => Volatile.Read(ref _servedAt) > timestamp;
+
+    public async Task ReadAsync(LifeClient client)
+    {
+        long floor;
+        lock (_lock)
+            floor = _acknowledged.Max;
+        if (await client.RunAsync($"{name} 0") is ["ok", var value])
+            journal.Require(long.Parse(value, null) >= floor, $"{name} is stale: it was read as {value} after {floor}");
+    }
 
     public async Task<string[]> IncrementAsync(LifeClient client)
     {

@@ -44,7 +44,7 @@ internal sealed class LifeChecks(LifeFleet fleet, LifeJournal journal) : IDispos
     {
         if (fleet.Database is { } database)
         {
-            var query = $"SELECT string_agg(node, ' ' ORDER BY node COLLATE \"C\") FROM {fleet.Schema}.clusteractors_nodes";
+            var query = $"SELECT string_agg(split_part(node, ',', 1), ' ') FROM {fleet.Schema}.clusteractors_nodes";
             await journal.UntilAsync(async () => Compare("the rows", $"{await PostgreSqlServer.ExecuteAsync(database, query)}".Split(' ')));
         }
 

@@ -163,7 +163,9 @@ internal sealed class LifeLoad : IAsyncDisposable
     private async Task IncrementAsync(LifeRun node, LifeClient client, string kind, int round)
     {
         var began = Stopwatch.GetTimestamp();
-        var reply = await CounterOf(kind == "local" ? $"local {node.Name}" : $"{kind} c{round % CountersPerKind}").IncrementAsync(client);
+        var counter = CounterOf(kind == "local" ? $"local {node.Name}" : $"{kind} c{round % CountersPerKind}");
+        await counter.ReadAsync(client);
+        var reply = await counter.IncrementAsync(client);
         Note(node, kind, began, reply[0] == "ok", reply);
     }
 }

@@ -7,7 +7,8 @@ namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
 
 /// <summary>
 /// Three nodes that are both manager and worker suffer one fault at a time while clients use all of them. The clients of a
-/// frozen or isolated worker stay with it, because it is the one that could serve stale reads.
+/// frozen or isolated worker stay with it, because it is the one that could serve stale reads. <see cref="Life.FleetLifeSpecs"/>
+/// has the stops, quick restarts and short freezes.
 /// </summary>
 [Trait("Category", "Slow")]
 public sealed class ChaosSpecs(ITestOutputHelper output)
@@ -19,11 +20,8 @@ public sealed class ChaosSpecs(ITestOutputHelper output)
         Freeze,
         Isolate,
 
-        // The faults from here on are part of longer runs only.
-        QuickRestart,
-        ShortFreeze,
+        // Part of longer runs only.
         CutOneLink,
-        Terminate,
     }
 
     private const int Nodes = 3;
@@ -34,7 +32,7 @@ public sealed class ChaosSpecs(ITestOutputHelper output)
     public async Task No_fault_loses_a_write_or_shows_a_stale_value()
     {
         Skip.If(await IsolatedNetwork.WhyNotAsync() is not null, await IsolatedNetwork.WhyNotAsync());
-        var (seed, rounds) = (Variable(SeedVariable, 1), Variable(RoundsVariable, (int)Fault.QuickRestart));
+        var (seed, rounds) = (Variable(SeedVariable, 1), Variable(RoundsVariable, (int)Fault.CutOneLink));
         var random = new Random(seed);
         await using var network = await IsolatedNetwork.CreateAsync(Nodes);
         using var files = new TemporaryFiles();
@@ -79,15 +77,15 @@ public sealed class ChaosSpecs(ITestOutputHelper output)
         fleet.Step($"{fault} {victim.Node}");
         switch (fault)
         {
-            case Fault.Kill or Fault.LoseDisk or Fault.QuickRestart or Fault.Terminate:
-                await fleet.EndAsync(victim, fault == Fault.Terminate ? Signal.Terminate : Signal.Kill, loseDisk: fault == Fault.LoseDisk);
+            case Fault.Kill or Fault.LoseDisk:
+                await fleet.EndAsync(victim, Signal.Kill, loseDisk: fault == Fault.LoseDisk);
                 if (fault == Fault.Kill)
                     await OthersTakeOverAsync();
                 await fleet.ServeAsync(victim, asksReadyz: false);
                 break;
-            case Fault.Freeze or Fault.ShortFreeze:
+            case Fault.Freeze:
                 await victim.PauseAsync();
-                await (fault == Fault.Freeze ? OthersTakeOverAsync() : Task.Delay(moment));
+                await OthersTakeOverAsync();
                 victim.Send(Signal.Continue);
                 break;
             default:
