@@ -21,7 +21,7 @@ internal sealed class LifeChecks(LifeFleet fleet, LifeJournal journal) : IDispos
     {
         foreach (var node in fleet.Nodes)
             await journal.UntilAsync(() => FindProbeProblemAsync(node));
-        await using var client = new ManagerClient([.. fleet.Managers.Select(manager => manager.Address.Cluster)]);
+        await using var client = fleet.ClientOf(fleet.Managers);
         await journal.UntilAsync(async () =>
         {
             try
@@ -89,7 +89,8 @@ internal sealed class LifeChecks(LifeFleet fleet, LifeJournal journal) : IDispos
     {
         foreach (var manager in fleet.Managers)
         {
-            if (await Fleet.ViewAsync(manager.Address.Cluster) is not { Holder: not null } view)
+            await using var client = fleet.ClientOf(manager);
+            if (await client.ViewAsync() is not { Holder: not null } view)
                 return $"{manager.Name} knows no leader";
             if (view.Voters.FirstOrDefault(voter => voter is not { Linked: true, Admitted: true, Silent: 0 }) is { } absent)
                 return $"{manager.Name} sees the voter {absent}";

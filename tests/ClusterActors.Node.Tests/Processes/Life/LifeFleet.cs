@@ -2,6 +2,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Client;
 using ClusterActors.LifeApp;
 using ClusterActors.Node.Tests.Processes.Rooms;
+using ClusterActors.Protocol.Access;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Processes.Life;
@@ -30,7 +31,7 @@ internal sealed record LifeRun(int Index, NodeRole Role, string Name, LifeAddres
 /// <param name="journal">Receives the steps.</param>
 internal sealed class LifeFleet(LifePlan plan, string? database, LifeJournal journal) : IAsyncDisposable
 {
-    private readonly ScratchFolder _folder = new();
+    private readonly TemporaryFiles _folder = new();
     private readonly List<LifeRun> _runs = [];
     private readonly LifeRun[] _nodes =
         [.. plan.Roles.Select((role, index) => new LifeRun(index, role, $"node-{index}", LifeAddress.Next(), $"disk-{index}"))];
@@ -55,6 +56,16 @@ internal sealed class LifeFleet(LifePlan plan, string? database, LifeJournal jou
     public IReadOnlyList<LifeRun> Runs => _runs;
 
     public IEnumerable<LifeAddress> AbandonedAddresses => _runs.Select(run => run.Address).Except(_nodes.Select(node => node.Address));
+
+    private string SecretFile => field ??= _folder.Write("fleet.secret", "the secret of these nodes");
+
+    /// <summary>Creates an operator's client.</summary>
+    public ManagerClient ClientOf(params IEnumerable<LifeRun> managers)
+    {
+        Assert.True(SharedSecret.TryRead(SecretFile, out var secret, out var reason), reason);
+        var settings = new ClientSettings { Key = plan.HasSecret ? new AccessKey(secret, AccessScope.Operator, "test") : null };
+        return new ManagerClient([.. managers.Select(manager => manager.Address.Cluster)], settings);
+    }
 
     /// <summary>Launches nodes that are not running, and does not wait for them.</summary>
     public void Launch(IReadOnlyList<int> indexes, Comeback comeback)
@@ -98,6 +109,7 @@ internal sealed class LifeFleet(LifePlan plan, string? database, LifeJournal jou
         [
             $"node={run.Name}", $"clustersRole={(int)run.Role}", "host=127.0.0.1", $"clustersPort={run.Address.ClusterPort}",
             $"akkaPort={run.Address.AkkaPort}", "links.redialMax=1s", plan.IsOnPostgreSql ? $"postgreSql.schema={Schema}" : "store.reserve=0",
+            .. plan.HasSecret ? new[] { $"security.secretFile={SecretFile}" } : [],
         ];
         run = run with { Process = plan.HasHubs ? StartApplication(run, settings) : StartConsole(run, settings) };
         journal.Step($"  run {_runs.Count}: {run.Name} at {run.Address.ClusterPort} and {run.Address.AkkaPort}, with {run.Disk}");
@@ -107,10 +119,10 @@ internal sealed class LifeFleet(LifePlan plan, string? database, LifeJournal jou
 
     private NodeProcess StartApplication(LifeRun run, string[] settings) => NodeProcess.StartTool(
         "dotnet",
-        _folder.Path,
+        _folder.Root,
         [
             typeof(LifeHub).Assembly.Location, $"--Urls=http://127.0.0.1:{run.ClientPort}", "--hostBuilder:reloadConfigOnChange=false",
-            .. settings.Append($"dataDirectory={Path.Combine(_folder.Path, run.Disk)}").Select(NodeProcess.OfHost),
+            .. settings.Append($"dataDirectory={Path.Combine(_folder.Root, run.Disk)}").Select(NodeProcess.OfHost),
             database is null
                 ? NodeProcess.OfHost($"clustersServer={string.Join(',', Managers.Select(manager => manager.Address.Cluster))}")
                 : $"--ConnectionStrings:Fleet={database}",
@@ -118,7 +130,7 @@ internal sealed class LifeFleet(LifePlan plan, string? database, LifeJournal jou
 
     private NodeProcess StartConsole(LifeRun run, string[] settings) => NodeProcess.Start(NodeProcess.Call(
     [
-        .. settings, $"port=[{run.ClientPort}]", $"http.port={run.HttpPort}", $"dataDirectory=\"{Path.Combine(_folder.Path, run.Disk)}\"",
+        .. settings, $"port=[{run.ClientPort}]", $"http.port={run.HttpPort}", $"dataDirectory=\"{Path.Combine(_folder.Root, run.Disk)}\"",
         RoomFleet.HandlerSetting(plan.HasLocalStores ? typeof(LocalLifeHandler) : typeof(LifeHandler)),
         database is null
             ? $"clustersServer=[{string.Join(',', Managers.Select(manager => $"\"{manager.Address.Cluster}\""))}]"

@@ -46,6 +46,9 @@ internal sealed record LifePlan(int Seed, bool IsOnPostgreSql, bool HasHubs, IRe
 
     public bool HasLocalStores => !IsOnPostgreSql && !HasHubs;
 
+    /// <summary>With a secret, the links use TLS, and the members another transport.</summary>
+    public bool HasSecret => Seed % 3 != 1;
+
     /// <summary>Four seeds in a row cover both storage modes, each with a handler and with a hub. More episodes only add to the end.</summary>
     public static LifePlan Of(int seed, int episodes)
     {
@@ -62,7 +65,8 @@ internal sealed record LifePlan(int Seed, bool IsOnPostgreSql, bool HasHubs, IRe
     public bool IsVoter(int node) => !IsOnPostgreSql && Roles[node] != NodeRole.Worker;
 
     public override string ToString() =>
-        $"seed {Seed}: {(HasHubs ? "hubs" : "handler")} on {(IsOnPostgreSql ? "PostgreSQL" : "the embedded store")}, roles {string.Join(", ", Roles)}";
+        $"seed {Seed}: {(HasHubs ? "hubs" : "handler")} on {(IsOnPostgreSql ? "PostgreSQL" : "the embedded store")}, roles {string.Join(", ", Roles)}"
+        + (HasSecret ? ", with a secret" : "");
 
     private Episode Choose(Random random)
     {
