@@ -13,7 +13,7 @@ namespace ClusterActors.Backup.LocalStores;
 /// <summary>
 /// Prepares a worker for leaving its fleet. It executes <c>decommission</c>, after which the leader moves the data. When the
 /// worker stops, it becomes HandingOver, and delays the shutdown until no local store depends on this worker alone, until
-/// waiting is pointless, or until the time is up.
+/// waiting is pointless, or until the time is up. In the first case it is HandedOver until the node ends.
 /// </summary>
 internal sealed class DepartureActor : PartActor
 {
@@ -105,6 +105,25 @@ internal sealed class DepartureActor : PartActor
         }
     }
 
+    // The worker with a replica may begin to stop later. It then waits for another replica, which only the primary here can build.
+    private void HandedOver(object message)
+    {
+        switch (message)
+        {
+            case Ask:
+                _options.Gateway.Tell(new GatewayCommands.AskLastCopies(_options.Node));
+                break;
+            case GatewayEvents.LastCopiesAnswered answered:
+                if (LastCopiesReply.Read(answered.Reply) is { CanHandOver: true } last)
+                    _options.Backup!.Tell(new BackupCommands.PrepareToStop(last.Leaving));
+                Timers.StartSingleTimer(nameof(Ask), new Ask(), AskInterval);
+                break;
+            default:
+                OnReceive(message);
+                break;
+        }
+    }
+
     private void HandleLastCopies(LastCopiesReply last)
     {
         var hasWaited = _last is not null;
@@ -114,6 +133,8 @@ internal sealed class DepartureActor : PartActor
             if (hasWaited)
                 Log.Info("All local stores on this worker are now safe on other workers");
             Finish();
+            Timers.StartSingleTimer(nameof(Ask), new Ask(), AskInterval);
+            Become(HandedOver);
         }
         else if (!last.CanHandOver)
         {

@@ -63,6 +63,18 @@ public sealed class DepartureActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_store_that_was_safe_gets_another_replica_when_the_worker_with_its_replica_stops_too()
+    {
+        HandOver(Eventually.Limit);
+        await ReplyAsync(new LastCopiesReply([], CanHandOver: false, ["b"]).ToReply());
+        await _done.Task.WaitAsync(Eventually.Limit);
+
+        await ReplyAsync(new LastCopiesReply(["b"], CanHandOver: true, ["a", "b"]).ToReply());
+
+        Assert.Equal(["a", "b"], (await _backup.NextAsync<BackupCommands.PrepareToStop>()).Message.Leaving);
+    }
+
+    [Fact]
     public async Task The_wait_is_bounded_and_ends_with_an_error()
     {
         var actor = HandOver(TimeSpan.FromSeconds(1));
