@@ -76,11 +76,15 @@ internal sealed record LifePlan(int Seed, bool IsOnPostgreSql, bool HasHubs, IRe
         var episode = Hit(nodes[..count]);
         if (episode.Fault == Fault.Freeze)
             return episode;
-        return episode with
+        episode = episode with
         {
             Comeback = random.GetItems(Enum.GetValues<Comeback>(), 1)[0],
             DuringJoin = random.Next(3) == 0 ? Hit([nodes[random.Next(2)]]) : null,
         };
+
+        // A local store has one replica. Its restarted primary waits for that worker, so that name must return.
+        var needsName = HasLocalStores && (count > 1 || episode.DuringJoin is not null);
+        return needsName && episode.Comeback is Comeback.NewName or Comeback.NewNameAndAddress ? episode with { Comeback = Comeback.EmptyDisk } : episode;
 
         // Half of the absences are shorter than a lease.
         Episode Hit(int[] victims) => new(random.GetItems(Faults, 1)[0], victims, UpTo(2), UpTo(random.Next(2) == 0 ? 2 : 15), Comeback.Same, null);
