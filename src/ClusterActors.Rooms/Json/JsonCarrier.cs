@@ -8,6 +8,8 @@ namespace ClusterActors.Rooms.Json;
 /// <summary>Writes the values of one type so that they come back unchanged, and reads them without overlooking a member. Thread-safe.</summary>
 internal sealed class JsonCarrier
 {
+    private static readonly DateTimeOffset SampleTime = new(2030, 1, 2, 13, 37, 0, TimeSpan.Zero);
+
     private readonly RoomJson _application;
     private readonly RoomJson _json;
     private readonly string _role;
@@ -99,14 +101,21 @@ internal sealed class JsonCarrier
     // that encrypts does, a mixed fleet and a rollback need that spelling.
     private byte[] ForOlderVersions(object? value, byte[] standard)
     {
-        return IfReadable(() => standard) ?? IfReadable(() => JsonSerializer.SerializeToUtf8Bytes(value, Contract.Type, _application.Options)) ?? standard;
+        var options = _application.Options;
+        return IfReadable(_json.Comparer, () => standard)
+            ?? IfReadable(_application.Comparer, () => KeepsMinutes() ? JsonSerializer.SerializeToUtf8Bytes(value, Contract.Type, options) : null)
+            ?? standard;
 
-        byte[]? IfReadable(Func<byte[]> write)
+        // Schedules work with a converter that rounds times, but in no version with one that drops the time of day.
+        bool KeepsMinutes() => JsonSerializer.Deserialize<DateTimeOffset>(JsonSerializer.Serialize(SampleTime, options), options) == SampleTime;
+
+        byte[]? IfReadable(ValueComparer comparer, Func<byte[]?> write)
         {
             try
             {
-                var bytes = write();
-                return _json.Comparer.Compare(value, _application.Dialects.ReadWithOwnOptions(bytes, Contract.Type).Value) is null ? bytes : null;
+                if (write() is not { } bytes)
+                    return null;
+                return comparer.Compare(value, _application.Dialects.ReadWithOwnOptions(bytes, Contract.Type).Value) is null ? bytes : null;
             }
             catch (Exception failure) when (!OutOfMemory.HasCaused(failure))
             {

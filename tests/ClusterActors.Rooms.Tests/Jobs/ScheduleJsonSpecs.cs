@@ -13,13 +13,13 @@ namespace ClusterActors.Rooms.Tests;
 /// <summary>Schedules work with any JSON options of the application, also beside versions that apply those options to them.</summary>
 public sealed class ScheduleJsonSpecs
 {
-    private sealed class WholeSeconds : JsonConverter<DateTimeOffset>
+    private sealed class Rounded(int seconds) : JsonConverter<DateTimeOffset>
     {
         public override DateTimeOffset Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            DateTimeOffset.FromUnixTimeSeconds(reader.GetInt64());
+            DateTimeOffset.FromUnixTimeSeconds(reader.GetInt64() * seconds);
 
         public override void Write(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options) =>
-            writer.WriteNumberValue(value.ToUnixTimeSeconds());
+            writer.WriteNumberValue(value.ToUnixTimeSeconds() / seconds);
     }
 
     private sealed class Reversed : JsonConverter<string>
@@ -31,7 +31,7 @@ public sealed class ScheduleJsonSpecs
             writer.WriteStringValue(string.Concat(value.Reverse()));
     }
 
-    public static TheoryData<string> Kinds => ["references", "snake case", "required members", "whole seconds", "encryption"];
+    public static TheoryData<string> Kinds => ["references", "snake case", "required members", "whole seconds", "whole days", "encryption"];
 
     [Theory]
     [MemberData(nameof(Kinds))]
@@ -52,7 +52,8 @@ public sealed class ScheduleJsonSpecs
 
             var schedule = rooms.Runtime.Get<ScheduleRoom>(nameof(Cleanup));
             await Eventually.HoldsAsync(
-                async () => (await schedule.CallAsync(new ScheduleRoom.SetPaused(false))).LastSuccess == clock.GetUtcNow(), () => "the run has ended");
+                async () => (await schedule.CallAsync(new ScheduleRoom.SetPaused(false))).LastSuccess > clock.GetUtcNow().AddSeconds(-1),
+                () => "the run has ended");
             Assert.Equal(count, runs.Times.Count);
         }
     }
@@ -68,7 +69,7 @@ public sealed class ScheduleJsonSpecs
         var carrier = new JsonCarrier(json, typeof(ScheduleState), "state", checksEveryValue: true);
         var state = new ScheduleState("0 3 * * *", "UTC", Next: null, DateTimeOffset.UnixEpoch, "No disk.") { IsPaused = true };
 
-        var written = carrier.Write(state);
+        var written = carrier.Write(kind == "whole seconds" ? state with { LastDue = DateTimeOffset.UnixEpoch.AddMilliseconds(250) } : state);
 
         Assert.Equal(state, carrier.Read(JsonSerializer.SerializeToUtf8Bytes(state, json.Options), out _));
         Assert.Equal(state, json.Dialects.ReadWithOwnOptions(written, typeof(ScheduleState)).Value);
@@ -80,7 +81,8 @@ public sealed class ScheduleJsonSpecs
         "references" => new(JsonSerializerOptions.Web) { ReferenceHandler = ReferenceHandler.Preserve },
         "snake case" => new(JsonSerializerOptions.Web) { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower },
         "required members" => new() { RespectRequiredConstructorParameters = true, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault },
-        "whole seconds" => new(JsonSerializerOptions.Web) { Converters = { new WholeSeconds() } },
+        "whole seconds" => new(JsonSerializerOptions.Web) { Converters = { new Rounded(seconds: 1) } },
+        "whole days" => new(JsonSerializerOptions.Web) { Converters = { new Rounded(seconds: 86_400) } },
         _ => new(JsonSerializerOptions.Web) { Converters = { new Reversed() } },
     };
 }
