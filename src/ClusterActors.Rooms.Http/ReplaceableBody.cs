@@ -8,11 +8,7 @@ namespace ClusterActors.Rooms.Http;
 internal sealed class ReplaceableBody(IHttpResponseBodyFeature inner, RequestOutcome outcome) : Stream, IHttpResponseBodyFeature
 {
     private PipeWriter? _lateWriter;
-    private bool _isDiscarding;
     private bool _hasOwnReply;
-
-    /// <summary>Whether the request has a refusal, and the application has given no reply to it that stands.</summary>
-    public bool NeedsRefusal => IsDiscarding || (outcome.IsCutShort && !_hasOwnReply);
 
     public Stream Stream => this;
 
@@ -32,8 +28,8 @@ internal sealed class ReplaceableBody(IHttpResponseBodyFeature inner, RequestOut
         set => inner.Stream.Position = value;
     }
 
-    // Once a part of the body is gone, a change of the status cannot bring it back.
-    private bool IsDiscarding => outcome.Refusal is not null && (_isDiscarding |= outcome.IsMistakenForFailure);
+    /// <summary>Whether the request has a refusal, and the application has given no reply to it that stands.</summary>
+    public bool NeedsRefusal() => outcome.TryOverrule() || (outcome.IsCutShort && !_hasOwnReply);
 
     /// <summary>Writes what the application has left in the writer, as the server would at the end of the request.</summary>
     public async ValueTask DrainAsync()
@@ -44,7 +40,8 @@ internal sealed class ReplaceableBody(IHttpResponseBodyFeature inner, RequestOut
 
     public void DisableBuffering() => inner.DisableBuffering();
 
-    public Task StartAsync(CancellationToken cancellationToken = default) => IsDiscarding ? Task.CompletedTask : inner.StartAsync(cancellationToken);
+    public Task StartAsync(CancellationToken cancellationToken = default) =>
+        outcome.TryOverrule() ? Task.CompletedTask : inner.StartAsync(cancellationToken);
 
     public Task SendFileAsync(string path, long offset, long? count, CancellationToken cancellationToken = default) =>
         TryPass() ? inner.SendFileAsync(path, offset, count, cancellationToken) : Task.CompletedTask;
@@ -58,11 +55,12 @@ internal sealed class ReplaceableBody(IHttpResponseBodyFeature inner, RequestOut
 
     public override void Flush()
     {
-        if (!IsDiscarding)
+        if (!outcome.TryOverrule())
             inner.Stream.Flush();
     }
 
-    public override Task FlushAsync(CancellationToken cancellationToken) => IsDiscarding ? Task.CompletedTask : inner.Stream.FlushAsync(cancellationToken);
+    public override Task FlushAsync(CancellationToken cancellationToken) =>
+        outcome.TryOverrule() ? Task.CompletedTask : inner.Stream.FlushAsync(cancellationToken);
 
     public override void Write(byte[] buffer, int offset, int count)
     {
@@ -91,6 +89,6 @@ internal sealed class ReplaceableBody(IHttpResponseBodyFeature inner, RequestOut
     private bool TryPass()
     {
         _hasOwnReply |= outcome.Refusal is not null;
-        return !IsDiscarding;
+        return !outcome.TryOverrule();
     }
 }

@@ -7,7 +7,7 @@ using Microsoft.Net.Http.Headers;
 namespace ClusterActors.Rooms.Http;
 
 /// <summary>A feature of a request that remembers its refusal, also after the application has caught the exception.</summary>
-internal sealed class RequestOutcome(HttpResponse response)
+internal sealed class RequestOutcome(HttpResponse response, Func<RoomException, int> statusOf)
 {
     private static readonly HashSet<string> HeadersOfSuccess = new(StringComparer.OrdinalIgnoreCase)
     {
@@ -16,18 +16,27 @@ internal sealed class RequestOutcome(HttpResponse response)
     };
 
     private KeyValuePair<string, StringValues>[] _headers = [];
-    private Endpoint? _endpoint;
+    private (Endpoint Endpoint, PathString Path) _entered;
     private Exception? _thrown;
     private bool _hadStarted;
+    private bool _isOverruled;
 
     /// <summary>The refusal that the client has not got yet.</summary>
     public RoomException? Refusal { get; private set; }
 
-    /// <summary>Whether the application is replying to a refusal as if it were a failure of the server.</summary>
-    public bool IsMistakenForFailure => Refusal is not null && response is { HasStarted: false, StatusCode: StatusCodes.Status500InternalServerError };
-
     /// <summary>Whether the refusal has interrupted a body.</summary>
     public bool IsCutShort => Refusal is not null && _hadStarted;
+
+    /// <summary>Replaces a status 500 with that of the refusal, so that request logs further out see what the client gets.</summary>
+    /// <returns>Whether the application's reply is void. It stays so, because a part of its body may be gone.</returns>
+    public bool TryOverrule()
+    {
+        if (Refusal is null)
+            return _isOverruled = false;
+        if (response is { HasStarted: false, StatusCode: StatusCodes.Status500InternalServerError })
+            (_isOverruled, response.StatusCode) = (true, statusOf(Refusal));
+        return _isOverruled;
+    }
 
     /// <summary>Notes the headers of the middleware that has run so far, such as a request id. A refusal keeps them.</summary>
     public void KeepHeaders() => _headers = response.Headers.Count == 0 ? [] : [.. response.Headers];
@@ -35,9 +44,10 @@ internal sealed class RequestOutcome(HttpResponse response)
     /// <summary>Notes that an endpoint begins. A retry has a new outcome, but an error page belongs to the old one.</summary>
     public void Enter(Endpoint endpoint)
     {
-        if (Refusal is not null && endpoint != _endpoint)
+        var entered = (endpoint, response.HttpContext.Request.Path);
+        if (Refusal is not null && entered != _entered)
             return;
-        (_endpoint, _thrown, Refusal) = (endpoint, null, null);
+        (_entered, _thrown, Refusal) = (entered, null, null);
         KeepHeaders();
     }
 

@@ -43,7 +43,7 @@ internal sealed class RoomProblems(IServiceProvider services) : IStartupFilter, 
         // The first condition is the default of ASP.NET Core.
         services.PostConfigure<ExceptionHandlerOptions>(options => options.SuppressDiagnosticsCallback ??= handled =>
             handled.ExceptionHandledBy == ExceptionHandledType.ExceptionHandlerService
-            || handled.HttpContext.Features.Get<RequestOutcome>()?.IsMistakenForFailure == true);
+            || handled.HttpContext.Features.Get<RequestOutcome>()?.TryOverrule() == true);
     }
 
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => !HasRooms ? next : app =>
@@ -70,7 +70,7 @@ internal sealed class RoomProblems(IServiceProvider services) : IStartupFilter, 
     public async Task TranslateAsync(HttpContext http, RequestDelegate next)
     {
         if (http.Features.Get<RequestOutcome>() is not { } outcome)
-            http.Features.Set(outcome = new RequestOutcome(http.Response));
+            http.Features.Set(outcome = new RequestOutcome(http.Response, StatusOf));
         if (outcome.Refusal is null)
             outcome.KeepHeaders();
         var original = http.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
@@ -80,7 +80,7 @@ internal sealed class RoomProblems(IServiceProvider services) : IStartupFilter, 
         {
             await next(http).ConfigureAwait(false);
             await body.DrainAsync().ConfigureAwait(false);
-            if (!body.NeedsRefusal)
+            if (!body.NeedsRefusal())
                 return;
         }
         catch (Exception failure) when (outcome.Note(failure))

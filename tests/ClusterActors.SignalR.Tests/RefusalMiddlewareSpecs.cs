@@ -59,6 +59,27 @@ public sealed class RefusalMiddlewareSpecs
         }
     }
 
+    [Fact]
+    public async Task A_request_log_outside_an_error_page_sees_the_refusal_also_if_one_endpoint_serves_both()
+    {
+        await using var app = await new Deployment<WalletHub>(Hosting.WithoutHubs)
+        {
+            Before = services => services.AddRoom<WalletRoom>(),
+            Pipeline = pipeline =>
+            {
+                pipeline.Use(async (http, next) =>
+                {
+                    await next(http);
+                    http.RequestServices.GetRequiredService<Journal>().Note($"responded {http.Response.StatusCode}");
+                }).UseExceptionHandler("/error");
+                pipeline.MapGet("/{page}", async (string page, IRooms rooms) => page == "error" ? "Sorry." : $"{await WalletSite.BookAsync(rooms, -1)}");
+            },
+        }.StartAsync();
+
+        Assert.Matches("^409 .*funds", await WalletSite.GetAsync($"{app.Url}/pay"));
+        Assert.Equal(["responded 409"], app.Journal.Seen);
+    }
+
     private static async Task ReplyAsync(HttpContext http, RequestDelegate next)
     {
         var (response, body) = (http.Response, http.Response.Body);
