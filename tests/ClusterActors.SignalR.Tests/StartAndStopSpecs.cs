@@ -68,6 +68,17 @@ public sealed class StartAndStopSpecs : IDisposable
     }
 
     [Fact]
+    public async Task A_stopping_application_refuses_new_hub_connections_while_its_server_still_listens()
+    {
+        await using var app = await new Deployment<TestHub>(Hosting.Kestrel).StartAsync();
+
+        app.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+
+        var refusal = await Assert.ThrowsAsync<HttpRequestException>(() => HubClient.ConnectAsync(app.FirstHub));
+        Assert.Equal(503, (int?)refusal.StatusCode);
+    }
+
+    [Fact]
     public async Task A_logger_can_depend_on_the_context_of_a_hub()
     {
         var builder = WebFleet.CreateBuilder($"dataDirectory={Folder}");
