@@ -83,14 +83,16 @@ internal static class CheckConfigCommand
         try
         {
             var (settings, akka) = options.Load();
+            var warnings = akka.IsEmpty ? [] : MemberSettings.Check(settings, akka, LoadHandler(settings) ? Akka.Configuration.Config.Empty : null);
+
+            // The same settings are valid for an application that registers its hubs or its handler in code.
             if (settings is { RunsWorker: true, PostgreSql.IsOn: true, Worker.Handler: "data" })
             {
-                console.WriteError(
-                    "worker.handler = data, the default, needs a disk, and nodes on PostgreSQL have none. Set it to store or to your own handler.");
-                return ExitCodes.Configuration;
+                const string NeedsDisk = "worker.handler = data, the default, needs a disk, so the program clusteractors cannot start with it on PostgreSQL. "
+                    + "Set it to store or to your own handler, unless these are the settings of your own application";
+                warnings = [.. warnings, NeedsDisk];
             }
 
-            var warnings = akka.IsEmpty ? [] : MemberSettings.Check(settings, akka, LoadHandler(settings) ? Akka.Configuration.Config.Empty : null);
             foreach (var line in ConfigurationSummary.Describe(settings).Concat(warnings.Select(warning => $"Warning: {warning}.")))
                 console.WriteLine(line);
             return ExitCodes.Success;

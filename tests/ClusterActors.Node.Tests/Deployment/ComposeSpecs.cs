@@ -69,12 +69,12 @@ public sealed class ComposeSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Check_config_refuses_the_default_handler_on_PostgreSQL()
+    public async Task Check_config_warns_of_the_default_handler_on_PostgreSQL()
     {
         await using var check = NodeProcess.Start("check-config", "hocon/docker.hocon", "--set", "postgreSql.connectionString=\"Host=127.0.0.1\"");
 
-        Assert.Equal(2, await check.EndAsync());
-        Assert.Contains("worker.handler = data", check.Output, StringComparison.Ordinal);
+        Assert.Equal(0, await check.EndAsync());
+        Assert.Contains("Warning: worker.handler = data", check.Output, StringComparison.Ordinal);
     }
 
     [SkippableFact]

@@ -56,7 +56,7 @@ public sealed class DisposableDeploymentSpecs : IDisposable
         var container = spec.GetProperty("template").GetProperty("spec").GetProperty("containers")[0];
         var summary = await CheckConfigAsync(
             [.. container.GetProperty("env").EnumerateArray().Select(variable => $"{variable.GetProperty("name")}={ValueOf(variable)}")],
-            [.. container.GetProperty("args").EnumerateArray().Select(Local).Skip(2), "--set", "worker.handler=store"]);
+            [.. container.GetProperty("args").EnumerateArray().Select(Local).Skip(2)]);
         Assert.Contains("advertises 10.1.2.3", summary, StringComparison.Ordinal);
         Assert.Contains("in PostgreSQL, schema chat,", summary, StringComparison.Ordinal);
         Assert.Contains("directed to ws://chat.example.com/", summary, StringComparison.Ordinal);
