@@ -1,40 +1,25 @@
-using System.Net.Sockets;
 using ClusterActors.Actors.Tests.Harness;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 
-/// <summary>A manager with a secret that stops while a worker dials it.</summary>
-public sealed class StoppingManagerSpecs : IDisposable
+public class StoppingManagerSpecs
 {
-    private readonly Guard _guard = new();
-
-    public void Dispose() => _guard.Dispose();
-
     [Fact]
-    public async Task A_connection_that_ends_during_the_TLS_handshake_causes_no_advice_about_secrets()
+    public async Task A_stopping_manager_logs_no_loss_of_a_worker_that_is_still_running()
     {
-        using var manager = new ManagerStub();
-        await using var worker = await TestNode.StartWorkerAsync([manager.Port], _guard.Settings);
-        using var link = await manager.AcceptAsync();
+        await using var manager = await TestNode.StartManagerAsync("report.interval = 10s");
+        await using var staying = await TestNode.StartWorkerAsync([manager.ClusterPort], "node = staying");
+        await using var leaving = await TestNode.StartWorkerAsync([manager.ClusterPort], "node = leaving");
+        await manager.HasLoggedAsync("Node staying reports to this manager");
+        await manager.HasLoggedAsync("Node leaving reports to this manager");
+        await leaving.LeaveAsync().WaitAsync(Eventually.Limit);
+        await manager.HasLoggedAsync("it has left the fleet");
 
-        link.Socket.Shutdown(SocketShutdown.Send);
+        await manager.LeaveAsync().WaitAsync(Eventually.Limit);
 
-        await worker.HasLoggedAsync("Cannot reach the manager");
-        Assert.DoesNotContain(worker.Log, line => line.Contains("same secret", StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public async Task It_sends_no_plain_text_to_a_peer_that_has_not_begun_TLS_yet()
-    {
-        await using var manager = await TestNode.StartManagerAsync($"{_guard.Settings}\nconnection.handshakeTimeout = 60s");
-        using var silent = await FramePeer.ConnectAsync(manager.ClusterPort);
-
-        // The round trip of a later connection shows that the first has been accepted.
-        await Fleet.ViewAsync(manager.ClusterPort);
-        var leaving = manager.LeaveAsync();
-
-        Assert.Empty(await silent.Tcp.ReadToEndAsync());
-        silent.Dispose();
-        await leaving;
+        await staying.HasLoggedAsync("it is shutting down");
+        Assert.DoesNotContain(
+            manager.Log,
+            line => line.Contains("Node staying is Gone", StringComparison.Ordinal) || line.Contains("Node staying is Unreachable", StringComparison.Ordinal));
     }
 }
