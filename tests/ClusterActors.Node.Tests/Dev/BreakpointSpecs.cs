@@ -20,7 +20,7 @@ public sealed class BreakpointSpecs
     {
         using var folder = new ScratchFolder();
         var output = new DirectoryInfo(AppContext.BaseDirectory);
-        var program = Path.Combine(NodeProcess.Root, "tests", "ClusterActors.PausedApp", "bin", output.Parent!.Name, output.Name, "ClusterActors.PausedApp.dll");
+        var program = Path.Combine(NodeProcess.Root, "tests/apps", "ClusterActors.PausedApp", "bin", output.Parent!.Name, output.Name, "ClusterActors.PausedApp.dll");
         string[] sets = ["fleetStore.timeout=3s", "store.stallTimeout=3s", .. settings.Split(' ', StringSplitOptions.RemoveEmptyEntries)];
         Requires.Linux("signals and /proc");
         await using var app = await NodeProcess.RunToolAsync(

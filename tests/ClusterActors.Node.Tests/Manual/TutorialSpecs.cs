@@ -15,7 +15,7 @@ public sealed class TutorialSpecs
     [Theory]
     [InlineData("templates/content/handler/Shop-1/Shop-1.csproj")]
     [InlineData("samples/Directory.Build.props")]
-    [InlineData("tests/ClusterActors.Benchmarks.Application/ClusterActors.Benchmarks.Application.csproj")]
+    [InlineData("tests/benchmarks/ClusterActors.Benchmarks.Application/ClusterActors.Benchmarks.Application.csproj")]
     [InlineData("docs/develop/aspnet-core.md")]
     public void The_runtime_options_are_those_of_the_template(string file)
     {

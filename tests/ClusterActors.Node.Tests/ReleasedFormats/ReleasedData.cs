@@ -10,7 +10,7 @@ using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.ReleasedFormats;
 
-/// <summary>A temporary copy of what a release has stored. The script <c>tests/ClusterActors.FormatWriter/write</c> creates the archives.</summary>
+/// <summary>A temporary copy of what a release has stored. The script <c>tests/apps/ClusterActors.FormatWriter/write</c> creates the archives.</summary>
 internal sealed class ReleasedData : IDisposable
 {
     private const string Extension = ".tar.gz";

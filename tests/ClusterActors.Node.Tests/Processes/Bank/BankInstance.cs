@@ -10,7 +10,7 @@ namespace ClusterActors.Node.Tests.Processes.Bank;
 internal sealed class BankInstance(string name, string host, IReadOnlyList<string> within) : IAsyncDisposable
 {
     private static readonly string Program = Path.Combine(
-        NodeProcess.Root, "tests/ClusterActors.TestBank/bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name, "net10.0/ClusterActors.TestBank.dll");
+        NodeProcess.Root, "tests/apps/ClusterActors.TestBank/bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name, "net10.0/ClusterActors.TestBank.dll");
 
     private readonly ScratchFolder _folder = new();
     private readonly List<NodeProcess> _runs = [];

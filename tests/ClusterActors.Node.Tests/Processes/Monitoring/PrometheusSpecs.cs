@@ -22,7 +22,7 @@ public sealed partial class PrometheusSpecs : IAsyncLifetime, IDisposable
 
     private static readonly string Shop = Path.Combine(
         NodeProcess.Root,
-        "tests/ClusterActors.MonitoredApp/bin",
+        "tests/apps/ClusterActors.MonitoredApp/bin",
         new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name,
         "net10.0/ClusterActors.MonitoredApp.dll");
 

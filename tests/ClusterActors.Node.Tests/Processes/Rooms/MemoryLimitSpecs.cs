@@ -69,7 +69,7 @@ public sealed class MemoryLimitSpecs : IDisposable
     private Task<NodeProcess> StartAsync(MemoryCgroup cgroup, params string[] arguments)
     {
         var output = new DirectoryInfo(AppContext.BaseDirectory);
-        var program = Path.Combine(NodeProcess.Root, "tests", Application, "bin", output.Parent!.Name, output.Name, $"{Application}.dll");
+        var program = Path.Combine(NodeProcess.Root, "tests/apps", Application, "bin", output.Parent!.Name, output.Name, $"{Application}.dll");
         return NodeProcess.RunToolAsync(
             "sh", _folder.Path, [.. cgroup.Shell, "dotnet", program, "--urls=http://127.0.0.1:0", "--Rooms:CallTimeout=00:02:00", .. arguments]);
     }
