@@ -32,7 +32,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        parts: ${{ fromJSON(inputs.parts || '["test", "slow", "pg api format smoke"]') }}
+        parts: ${{ fromJSON(inputs.parts || '["test", "core", "api format smoke", "slow pg", "fleets", "packages"]') }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -60,6 +60,13 @@ jobs:
           # A test limits the memory of a child cgroup. Only the root cgroup can have both processes and such a child.
           echo $$ | sudo tee /sys/fs/cgroup/cgroup.procs
           sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run --strict ${{ matrix.parts }}
+      - if: failure() || cancelled()
+        uses: actions/upload-artifact@v4
+        with:
+          name: evidence ${{ matrix.parts }}
+          path: |
+            artifacts/evidence
+            artifacts/test-results
       - if: inputs.strict
         name: Let the runner save its cache
         run: sudo chown -R "$USER" ~/.nuget ~/.cache
@@ -134,3 +141,8 @@ jobs:
               --blame-hang-timeout 10m --blame-hang-dump-type none || status=1
           done
           exit "$status"
+      - if: failure() || cancelled()
+        uses: actions/upload-artifact@v4
+        with:
+          name: evidence ${{ matrix.os }}
+          path: artifacts/evidence

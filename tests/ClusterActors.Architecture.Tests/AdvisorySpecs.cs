@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Architecture.Tests;
 
@@ -18,8 +19,8 @@ public sealed class AdvisorySpecs : IDisposable
     {
         (_source, _address) = Listen();
         _ = AnswerAsync();
-        Write("Directory.Build.props", $"""<Project><Import Project="{SourceTree.Root}/Directory.Build.props" /></Project>""");
-        Write("Directory.Solution.props", $"""<Project><Import Project="{SourceTree.Root}/Directory.Solution.props" /></Project>""");
+        Write("Directory.Build.props", $"""<Project><Import Project="{Repository.Root}/Directory.Build.props" /></Project>""");
+        Write("Directory.Solution.props", $"""<Project><Import Project="{Repository.Root}/Directory.Solution.props" /></Project>""");
         Write("one.slnx", """<Solution><Project Path="one.csproj" /></Solution>""");
         Write("one.csproj", $"""
             <Project Sdk="Microsoft.NET.Sdk">

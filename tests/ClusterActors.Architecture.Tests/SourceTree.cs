@@ -1,14 +1,12 @@
 using System.Text.Json;
 using System.Xml.Linq;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Architecture.Tests;
 
 /// <summary>The source that these tests were built from.</summary>
 internal static class SourceTree
 {
-    /// <summary>The folder of the repository.</summary>
-    public static string Root { get; } = FindRoot();
-
     /// <summary>Every project under src.</summary>
     public static IReadOnlyList<Project> Projects { get; } =
         [.. Directory.GetFiles(Source, "*.csproj", SearchOption.AllDirectories).Select(ReadProject)];
@@ -17,12 +15,12 @@ internal static class SourceTree
     public static IReadOnlyList<SourceFile> Files { get; } =
     [
         .. Directory.GetFiles(Source, "*.cs", SearchOption.AllDirectories)
-            .Select(path => Path.GetRelativePath(Root, path))
+            .Select(path => Path.GetRelativePath(Repository.Root, path))
             .Where(path => !path.Split(Path.DirectorySeparatorChar).Any(folder => folder is "bin" or "obj"))
-            .Select(path => new SourceFile(path, File.ReadAllText(Path.Combine(Root, path)))),
+            .Select(path => new SourceFile(path, File.ReadAllText(Path.Combine(Repository.Root, path)))),
     ];
 
-    private static string Source => Path.Combine(Root, "src");
+    private static string Source => Path.Combine(Repository.Root, "src");
 
     private static Project ReadProject(string path)
     {
@@ -43,15 +41,5 @@ internal static class SourceTree
         return assets.RootElement.TryGetProperty("centralTransitiveDependencyGroups", out var groups)
             ? [.. groups.EnumerateObject().SelectMany(framework => framework.Value.EnumerateObject()).Select(package => package.Name)]
             : [];
-    }
-
-    private static string FindRoot()
-    {
-        for (var folder = AppContext.BaseDirectory; folder is not null; folder = Path.GetDirectoryName(folder))
-        {
-            if (File.Exists(Path.Combine(folder, "ClusterActors.sln")))
-                return folder;
-        }
-        throw new DirectoryNotFoundException($"no ClusterActors.sln above {AppContext.BaseDirectory}");
     }
 }

@@ -1,22 +1,21 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.RoomSimulation.Tests;
 
 /// <summary>Keeps the patches of <c>tests/faults</c> in step with the source and the rules. Only their script shows that each is still caught.</summary>
 public partial class FaultPatchSpecs
 {
-    private static readonly string Root = FindRoot();
-
     private static readonly (string Name, string Text)[] Patches =
     [
-        .. Directory.GetFiles(Path.Combine(Root, "tests", "faults"), "*.patch").Select(path => (Path.GetFileName(path), File.ReadAllText(path))),
+        .. Directory.GetFiles(Path.Combine(Repository.Root, "tests", "faults"), "*.patch").Select(path => (Path.GetFileName(path), File.ReadAllText(path))),
     ];
 
     [Fact]
     public void Each_rule_of_rooms_has_a_patch_and_each_patch_has_a_rule()
     {
-        var rules = Rule().Matches(File.ReadAllText(Path.Combine(Root, "docs", "contribute", "room-rules.md")))
+        var rules = Rule().Matches(File.ReadAllText(Path.Combine(Repository.Root, "docs", "contribute", "room-rules.md")))
             .Select(rule => int.Parse(rule.Groups["number"].Value, CultureInfo.InvariantCulture))
             .Select(number => FormattableString.Invariant($"R{number:00}"))
             .ToList();
@@ -33,7 +32,7 @@ public partial class FaultPatchSpecs
         Assert.True(files.Count > 0, $"{patch.Name} changes no file.");
         foreach (Match file in files)
         {
-            var source = File.ReadAllText(Path.Combine(Root, file.Groups["path"].Value));
+            var source = File.ReadAllText(Path.Combine(Repository.Root, file.Groups["path"].Value));
             foreach (Capture hunk in file.Groups["hunk"].Captures)
             {
                 var lines = hunk.Value.Split('\n')[..^1].Where(line => !line.StartsWith('+'));
@@ -50,23 +49,12 @@ public partial class FaultPatchSpecs
         var header = Header().Match(patch.Text);
         Assert.True(header.Success, $"{patch.Name} must begin with the lines \"Breaks: SENTENCE\" and \"Test: PROJECT CLASS.METHOD\".");
 
-        var project = Path.Combine(Root, "tests", $"ClusterActors.{header.Groups["project"]}");
+        var project = Path.Combine(Repository.Root, "tests", $"ClusterActors.{header.Groups["project"]}");
         var sources = Directory.EnumerateFiles(project, $"{header.Groups["class"]}.cs", SearchOption.AllDirectories).Select(File.ReadAllText);
 
         Assert.True(
             sources.Any(source => source.Contains($" {header.Groups["method"]}(", StringComparison.Ordinal)), $"{patch.Name} names a test that is missing.");
     });
-
-    private static string FindRoot()
-    {
-        for (var folder = AppContext.BaseDirectory; folder is not null; folder = Path.GetDirectoryName(folder))
-        {
-            if (File.Exists(Path.Combine(folder, "ClusterActors.sln")))
-                return folder;
-        }
-
-        throw new DirectoryNotFoundException($"There is no ClusterActors.sln above {AppContext.BaseDirectory}.");
-    }
 
     [GeneratedRegex(@"^### R(?<number>\d+):", RegexOptions.Multiline)]
     private static partial Regex Rule();

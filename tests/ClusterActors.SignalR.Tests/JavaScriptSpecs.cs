@@ -1,4 +1,3 @@
-using ClusterActors.Node.Tests.Processes;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Builder;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.Client;
 using ClusterActors.SignalR.Tests.Harness;

@@ -1,5 +1,4 @@
 using System.Net;
-using ClusterActors.Node.Tests.Processes;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Builder;

@@ -51,5 +51,5 @@ public static class Eventually
     }
 
     /// <summary>The pause before the next check. It grows with the wait, so that polling leaves the CPU to the work that is awaited.</summary>
-    private static TimeSpan PauseAfter(TimeSpan waited) => TimeSpan.FromMilliseconds(Math.Clamp(waited.TotalMilliseconds / 20, 5, 50));
+    private static TimeSpan PauseAfter(TimeSpan waited) => TimeSpan.FromMilliseconds(Math.Clamp(waited.TotalMilliseconds / 20, 5, 100));
 }

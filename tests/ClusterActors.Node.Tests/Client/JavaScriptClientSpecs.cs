@@ -1,4 +1,4 @@
-using ClusterActors.Node.Tests.Processes;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Client;
 

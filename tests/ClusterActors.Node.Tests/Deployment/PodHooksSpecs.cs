@@ -8,7 +8,7 @@ using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Deployment;
 
-/// <summary>The cases that <see cref="HelmChartSpecs"/> does not reach.</summary>
+/// <summary>The cases that <c>HelmChartSpecs</c> does not reach.</summary>
 public sealed class PodHooksSpecs : IDisposable
 {
     private const string Worker = "chat-worker-2";

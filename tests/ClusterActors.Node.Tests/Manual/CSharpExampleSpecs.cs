@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using ClusterActors.Node.Tests.Processes;
+using ClusterActors.TestSupport;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 

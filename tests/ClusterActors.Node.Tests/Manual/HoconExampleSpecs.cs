@@ -1,5 +1,5 @@
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Node.Tests.Processes;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Manual;
 
@@ -11,7 +11,7 @@ public sealed class HoconExampleSpecs : IDisposable
     public HoconExampleSpecs()
     {
         // An example may include one of the shipped files.
-        foreach (var file in Directory.GetFiles(Path.Combine(NodeProcess.Root, "hocon")))
+        foreach (var file in Directory.GetFiles(Path.Combine(Repository.Root, "hocon")))
             File.Copy(file, Path.Combine(_folder.Path, Path.GetFileName(file)));
     }
 

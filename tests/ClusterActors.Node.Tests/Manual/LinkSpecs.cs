@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using ClusterActors.Node.Tests.Processes;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Manual;
 
@@ -32,7 +32,7 @@ public sealed partial class LinkSpecs
     public void The_index_and_the_navigation_of_the_site_list_every_page()
     {
         var pages = ManualPage.InDocs.Select(page => page.Path["docs/".Length..]).Where(path => path != "README.md").ToList();
-        var navigation = File.ReadLines(Path.Combine(NodeProcess.Root, "docs", "toc.yml"))
+        var navigation = File.ReadLines(Path.Combine(Repository.Root, "docs", "toc.yml"))
             .Select(line => line.Split("href: ")).Where(parts => parts.Length == 2).Select(parts => parts[1]).ToList();
 
         Assert.Empty(pages.Except(ManualPage.At("docs/README.md").Links));
@@ -43,11 +43,11 @@ public sealed partial class LinkSpecs
     [Fact]
     public void Every_redirect_leads_from_a_removed_page_to_an_existing_one()
     {
-        var redirects = File.ReadLines(Path.Combine(NodeProcess.Root, "site", "redirects.txt"))
+        var redirects = File.ReadLines(Path.Combine(Repository.Root, "site", "redirects.txt"))
             .Where(line => !line.StartsWith('#')).Select(line => line.Split(' ')).ToList();
 
         Assert.NotEmpty(redirects);
-        Assert.DoesNotContain(redirects, redirect => File.Exists(Path.Combine(NodeProcess.Root, "docs", redirect[0])));
+        Assert.DoesNotContain(redirects, redirect => File.Exists(Path.Combine(Repository.Root, "docs", redirect[0])));
         Assert.Empty(BrokenLinks(Linking(redirects.Select(redirect => redirect[1]))));
     }
 
@@ -58,7 +58,7 @@ public sealed partial class LinkSpecs
             .Select(span => TestName().Match(span)).Where(match => match.Success).ToList();
 
         // The tests are in several projects, so this reads their source.
-        var files = Directory.EnumerateFiles(Path.Combine(NodeProcess.Root, "tests"), "*Specs.cs", SearchOption.AllDirectories)
+        var files = Directory.EnumerateFiles(Path.Combine(Repository.Root, "tests"), "*Specs.cs", SearchOption.AllDirectories)
             .ToLookup(Path.GetFileNameWithoutExtension);
         var missing = named.Where(name => !files[name.Groups["class"].Value]
             .Any(file => File.ReadAllText(file).Contains($" {name.Groups["method"].Value}(", StringComparison.Ordinal))).ToList();
@@ -77,8 +77,8 @@ public sealed partial class LinkSpecs
         var target = page;
         if (link[0].Length > 0)
         {
-            var file = Path.GetFullPath(Path.Combine(NodeProcess.Root, page.Path, "..", link[0]));
-            var path = Path.GetRelativePath(NodeProcess.Root, file).Replace('\\', '/');
+            var file = Path.GetFullPath(Path.Combine(Repository.Root, page.Path, "..", link[0]));
+            var path = Path.GetRelativePath(Repository.Root, file).Replace('\\', '/');
             if (!path.EndsWith(".md", StringComparison.Ordinal))
                 return !path.StartsWith("..", StringComparison.Ordinal) && Path.Exists(file);
             target = ManualPage.All.FirstOrDefault(other => other.Path == path);

@@ -1,5 +1,5 @@
 using System.IO.Enumeration;
-using ClusterActors.Node.Tests.Processes;
+using ClusterActors.TestSupport;
 using Markdig;
 using Markdig.Extensions.AutoIdentifiers;
 using Markdig.Renderers.Html;
@@ -24,20 +24,20 @@ internal sealed class ManualPage(string path, string text)
 
     // Git ignores these folders. The tests do not ask Git, so that they also run in a source archive.
     private static readonly string[] Ignored =
-        [".git", ".vs", ".idea", "bin", "obj", "node_modules", "packages", "TestResults", "BenchmarkDotNet.Artifacts"];
+        [".git", ".vs", ".idea", "artifacts", "bin", "obj", "node_modules", "packages", "TestResults", "BenchmarkDotNet.Artifacts"];
 
     private readonly MarkdownDocument _document = Markdown.Parse(text, Pipeline);
 
     /// <summary>Every Markdown file of the repository.</summary>
     public static IReadOnlyList<ManualPage> All { get; } =
     [
-        .. new FileSystemEnumerable<string>(NodeProcess.Root, (ref entry) => entry.ToFullPath(), new() { RecurseSubdirectories = true, AttributesToSkip = 0 })
+        .. new FileSystemEnumerable<string>(Repository.Root, (ref entry) => entry.ToFullPath(), new() { RecurseSubdirectories = true, AttributesToSkip = 0 })
         {
             ShouldIncludePredicate = (ref entry) => !entry.IsDirectory && entry.FileName.EndsWith(".md", StringComparison.Ordinal),
             ShouldRecursePredicate = (ref entry) => !Ignored.Contains(entry.FileName.ToString()),
         }
         .Order(StringComparer.Ordinal)
-        .Select(file => new ManualPage(System.IO.Path.GetRelativePath(NodeProcess.Root, file).Replace('\\', '/'), File.ReadAllText(file))),
+        .Select(file => new ManualPage(System.IO.Path.GetRelativePath(Repository.Root, file).Replace('\\', '/'), File.ReadAllText(file))),
     ];
 
     /// <summary>The pages in the folder <c>docs</c>.</summary>

@@ -1,5 +1,5 @@
 using System.Reflection;
-using ClusterActors.Node.Tests.Processes;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Manual;
 
@@ -7,7 +7,7 @@ namespace ClusterActors.Node.Tests.Manual;
 /// <remarks>A file in the folder <c>Recipes</c> has the tests for the page of the same name. Its blocks are compiled together with the page's.</remarks>
 public sealed class RecipeSpecs : IDisposable
 {
-    private static readonly string Recipes = Path.Combine(NodeProcess.Root, "tests", "ClusterActors.Node.Tests", "Manual", "Recipes");
+    private static readonly string Recipes = Path.Combine(Repository.Root, "tests", "ClusterActors.Node.Tests", "Manual", "Recipes");
 
     private readonly ScratchFolder _folder = new();
 
@@ -21,7 +21,7 @@ public sealed class RecipeSpecs : IDisposable
     public async Task The_recipes_of_a_page_pass_their_tests(string name)
     {
         var path = ManualPage.InDocs.Single(page => Path.GetFileName(page.Path) == name).Path;
-        var text = await File.ReadAllTextAsync(Path.Combine(NodeProcess.Root, path)) + "\n" + await File.ReadAllTextAsync(Path.Combine(Recipes, name));
+        var text = await File.ReadAllTextAsync(Path.Combine(Repository.Root, path)) + "\n" + await File.ReadAllTextAsync(Path.Combine(Recipes, name));
         var assembly = Assembly.Load(await File.ReadAllBytesAsync(CSharpExampleSpecs.Compile(new ManualPage(path, text), _folder)));
         var tests = assembly.GetTypes().SelectMany(type => type.GetMethods()).Where(method => method.IsDefined(typeof(FactAttribute))).ToList();
 

@@ -1,16 +1,16 @@
-using ClusterActors.Node.Tests.Processes;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Manual;
 
-/// <summary>Compares the code that the first pages show with the main template. <see cref="TutorialRun"/> runs the tutorial.</summary>
+/// <summary>Compares the code that the first pages show with the main template. The tests of the packages run the tutorial.</summary>
 public sealed class TutorialSpecs
 {
     [Theory]
     [InlineData("AuctionRoom.cs")]
     [InlineData("AuctionHub.cs")]
     public void The_tutorial_shows_the_files_that_the_template_creates(string file) => Assert.Contains(
-        File.ReadAllText(Path.Combine(NodeProcess.Root, "templates/content/web", file)).ReplaceLineEndings("\n").Trim(),
-        TutorialRun.Page.Examples("csharp").Select(example => example.Code));
+        File.ReadAllText(Path.Combine(Repository.Root, "templates/content/web", file)).ReplaceLineEndings("\n").Trim(),
+        ManualPage.At("docs/start/tutorial.md").Examples("csharp").Select(example => example.Code));
 
     [Theory]
     [InlineData("templates/content/handler/Shop-1/Shop-1.csproj")]
@@ -28,7 +28,7 @@ public sealed class TutorialSpecs
         // The projects of the solution precompile only when they are published, so that its restore does not download the compiler.
         static List<string> Options(string path) =>
         [
-            .. File.ReadLines(Path.Combine(NodeProcess.Root, path))
+            .. File.ReadLines(Path.Combine(Repository.Root, path))
                 .Select(line => line.Trim().Replace("'$(_IsPublishing)' == 'true'", Condition, StringComparison.Ordinal))
                 .Where(line => line.Split(' ')[0] is "<PublishReadyToRun" or "<RuntimeHostConfigurationOption"),
         ];

@@ -1,5 +1,5 @@
 using ClusterActors.Node.Operator;
-using ClusterActors.Node.Tests.Processes;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Operator;
 
@@ -13,7 +13,7 @@ public class CommandLineReferenceSpecs
     {
         var root = CommandLine.Tree(new RunCommand(), new CapturedConsole().Console, (_, _) => Task.FromResult(0));
         var expected = CommandLineReference.Render(root);
-        var file = new FileInfo(Path.Combine(NodeProcess.Root, Page));
+        var file = new FileInfo(Path.Combine(Repository.Root, Page));
         if (Environment.GetEnvironmentVariable(UpdateVariable) == "1")
         {
             file.Directory!.Create();

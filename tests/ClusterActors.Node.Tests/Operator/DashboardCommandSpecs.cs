@@ -1,6 +1,6 @@
 using System.Net;
 using ClusterActors.Client.Tests;
-using ClusterActors.Node.Tests.Processes;
+using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Operator;
@@ -54,8 +54,8 @@ public sealed class DashboardCommandSpecs : IDisposable
     [Trait("Category", "Slow")]
     public async Task Without_the_fleet_secret_the_dashboard_streams_the_fleet_without_events()
     {
-        await using var node = await NodeProcess.RunManagerAsync($"security.secretFile=\"{_files.Write("secret", "a-secret-for-this-test")}\"");
-        var run = _console.RunAsync(_stop.Token, "dashboard", "--port", "0", "--manager", node.Manager.ToString());
+        await using var fleet = await TestFleet.StartAsync(workers: 0, $"security.secretFile=\"{_files.Write("secret", "a-secret-for-this-test")}\"");
+        var run = _console.RunAsync(_stop.Token, "dashboard", "--port", "0", "--manager", $"127.0.0.1:{fleet.ManagerPort}");
         using var browser = new HttpClient { BaseAddress = await AddressAsync() };
 
         using (var stream = new StreamReader(await browser.GetStreamAsync(new Uri("/api/v1/stream", UriKind.Relative))))

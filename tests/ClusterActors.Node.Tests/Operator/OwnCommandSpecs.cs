@@ -1,5 +1,5 @@
 using ClusterActors.Node.Run;
-using ClusterActors.Node.Tests.Processes;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Operator;
 

@@ -1,5 +1,4 @@
 using ClusterActors.Actors.Worker;
-using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
@@ -26,7 +25,7 @@ public class SendCommandSpecs
         var workers = fleet.Workers.Select(worker => worker.Services.GetRequiredService<IBusinessHost>().Groups).ToList();
         await Task.WhenAll(workers.Zip(ids, (groups, id) => groups.AddAsync(id, "linked")));
         foreach (var groups in workers)
-            await Fleet.HoldsAsync(async () => (await groups.CountAsync("linked")).Count == 2, () => "the workers are linked");
+            await Eventually.HoldsAsync(async () => (await groups.CountAsync("linked")).Count == 2, () => "the workers are linked");
 
         Assert.Equal(("Sent.\n", ""), await SendAsync("--user", "ann", "hello"));
         Assert.Equal(("hello", "hello"), (await first.ReceiveAsync(), await second.ReceiveAsync()));

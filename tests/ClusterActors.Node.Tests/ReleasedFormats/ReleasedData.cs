@@ -5,7 +5,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using ClusterActors.FormatWriter;
-using ClusterActors.Node.Tests.Processes;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.ReleasedFormats;
@@ -28,7 +27,7 @@ internal sealed class ReleasedData : IDisposable
             MoveSealedFile(file);
     }
 
-    public static string Folder { get; } = Path.Combine(NodeProcess.Root, "tests", "ClusterActors.Node.Tests", "ReleasedFormats");
+    public static string Folder { get; } = Path.Combine(Repository.Root, "tests", "ClusterActors.Node.Tests", "ReleasedFormats");
 
     public static IReadOnlyList<string> Archives { get; } = Directory.GetFiles(Folder, $"*{Extension}");
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using ClusterActors.Node.Tests.Processes;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;

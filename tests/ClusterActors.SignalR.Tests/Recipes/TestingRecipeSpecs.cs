@@ -12,8 +12,6 @@ namespace ClusterActors.SignalR.Tests.Recipes;
 /// <summary>The manual's recipes for testing a hub, against the main template. <see cref="AuctionHubTests"/> is the first one.</summary>
 public sealed class TestingRecipeSpecs
 {
-    private static readonly string Root = FindRoot();
-
     [Fact]
     public void The_manual_shows_the_code_that_runs_here()
     {
@@ -60,13 +58,5 @@ public sealed class TestingRecipeSpecs
         }
     }
 
-    private static string Read(string path) => File.ReadAllText(Path.Combine(Root, path)).ReplaceLineEndings("\n");
-
-    private static string FindRoot()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder.FullName, "CONTRIBUTING.md")))
-            folder = folder.Parent!;
-        return folder.FullName;
-    }
+    private static string Read(string path) => File.ReadAllText(Path.Combine(Repository.Root, path)).ReplaceLineEndings("\n");
 }

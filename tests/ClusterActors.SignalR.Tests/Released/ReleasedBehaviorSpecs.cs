@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.Client;
 using ClusterActors.SignalR.Tests.Contract;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Store.Tests.Entries;
 
@@ -20,7 +21,7 @@ public sealed class NativeLibrarySelectionSpecs
     public async Task A_publish_has_the_libraries_of_its_runtime_identifier_and_without_one_those_of_all_platforms(string runtime, string expected)
     {
         using var files = new TemporaryFiles();
-        var root = RepositoryRoot();
+        var root = Repository.Root;
         files.Write("Directory.Packages.props", $"""<Project><Import Project="{root}/Directory.Packages.props" /></Project>""");
         files.Write("App.csproj", $"""
             <Project Sdk="Microsoft.NET.Sdk">
@@ -62,13 +63,5 @@ public sealed class NativeLibrarySelectionSpecs
         Assert.True(process.ExitCode == 0, output);
         return JsonElement.Parse(output.AsSpan(output.IndexOf('{', StringComparison.Ordinal))).GetProperty("Items").GetProperty("ResolvedFileToPublish")
             .EnumerateArray().Select(file => file.GetProperty("FullPath").GetString()!);
-    }
-
-    private static string RepositoryRoot()
-    {
-        var directory = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(directory.FullName, "Directory.Packages.props")))
-            directory = directory.Parent!;
-        return directory.FullName;
     }
 }

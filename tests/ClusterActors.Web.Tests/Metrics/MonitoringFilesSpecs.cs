@@ -17,8 +17,6 @@ public sealed partial class MonitoringFilesSpecs
         "clusteractors_projection", "clusteractors_hub", "clusteractors_method", "clusteractors_room_operation",
     ];
 
-    private static string Root { get; } = FindRoot();
-
     [Fact]
     public async Task All_metrics_are_documented_and_alerts_and_dashboards_use_only_existing_metrics()
     {
@@ -82,15 +80,7 @@ public sealed partial class MonitoringFilesSpecs
 
     private static string? UnitOf(Instrument instrument) => instrument.Unit switch { "s" => "seconds", "By" => "bytes", _ => null };
 
-    private static Task<string> ReadAsync(string file) => File.ReadAllTextAsync(Path.Combine(Root, file));
-
-    private static string FindRoot()
-    {
-        var directory = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(directory, "ClusterActors.sln")))
-            directory = Path.GetDirectoryName(directory)!;
-        return directory;
-    }
+    private static Task<string> ReadAsync(string file) => File.ReadAllTextAsync(Path.Combine(Repository.Root, file));
 
     [GeneratedRegex(@"^\| `(?<name>clusteractors\.[a-z_.]+)` \| (?<type>[^|]+) \|", RegexOptions.Multiline)]
     private static partial Regex Explained();

@@ -1,7 +1,7 @@
 using ClusterActors.Node.Operator.Backups.Files;
-using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Store.Log;
+using ClusterActors.TestSupport;
 using static ClusterActors.Node.Tests.Operator.Backups.Files.ExportFiles;
 
 namespace ClusterActors.Node.Tests.Operator.Backups.Files;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.TestSupport;

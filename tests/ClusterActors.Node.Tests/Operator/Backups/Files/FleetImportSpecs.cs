@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Text;
 using ClusterActors.Node.Operator.Backups.Files;
-using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.TestSupport;
 using static ClusterActors.Node.Tests.Operator.Backups.Files.ExportFiles;
 
 namespace ClusterActors.Node.Tests.Operator.Backups.Files;

@@ -1,0 +1,70 @@
+using System.Net.Http.Json;
+using System.Net.WebSockets;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace ClusterActors.FleetTests.Harness;
+
+/// <summary>A tab of a real browser, driven over the Chrome DevTools protocol.</summary>
+public sealed class BrowserTab : IDisposable
+{
+    private readonly ClientWebSocket _tools = new();
+    private int _asked;
+
+    private BrowserTab()
+    {
+    }
+
+    /// <summary>Opens a page in a new tab.</summary>
+    /// <param name="toolsPort">Port on which the browser is driven.</param>
+    /// <param name="page">Address of the page.</param>
+    public static async Task<BrowserTab> OpenAsync(int toolsPort, string page)
+    {
+        using var http = new HttpClient();
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        using var answer = await http.PutAsync(new Uri($"http://127.0.0.1:{toolsPort}/json/new?{Uri.EscapeDataString(page)}"), null, limit.Token);
+        var target = await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonNode>(limit.Token);
+        var tab = new BrowserTab();
+        await tab._tools.ConnectAsync(new Uri((string)target!["webSocketDebuggerUrl"]!), limit.Token);
+        await tab.HoldsAsync("location.href !== 'about:blank' && document.readyState === 'complete'");
+        return tab;
+    }
+
+    /// <summary>Runs a line of JavaScript and brings back what it comes to, as text.</summary>
+    public async Task<string> RunAsync(string script)
+    {
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        var id = ++_asked;
+        var question = new { id, method = "Runtime.evaluate", @params = new { expression = $"String({script})", returnByValue = true } };
+        await _tools.SendAsync(JsonSerializer.SerializeToUtf8Bytes(question), WebSocketMessageType.Text, true, limit.Token);
+        while (true)
+        {
+            var said = await ReadAsync(limit.Token);
+            if ((int?)said["id"] == id)
+                return (string?)said["result"]?["result"]?["value"] ?? throw new InvalidOperationException($"{script}: {said}");
+        }
+    }
+
+    /// <summary>Waits until a line of JavaScript is true.</summary>
+    public Task HoldsAsync(string script) => Eventually.HoldsAsync(async () => await RunAsync(script) == "true", () => script);
+
+    /// <summary>Waits until a button whose label begins with a text is enabled, and clicks it.</summary>
+    public Task PressAsync(string selector, string text) => HoldsAsync(
+        $"[...document.querySelectorAll('{selector}')].some(button => button.textContent.startsWith('{text}') && !button.disabled && !button.click())");
+
+    public void Dispose() => _tools.Dispose();
+
+    private async Task<JsonNode> ReadAsync(CancellationToken limit)
+    {
+        using var message = new MemoryStream();
+        var buffer = new byte[8192];
+        ValueWebSocketReceiveResult part;
+        do
+        {
+            part = await _tools.ReceiveAsync(buffer.AsMemory(), limit);
+            message.Write(buffer, 0, part.Count);
+        }
+        while (!part.EndOfMessage);
+        return JsonNode.Parse(message.ToArray())!;
+    }
+}

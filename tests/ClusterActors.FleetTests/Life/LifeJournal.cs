@@ -1,0 +1,43 @@
+using System.Collections.Concurrent;
+
+namespace ClusterActors.FleetTests.Life;
+
+/// <summary>The steps of a run and the guarantees that it has seen broken. Thread-safe.</summary>
+internal sealed class LifeJournal
+{
+    private const int MaxViolations = 20;
+
+    private readonly ConcurrentQueue<string> _steps = new();
+    private readonly ConcurrentQueue<string> _violations = new();
+
+    public void Step(string text) => _steps.Enqueue(Timed(text));
+
+    /// <summary>Records a violation, which fails the next wait.</summary>
+    public void Require(bool holds, string violation)
+    {
+        if (!holds && _violations.Count < MaxViolations)
+            _violations.Enqueue(Timed(violation));
+    }
+
+    /// <summary>Waits until a function reports no problem.</summary>
+    public Task UntilAsync(Func<Task<string?>> findProblem)
+    {
+        string? problem = null;
+        return Eventually.HoldsAsync(
+            async () =>
+            {
+                problem = await findProblem();
+                AssertNoViolation();
+                return problem is null;
+            },
+            () => problem!);
+    }
+
+    public Task UntilAsync(Func<string?> findProblem) => UntilAsync(() => Task.FromResult(findProblem()));
+
+    public void AssertNoViolation() => Assert.True(_violations.IsEmpty, string.Join('\n', _violations));
+
+    public override string ToString() => string.Join('\n', _steps);
+
+    private static string Timed(string text) => $"{TimeProvider.System.GetUtcNow():HH:mm:ss.fff} {text}";
+}

@@ -1,0 +1,49 @@
+using ClusterActors.Rooms;
+using ClusterActors.Web.Tests.Harness;
+
+namespace ClusterActors.FleetTests.Page;
+
+/// <summary>The panel of jobs and schedules in a real browser.</summary>
+public sealed class JobsPageSpecs
+{
+    private const string States = "[...document.querySelectorAll('.jobs .list tbody td:nth-child(2)')].map(cell => cell.firstChild.textContent).sort().join()";
+
+    [SkippableFact]
+    public async Task An_operator_sees_jobs_in_each_state_as_text_and_controls_them_and_the_schedule()
+    {
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        using var invoicing = new Invoicing();
+        await using var app = new WebApp(services => invoicing.AddTo(services).AddClusterActors(), "Development");
+        app.App.MapClusterActorsDashboard("/fleet");
+        await app.StartAsync();
+        await Invoicing.StartWorkAsync(app.Get<IRooms>());
+        await app.Get<IRooms>().Get<Invoicing.InvoiceRoom>("queued").CallAsync(new Invoicing.Print());
+        await using var browser = Browser.Start();
+        using var page = await browser.OpenAsync($"{app.Client.BaseAddress}fleet/");
+
+        await page.HoldsAsync($"{States} === 'failing,running,set aside,set aside,waiting'");
+        await page.HoldsAsync("document.querySelector('.summary').textContent.includes('1 one-way call of invoice is set aside')");
+        Assert.Contains("<i>No bank</i>", await page.RunAsync($"{RowOf(Invoicing.Markup)}.textContent"), StringComparison.Ordinal);
+        Assert.Equal("null", await page.RunAsync("document.querySelector('.jobs b, .jobs i')"));
+
+        await page.RunAsync("window.confirm = () => true");
+        invoicing.Mend();
+        await PressAsync(page, RowOf("Billing"), "Pause");
+        await PressAsync(page, RowOf("Billing"), "Run now");
+        await PressAsync(page, RowOf("Billing"), "Resume");
+        await PressAsync(page, RowOf(Invoicing.Markup), "Retry");
+        await PressAsync(page, RowOf("unpaid"), "Cancel");
+        await PressAsync(page, "document.querySelector('.jobs .ranges')", "Set aside");
+        await page.HoldsAsync($"{RowOf("unpaid")}?.textContent.includes('An operator has cancelled')");
+        await PressAsync(page, RowOf("unpaid"), "Drop");
+
+        await page.HoldsAsync($"{States} === 'set aside'");
+        await Eventually.EqualsAsync("billing mail", () => string.Join(' ', invoicing.Done.Order(StringComparer.Ordinal)), "the work that is done");
+    }
+
+    private static string RowOf(string text) => $"[...document.querySelectorAll('.jobs tbody tr')].find(row => row.textContent.includes('{text}'))";
+
+    // One script finds and presses the button, because the page can change between two.
+    private static Task PressAsync(BrowserTab page, string parent, string text) => page.HoldsAsync(
+        $"[...{parent}?.querySelectorAll('button:enabled') ?? []].some(button => button.textContent.startsWith('{text}') && !button.click())");
+}

@@ -1,0 +1,288 @@
+using System.IO.Compression;
+using System.Reflection.PortableExecutable;
+using System.Xml.Linq;
+using ClusterActors.Node.Tests.Manual;
+
+namespace ClusterActors.PackageTests;
+
+/// <summary>The packages do what their pages say where there is no checkout: packed into a folder, and installed from there.</summary>
+public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
+{
+    /// <summary>All packages, in a folder that knows no other packages of this repository.</summary>
+    public sealed class Packages : IAsyncLifetime, IDisposable
+    {
+        private readonly ScratchFolder _folder = new();
+
+        public string Root => _folder.Path;
+
+        public async Task InitializeAsync()
+        {
+            await Programs.DotnetAsync(Repository.Root, "pack", "-o", Within("packages"), "--artifacts-path", Within("build"), Tools.WithCompilerServer);
+            await File.WriteAllTextAsync(Within("nuget.config"), """
+                <configuration>
+                  <config><add key="globalPackagesFolder" value="cache" /></config>
+                  <packageSources><add key="packed" value="packages" /></packageSources>
+                </configuration>
+                """);
+        }
+
+        public Task DisposeAsync() => Task.CompletedTask;
+
+        public void Dispose() => _folder.Dispose();
+
+        public string Within(string name) => Path.Combine(Root, name);
+    }
+
+    private static readonly string[] FreePorts = ["port=[0]", "clustersPort=0", "clustersServer=[]", "akkaPort=0", "http.port=0"];
+
+    private readonly Packages _packages;
+
+    public PackageSpecs(Packages packages) => _packages = packages;
+
+    [SkippableFact]
+    public async Task The_other_templates_build_and_their_handler_serves_a_client_and_a_browser()
+    {
+        string[] ofTest = ["--debug:custom-hive", _packages.Within("templates")];
+        await DotnetAsync(["new", "install", "ClusterActors.Templates", .. ofTest]);
+
+        // A name that is none in C#.
+        await DotnetAsync(["new", "clusteractors-handler", "-o", "corner-shop", .. ofTest]);
+        Assert.Contains("Passed!", await DotnetAsync("test", "corner-shop"), StringComparison.Ordinal);
+        await using var node = await NodeProcess.RunToolAsync(
+            "dotnet",
+            _packages.Root,
+            ["run", "--no-build", "--project", "corner-shop/corner-shop", "--", .. FreePorts.Select(NodeProcess.OfHost)]);
+        Assert.Equal("Hello Bo", await FirstLineAsync("run", "--project", "corner-shop/corner-shop.Client", "--", node.Manager.ToString()));
+
+        await DotnetAsync(["new", "clusteractors-client", "-o", "caller", .. ofTest]);
+        Assert.Equal("Hello Bo, this is visit 2", await FirstLineAsync("run", "--project", "caller", "--", node.Manager.ToString()));
+
+        // AuctionSpecs runs the same code, as the sample.
+        await DotnetAsync(["new", "clusteractors-auction", "-o", "Auction", .. ofTest]);
+        await DotnetAsync("build", "Auction/Backend");
+
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        await using (var browser = Browser.Start())
+        {
+            using var tab = await browser.OpenAsync($"http://127.0.0.1:{node.BusinessPorts[0]}/");
+            await tab.HoldsAsync("document.querySelector('[role=status]').textContent.startsWith('connected')");
+            await tab.RunAsync("document.querySelector('input').value = 'Ann'");
+            await tab.RunAsync("document.querySelector('form').requestSubmit()");
+            await tab.HoldsAsync("document.querySelector('li')?.textContent === 'Hello Ann'");
+        }
+
+        node.Send(Signal.Terminate);
+        Assert.Equal(0, await node.EndAsync());
+
+        // The console runs the same code by its file, and shows it.
+        await DotnetAsync("tool", "install", "ClusterActors.Node", "--tool-path", _packages.Within("tools"));
+        var console = _packages.Within("tools/clusteractors");
+        await using var other = await NodeProcess.RunToolAsync(
+            console,
+            _packages.Root,
+            [
+                "--set", "worker.handler=\"corner_shop.Greeter, corner-shop/corner-shop/bin/Debug/net10.0/corner-shop.dll\"", "--set", "node=by-file",
+                .. FreePorts.SelectMany(setting => new[] { "--set", setting }),
+            ]);
+        Assert.Equal("Hello Bo", await FirstLineAsync("run", "--no-build", "--project", "caller", "--", other.Manager.ToString()));
+        var (_, status) = await Tools.RunAsync(console, _packages.Root, "status", "--manager", other.Manager.ToString());
+        Assert.Contains("by-file", status, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_call_to_the_wrong_room_is_a_build_error_with_only_the_package_for_hubs()
+    {
+        var folder = Directory.CreateDirectory(_packages.Within("wrong-room")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(folder, "Wrong.csproj"), """
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+              <ItemGroup><PackageReference Include="ClusterActors.SignalR" Version="VERSION" /></ItemGroup>
+            </Project>
+            """.Replace("VERSION", typeof(PackageSpecs).Assembly.GetName().Version!.ToString(3), StringComparison.Ordinal));
+        await File.WriteAllTextAsync(Path.Combine(folder, "Lot.cs"), """
+            using ClusterActors.Rooms;
+            record Bid : IRoomCall;
+            class Lot : Room<int>
+            {
+                protected override int Initial() => 0;
+                public static void Call(IRooms rooms) => rooms.Get<Lot>("a").CallAsync(new Bid());
+            }
+            """);
+
+        var (_, output) = await Tools.RunAsync(TimeSpan.FromMinutes(15), "dotnet", folder, "build");
+
+        Assert.Contains("error CLA001: The room Lot does not handle Bid.", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_older_package_for_tests_and_a_trimmed_publish_are_build_errors_with_the_remedy()
+    {
+        var version = typeof(PackageSpecs).Assembly.GetName().Version!.ToString(3);
+        var folder = Directory.CreateDirectory(_packages.Within("mixed")).FullName;
+        await using (var older = await ZipFile.OpenAsync(Path.Combine(folder, "ClusterActors.Testing.0.9.0.nupkg"), ZipArchiveMode.Create))
+        {
+            older.CreateEntry("lib/net10.0/ClusterActors.Testing.dll");
+            await using var manifest = new StreamWriter(await older.CreateEntry("ClusterActors.Testing.nuspec").OpenAsync());
+            await manifest.WriteAsync("<package><metadata><id>ClusterActors.Testing</id><version>0.9.0</version></metadata></package>");
+        }
+
+        await File.WriteAllTextAsync(Path.Combine(folder, "Mixed.csproj"), $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <TargetFramework>net10.0</TargetFramework>
+                <RestoreAdditionalProjectSources>{folder}</RestoreAdditionalProjectSources>
+              </PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="ClusterActors.SignalR" Version="{version}" />
+                <PackageReference Include="ClusterActors.Testing" Version="0.9.0" />
+              </ItemGroup>
+            </Project>
+            """);
+
+        var (_, built) = await Tools.RunAsync(TimeSpan.FromMinutes(15), "dotnet", folder, "build");
+        var (_, published) = await Tools.RunAsync(TimeSpan.FromMinutes(15), "dotnet", folder, "publish", "--no-restore", "-p:PublishTrimmed=true");
+
+        Assert.Matches("error CLA004: These packages must have the same version: .*ClusterActors.Testing 0.9.0", built);
+        Assert.Contains("error CLA005: ClusterActors does not support trimming", published, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Web", true)]
+    [InlineData("Testing", true)]
+    [InlineData("PostgreSql", true)]
+    [InlineData("SignalR", false)]
+    public void A_package_that_uses_changing_internals_depends_on_exactly_its_own_version(string name, bool isExact)
+    {
+        var version = typeof(PackageSpecs).Assembly.GetName().Version!.ToString(3);
+
+        var manifest = Read(_packages.Within($"packages/ClusterActors.{name}.{version}.nupkg"), ".nuspec");
+
+        Assert.Contains($"id=\"ClusterActors.Actors\" version=\"{(isExact ? $"[{version}]" : version)}\"", manifest, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_package_that_contains_other_software_carries_its_notices()
+    {
+        var withOthers = new List<string>();
+        foreach (var file in Directory.GetFiles(_packages.Within("packages"), "*.nupkg"))
+        {
+            await using var package = await ZipFile.OpenReadAsync(file);
+            if (!package.Entries.Any(entry => Path.GetExtension(entry.Name) is ".dll" or ".so" && !entry.Name.StartsWith("ClusterActors.", StringComparison.Ordinal)))
+                continue;
+            withOthers.Add(Path.GetFileName(file));
+            Assert.Contains(package.Entries, entry => entry.FullName == "THIRD-PARTY-NOTICES.txt");
+            Assert.Contains(package.Entries, entry => entry.FullName.EndsWith("/THIRD-PARTY-NOTICES.txt", StringComparison.Ordinal));
+        }
+
+        Assert.Equal(2, withOthers.Count);
+        Assert.All(withOthers, name => Assert.StartsWith("ClusterActors.Node.", name, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_package_depends_only_on_packages_that_are_packed_with_it()
+    {
+        var files = Directory.GetFiles(_packages.Within("packages"), "*.nupkg");
+        var manifests = files.Select(file => XDocument.Parse(Read(file, ".nuspec")).Descendants().ToLookup(element => element.Name.LocalName)).ToList();
+        var needed = manifests.SelectMany(manifest => manifest["dependency"]).Select(dependency => dependency.Attribute("id")!.Value);
+
+        Assert.Subset(
+            manifests.Select(manifest => manifest["id"].Single().Value).ToHashSet(),
+            needed.Where(id => id.StartsWith("ClusterActors.", StringComparison.Ordinal)).ToHashSet());
+    }
+
+    [Fact]
+    public void The_package_for_PostgreSQL_has_the_complete_script()
+    {
+        var package = Assert.Single(Directory.GetFiles(_packages.Within("packages"), "ClusterActors.PostgreSql.*.nupkg"));
+
+        Assert.Equal(PostgreSqlServices.SchemaSql, Read(package, "schema.sql"));
+    }
+
+    [Fact]
+    public async Task The_tool_is_precompiled_for_this_platform_and_portable_for_all_others()
+    {
+        await DotnetAsync("tool", "install", "ClusterActors.Node", "--tool-path", _packages.Within("precompiled"));
+        await using var portable = await ZipFile.OpenReadAsync(Assert.Single(Directory.GetFiles(_packages.Within("packages"), "ClusterActors.Node.any.*.nupkg")));
+        var unpacked = _packages.Within("portable.dll");
+        await portable.Entries.Single(entry => entry.Name == "Akka.dll").ExtractToFileAsync(unpacked);
+
+        Assert.True(IsPrecompiled(Assert.Single(Directory.GetFiles(_packages.Within("precompiled"), "Akka.dll", SearchOption.AllDirectories))));
+        Assert.False(IsPrecompiled(unpacked));
+
+        static bool IsPrecompiled(string assembly)
+        {
+            using var reader = new PEReader(File.OpenRead(assembly));
+            return reader.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size > 0;
+        }
+    }
+
+    [SkippableFact]
+    public async Task The_tutorial_runs_from_an_empty_folder_shows_its_bug_and_survives_a_killed_instance()
+    {
+        Requires.Linux("sh and named pipes");
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        using var tutorial = new TutorialRun(_packages.Within("packages"), _packages.Within("cache"));
+
+        await tutorial.RunAsync();
+    }
+
+    [SkippableFact]
+    public async Task The_package_for_npm_works_in_Node_and_in_a_browser()
+    {
+        Skip.IfNot(Tools.Has("node") && Tools.Has("npm"), "needs Node.js and npm");
+        var folder = Directory.CreateDirectory(_packages.Within("site")).FullName;
+        var package = Assert.Single(Directory.GetFiles(_packages.Within("packages"), "clusteractors-*.tgz"));
+        var (installed, why) = await Tools.RunAsync("npm", folder, "install", "--no-audit", "--no-fund", "--offline", package);
+        Assert.True(installed == 0, why);
+        await using var node = await NodeProcess.RunAsync("clustersSwitch=0", "port=[0]");
+        var worker = $"127.0.0.1:{node.BusinessPorts[0]}";
+
+        // Node.js 20 has a WebSocket only when it is told so.
+        const string Talk = "const fleet = new FleetClient({ worker: process.argv[2] }); fleet.onstate = state => state.name === 'connected' && fleet.send('hello'); fleet.onmessage = text => { console.log(text); process.exit(); };";
+        await File.WriteAllTextAsync(Path.Combine(folder, "module.mjs"), $"import Same, {{ FleetClient, watch }} from 'clusteractors'; if (Same !== FleetClient || !watch) throw 1; {Talk}");
+        await File.WriteAllTextAsync(Path.Combine(folder, "script.cjs"), $"const {{ FleetClient, follow }} = require('clusteractors'); if (!follow) throw 1; {Talk}");
+        foreach (var script in new[] { "module.mjs", "script.cjs" })
+        {
+            var (exitCode, output) = await Tools.RunNodeAsync(folder, "--experimental-websocket", script, worker);
+            Assert.True(exitCode == 0 && output.Contains("hello", StringComparison.Ordinal), $"{script}: {output}");
+        }
+
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        await File.WriteAllTextAsync(Path.Combine(folder, "page.html"), $$"""
+            <!doctype html><title>-</title>
+            <script src="node_modules/clusteractors/clusteractors.js"></script>
+            <script>
+              const fleet = new FleetClient({ worker: "{{worker}}" });
+              fleet.onstate = state => state.name === "connected" && fleet.send("hello");
+              fleet.onmessage = text => { document.title = text; };
+            </script>
+            """);
+        await using var browser = Browser.Start();
+        using var tab = await browser.OpenAsync(new Uri(Path.Combine(folder, "page.html")).ToString());
+        await tab.HoldsAsync("document.title === 'hello'");
+    }
+
+    private static string Read(string package, string ending)
+    {
+        using var archive = ZipFile.OpenRead(package);
+        using var reader = new StreamReader(archive.Entries.Single(entry => entry.FullName.EndsWith(ending, StringComparison.Ordinal)).Open());
+        return reader.ReadToEnd();
+    }
+
+    private Task<string> DotnetAsync(params string[] arguments) => Programs.DotnetAsync(_packages.Root, arguments);
+
+    /// <summary>What a program that does not end by itself says first.</summary>
+    private async Task<string?> FirstLineAsync(params string[] arguments)
+    {
+        using var process = Tools.Start("dotnet", _packages.Root, arguments);
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(5));
+        try
+        {
+            return await process.StandardOutput.ReadLineAsync(limit.Token);
+        }
+        finally
+        {
+            process.Kill(entireProcessTree: true);
+        }
+    }
+}
