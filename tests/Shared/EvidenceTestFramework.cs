@@ -45,7 +45,8 @@ internal sealed class EvidenceTestFramework(IMessageSink diagnostics) : XunitTes
             switch (message)
             {
                 case ITestCollectionStarting:
-                    _evidence = new Evidence(Repository.PathOf($"artifacts/evidence/{collection}-{Environment.ProcessId}"));
+                    var root = Environment.GetEnvironmentVariable("CLUSTERACTORS_EVIDENCE") ?? Repository.PathOf("artifacts/evidence");
+                    _evidence = new Evidence(Path.Combine(root, $"{collection}-{Environment.ProcessId}"));
                     break;
                 case ITestStarting starting:
                     _evidence!.BeginTest(starting.TestMethod.Method.Name);
