@@ -158,6 +158,12 @@ internal sealed class GroupSet(int maxBytes)
             AddAll();
     }
 
+    /// <summary>Removes a group, unless the set stands for all groups.</summary>
+    public void Remove(ulong group) => _hashes.Remove(group);
+
+    /// <summary>Whether the set includes a group.</summary>
+    public bool Contains(ulong group) => IsAll || _hashes.Contains(group);
+
     /// <summary>Adds all groups.</summary>
     public void AddAll() => (IsAll, _hashes) = (true, []);
 

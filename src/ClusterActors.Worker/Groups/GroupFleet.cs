@@ -75,10 +75,10 @@ internal sealed class GroupFleet
         if (_roster.BeginSend(now) is { } undiscovered)
             GroupBatch.Append(undiscovered, message, null, _batchBytes, now, mayMix: false);
         var group = GroupCodec.Hash(message.Group);
-        var needsKeeper = message.Id.Length > 0;
+        var keeper = message.Id.Length > 0 ? FindKeeper(group, now) : null;
         foreach (var peer in _peers.Values)
         {
-            if (!peer.Wants(group, now))
+            if (peer != keeper && !peer.Wants(group, now))
             {
                 peer.Withhold(group, now);
                 continue;
@@ -87,12 +87,8 @@ internal sealed class GroupFleet
             if (message.Operation == GroupOperation.Close && IsTooOldToClose(peer))
                 _roster.ReportDropped(peer.Link, 1, "it runs a version before 0.7, which cannot disconnect a user for a backend");
             else
-                Send(peer, GroupBatch.For(peer.Node, message), delivery, now);
-            needsKeeper &= peer.KnowsGroups == false || peer.IsSilent;
+                Send(peer, peer.WithWithheldAge(GroupBatch.For(peer.Node, message), group, now), delivery, now);
         }
-
-        if (needsKeeper)
-            SendToKeeper(message, group, delivery, now);
     }
 
     /// <summary>Queues an operation for one worker. It has no effect if that worker is not in the fleet.</summary>
@@ -189,11 +185,10 @@ internal sealed class GroupFleet
     }
 
     // History must outlive this worker, even if no other worker has a member.
-    private void SendToKeeper(GroupMessage message, ulong group, Delivery? delivery, TimeSpan now)
-    {
-        if (_peers.Values.Where(peer => peer is { KnowsGroups: true, IsSilent: false }).MinBy(peer => GroupCodec.Hash(peer.Node) ^ group) is { } keeper)
-            Send(keeper, message, delivery, now);
-    }
+    private GroupPeer? FindKeeper(ulong group, TimeSpan now) =>
+        _peers.Values.Any(peer => peer is { KnowsGroups: not false, IsSilent: false } && peer.Wants(group, now))
+            ? null
+            : _peers.Values.Where(peer => peer is { KnowsGroups: true, IsSilent: false }).MinBy(peer => GroupCodec.Hash(peer.Node) ^ group);
 
     // The chat of version 0.5 takes these messages in OnExchange.
     private void SendToOldWorker(GroupPeer peer, GroupMessage message)

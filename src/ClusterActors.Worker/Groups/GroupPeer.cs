@@ -85,6 +85,12 @@ internal sealed class GroupPeer(WorkerLink link, InterestSender sender)
         _withheldAt[group % WithheldSlots] = now;
     }
 
+    /// <summary>Notes in a message how long ago one of its group was last withheld, so that a gap is known before the message is delivered.</summary>
+    public GroupMessage WithWithheldAge(GroupMessage message, ulong group, TimeSpan now) =>
+        _withheldAt?[group % WithheldSlots] is { } at && at != TimeSpan.MinValue
+            ? message with { Age = WireAge.Of(now - at + LateJoins.AgeOffset) }
+            : message;
+
     /// <summary>Finds the groups of a question for which messages were withheld.</summary>
     public GroupContent.Gap FindWithheld(GroupContent.Withheld question, TimeSpan now)
     {
@@ -103,9 +109,22 @@ internal sealed class GroupPeer(WorkerLink link, InterestSender sender)
 /// <param name="Groups">The groups.</param>
 internal sealed record LateJoins(TimeSpan Since, GroupSet Groups)
 {
+    /// <summary>Added to the age of a withheld message on the wire, where 0 means that there is none.</summary>
+    public static readonly TimeSpan AgeOffset = TimeSpan.FromMilliseconds(1);
+
+    /// <summary>When the first such join completed, for each group that still has members.</summary>
+    public Dictionary<string, TimeSpan> JoinedAt { get; } = new(StringComparer.Ordinal);
+
     /// <summary>The version of the interest that includes all of them.</summary>
     public long Version { get; set; }
 
     /// <summary>Whether the worker is being asked about them.</summary>
     public bool IsQueryPending { get; set; }
+
+    /// <summary>Whether a message shows that the worker has withheld an earlier one from a member.</summary>
+    /// <param name="message">The result of <see cref="GroupPeer.WithWithheldAge"/> on that worker.</param>
+    /// <param name="sentBy">The latest time at which it can have been sent.</param>
+    public bool ShowsGap(GroupMessage message, TimeSpan sentBy) => message.Age > 0
+        && JoinedAt.TryGetValue(message.Group, out var joinedAt)
+        && sentBy - TimeSpan.FromMilliseconds(message.Age) + AgeOffset >= joinedAt;
 }

@@ -317,6 +317,7 @@ internal sealed class GroupsActor : PartActor
         _groups.Remove(group.Name);
         _interest.Remove(group.Name);
         _messageHistory.Leave(group.Name);
+        _publisher.Forget(group);
         _publisher.Publish();
     }
 
@@ -389,7 +390,10 @@ internal sealed class GroupsActor : PartActor
         switch (GroupCodec.Read(received.Request.Content))
         {
             case GroupContent.Messages messages:
-                _history.ReportDelay(TimeSpan.FromMilliseconds(Math.Min(received.Request.Age, int.MaxValue)), now);
+                var age = TimeSpan.FromMilliseconds(Math.Min(received.Request.Age, int.MaxValue));
+                _history.ReportDelay(age, now);
+                foreach (var message in messages.All)
+                    _publisher.CheckForGap(peer, message, now - age);
                 Deliver(received, messages.All);
                 break;
             case GroupContent.Interest interest:

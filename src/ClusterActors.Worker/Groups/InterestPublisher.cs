@@ -127,6 +127,31 @@ internal sealed class InterestPublisher
             Update(peer);
     }
 
+    /// <summary>
+    /// Reports the gap that a message shows, so that the members are closed before they get it. The answer about withheld messages comes too
+    /// late for that: the worker also sends again when its list expires or its link ends.
+    /// </summary>
+    /// <param name="peer">The worker that has sent the message.</param>
+    /// <param name="message">The message.</param>
+    /// <param name="sentBy">The latest time at which it can have been sent.</param>
+    public void CheckForGap(GroupPeer? peer, GroupMessage message, TimeSpan sentBy)
+    {
+        // Members that stay connected can miss more, so their gap is left to the answer.
+        if (peer?.LateJoins is not { } late || !_settings.CloseOnGap || !late.ShowsGap(message, sentBy))
+            return;
+        var group = GroupCodec.Hash(message.Group);
+        late.JoinedAt.Remove(message.Group);
+        late.Groups.Remove(group);
+        GapFound?.Invoke(peer.Node, new GroupContent.Gap(WireAge.Of(_options.Now() - late.Since), IsAll: false, [group]));
+    }
+
+    /// <summary>Records that the last member has left a group.</summary>
+    public void Forget(LocalGroup group)
+    {
+        foreach (var peer in _fleet.Peers)
+            peer.LateJoins?.JoinedAt.Remove(group.Name);
+    }
+
     /// <summary>Sends heartbeats and ends the waits that have timed out.</summary>
     public void Tick()
     {
@@ -206,6 +231,8 @@ internal sealed class InterestPublisher
             peer.LateJoins ??= new LateJoins(peer.ConfirmedAt, new GroupSet(_settings.MaxBytes));
             peer.LateJoins.Groups.Add(GroupCodec.Hash(group.Name));
             peer.LateJoins.Version = Math.Max(peer.LateJoins.Version, group.WantedSince);
+            if (!group.IsEmpty)
+                peer.LateJoins.JoinedAt.TryAdd(group.Name, _options.Now());
         }
 
         callback();
@@ -290,7 +317,12 @@ internal sealed class InterestPublisher
             late.IsQueryPending = false;
             if ((reply.IsAnswered || reply.Code == FailureCode.OutOfRange) && late.Version == version)
                 peer.LateJoins = null;
-            if (reply.Answer is { } answer && GroupCodec.Read(answer.Payload) is GroupContent.Gap gap && (gap.IsAll || !gap.Groups.IsEmpty))
+            if (reply.Answer is not { } answer || GroupCodec.Read(answer.Payload) is not GroupContent.Gap gap)
+                return;
+
+            // A message may have shown some of these gaps meanwhile.
+            gap = gap with { Groups = [.. gap.Groups.Where(late.Groups.Contains)] };
+            if (gap.IsAll || !gap.Groups.IsEmpty)
                 GapFound?.Invoke(peer.Node, gap);
         });
     }

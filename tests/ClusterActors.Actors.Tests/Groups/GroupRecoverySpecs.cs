@@ -186,6 +186,48 @@ public sealed class GroupRecoverySpecs
         await ExpectAsync(quiet, "still here");
     }
 
+    [RelayTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_late_member_is_closed_before_a_later_message_and_only_if_it_has_missed_one(bool isForHistory)
+    {
+        await using var fleet = await RelayedFleet.StartAsync();
+        var witness = await fleet.Two.JoinAsync("coffee");
+        await fleet.AgreesAsync("coffee", 1);
+
+        // w-2 cannot ask for withheld messages, so the later ones are sure to come first.
+        fleet.One.Relay.Cut();
+        var (member, quiet) = (await fleet.Two.JoinAsync("tea"), await fleet.Two.JoinAsync("quiet"));
+        fleet.One.Host.SendToGroup("tea", "withheld");
+        await ReachWitnessAsync();
+
+        // A worker gets messages that it has not asked for as the keeper of a history, and after a lost link.
+        if (!isForHistory)
+        {
+            fleet.Two.Relay.Cut();
+            fleet.Two.Relay.Heal();
+            await ReachWitnessAsync();
+        }
+
+        foreach (var (group, text) in new[] { ("tea", "1"), ("tea", "2"), ("quiet", "1"), ("quiet", "2") })
+            fleet.One.Host.SendToGroup(group, text, keepAs: isForHistory ? text : null);
+
+        var frame = await member.ReadAsync();
+        Assert.True(frame.Opcode == Wire.CloseOpcode && frame.CloseCode == 3010, $"the member got {frame}");
+        await ExpectAsync(quiet, "1", "2");
+        fleet.One.Relay.Heal();
+        await fleet.AgreesAsync("quiet", 1);
+        fleet.One.Host.SendToGroup("quiet", "3");
+        await ExpectAsync(quiet, "3");
+        await fleet.Two.Meter.ShowsAsync("delivery.gaps", 1);
+
+        Task ReachWitnessAsync()
+        {
+            fleet.One.Host.SendToGroup("coffee", "arrives");
+            return ExpectAsync(witness, "arrives");
+        }
+    }
+
     [RelayFact]
     public async Task A_user_is_reachable_from_other_workers_once_the_login_is_published()
     {
