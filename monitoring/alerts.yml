@@ -292,7 +292,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $value | humanize1024 }}B are free on the data disk of {{ $labels.service_instance_id }}"
-          description: "Below store.reserve (256 MiB by default), the worker rejects puts and receives no new clients."
+          description: "Below store.reserve (256 MiB by default), the worker rejects puts and receives new clients only as a last resort."
 
       - alert: ClusterActorsDiskStalled
         expr: clusteractors_data_disk_stalled == 1
@@ -300,7 +300,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "The data disk of {{ $labels.service_instance_id }} does not respond"
-          description: "The worker receives no new clients, and its data is unavailable. It recovers when the disk does. 'clusteractors backup adopt' moves the data to another worker."
+          description: "The worker receives new clients only as a last resort, and its data is unavailable. It recovers when the disk does. 'clusteractors backup adopt' moves the data to another worker."
 
       - alert: ClusterActorsRoomAlarmsOverdue
         expr: clusteractors_rooms_alarms_overdue > 0

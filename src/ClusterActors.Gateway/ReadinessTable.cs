@@ -33,7 +33,9 @@ internal sealed record ReadinessFacts
 /// <param name="AwaitsWrites">Whether the store is starting, and has not accepted writes yet.</param>
 /// <param name="RejectsWrites">Whether the store has stopped accepting writes.</param>
 /// <param name="DiskStall">Why the store's disk counts as stalled.</param>
-internal readonly record struct WorkerFacts(bool IsDrained = false, bool AwaitsWrites = false, bool RejectsWrites = false, string? DiskStall = null);
+/// <param name="HasStore">Whether the store has been served here, and has neither moved nor been given up since.</param>
+internal readonly record struct WorkerFacts(
+    bool IsDrained = false, bool AwaitsWrites = false, bool RejectsWrites = false, string? DiskStall = null, bool HasStore = false);
 
 /// <summary>The fields of a worker's report that decide about allocations (PROTOCOL.md section 4.1).</summary>
 internal readonly record struct ReportedReadiness(bool Draining, bool NotReady, bool LastResort, bool Starting);
@@ -85,14 +87,17 @@ internal static class ReadinessTable
         return new ReadinessVerdict([.. shown.Select(row => row.Reason!)], avoiding.FirstOrDefault().Reason, refusal.Reason, report);
     }
 
+    // All workers can have a full or stalled disk together, and their clients still need a server.
+    private static Effect EffectOfStoreFault(WorkerFacts worker) => worker.HasStore ? Effect.OnlyIfAllocated : Effect.Closed;
+
     private static Row[] RowsOf(ReadinessFacts facts) =>
     [
         new(facts.PortProblem, Effect.HoldsRollout),
         new(facts.IsLeaving ? "this server is leaving" : null, Effect.OnlyIfAllocated),
-        new(facts.Worker.DiskStall, Effect.Closed),
+        new(facts.Worker.DiskStall, EffectOfStoreFault(facts.Worker)),
         new(facts.Worker.IsDrained ? "this server is draining" : null, Effect.Closed),
         new(facts.Worker.AwaitsWrites ? "this server is starting, and its store accepts no writes yet" : null, Effect.Closed, IsPartOfStart: true),
-        new(facts.Worker.RejectsWrites ? "this server is not accepting writes" : null, Effect.Closed),
+        new(facts.Worker.RejectsWrites ? "this server is not accepting writes" : null, EffectOfStoreFault(facts.Worker)),
         new(facts.StoreProblem, Effect.OnlyIfAllocated, IsPartOfStart: true),
         new(facts.MemberProblem, Effect.OnlyIfAllocated, IsPartOfStart: true),
         new(facts.FleetProblem, Effect.HoldsRollout),

@@ -48,6 +48,7 @@ internal sealed class WorkerActor : PartActor
     private int _nextThread;
     private int _nextPort;
     private bool _waitsForStore;
+    private bool _hasStore;
     private LocalWrites _writes;
     private string? _diskStall;
     private bool _draining;
@@ -247,7 +248,7 @@ internal sealed class WorkerActor : PartActor
     }
 
     private void UpdateReadiness() => _readiness.SetWorker(
-        new WorkerFacts(_draining, AwaitsWrites: _writes == LocalWrites.NotYet, RejectsWrites: _writes == LocalWrites.Rejected, _diskStall));
+        new WorkerFacts(_draining, AwaitsWrites: _writes == LocalWrites.NotYet, RejectsWrites: _writes == LocalWrites.Rejected, _diskStall, _hasStore));
 
     private void StartThread()
     {
@@ -260,6 +261,7 @@ internal sealed class WorkerActor : PartActor
     private void HandlePrimaryStatus(LocalStoreStatus standing)
     {
         _writes = _writes.After(standing);
+        _hasStore = standing.Serves || (_hasStore && !standing.IsSettled);
         UpdateReadiness();
         if (!_waitsForStore)
             return;
@@ -396,7 +398,7 @@ internal sealed class WorkerActor : PartActor
 /// <param name="MaxClientCount">Returns the maximum number of clients.</param>
 /// <param name="ClientCount">Returns the number of connected clients.</param>
 /// <param name="ThreadsWithdrawn">Notifies all clients that worker threads are retiring.</param>
-/// <param name="Backup">The store's actor, if any. Ports open after the store, and allocation stops while it rejects
+/// <param name="Backup">The store's actor, if any. Ports open after the store, and other workers are preferred while it rejects
 /// writes.</param>
 internal sealed record WorkerOptions(
     int Threads,

@@ -3,7 +3,7 @@ namespace ClusterActors.Gateway.Tests;
 public class ReadinessTableSpecs
 {
     private static readonly string[] Problems =
-        ["ports", "leaving", "stalled", "drained", "loading", "rejecting", "store", "member", "fleet", "unhealthy", "degraded"];
+        ["ports", "leaving", "stalled", "drained", "loading", "rejecting", "moved", "store", "member", "fleet", "unhealthy", "degraded"];
 
     [Theory]
     [InlineData("", 200, 200, "served", "")]
@@ -15,15 +15,20 @@ public class ReadinessTableSpecs
     [InlineData("member", 503, 503, "refused", "draining notReady lastResort starting")]
     [InlineData("leaving", 503, 503, "refused", "draining notReady lastResort")]
     [InlineData("loading", 503, 503, "refused", "draining notReady starting")]
-    [InlineData("rejecting", 503, 503, "refused", "draining notReady")]
-    [InlineData("stalled", 503, 503, "refused", "draining notReady")]
+    [InlineData("rejecting", 503, 503, "refused", "draining notReady lastResort")]
+    [InlineData("stalled", 503, 503, "refused", "draining notReady lastResort")]
+    [InlineData("stalled rejecting", 503, 503, "refused", "draining notReady lastResort")]
+    [InlineData("stalled loading", 503, 503, "refused", "draining notReady")]
+    [InlineData("stalled drained", 503, 503, "refused", "draining")]
+    [InlineData("moved rejecting", 503, 503, "refused", "draining notReady")]
+    [InlineData("moved stalled", 503, 503, "refused", "draining notReady")]
     [InlineData("drained", 503, 503, "refused", "draining")]
     [InlineData("drained unhealthy leaving", 503, 503, "refused", "draining")]
     [InlineData("store fleet ports", 503, 503, "refused", "draining notReady lastResort starting")]
     [InlineData("store leaving", 503, 503, "refused", "draining notReady lastResort")]
     [InlineData("store unhealthy", 503, 503, "refused", "draining notReady lastResort")]
     [InlineData("store loading", 503, 503, "refused", "draining notReady starting")]
-    [InlineData("unhealthy rejecting", 503, 503, "refused", "draining notReady")]
+    [InlineData("unhealthy rejecting", 503, 503, "refused", "draining notReady lastResort")]
     public void The_problems_decide_the_probes_the_redirects_and_the_report(string problems, int readyz, int healthz, string withoutAllocation, string fields)
     {
         var (notReady, elsewhere, refusal, report) = Judge(problems.Split(' '));
@@ -60,7 +65,8 @@ public class ReadinessTableSpecs
         {
             PortProblem = Reason("ports"),
             IsLeaving = problems.Contains("leaving"),
-            Worker = new WorkerFacts(problems.Contains("drained"), problems.Contains("loading"), problems.Contains("rejecting"), Reason("stalled")),
+            Worker = new WorkerFacts(
+                problems.Contains("drained"), problems.Contains("loading"), problems.Contains("rejecting"), Reason("stalled"), !problems.Contains("moved")),
             StoreProblem = Reason("store"),
             MemberProblem = Reason("member"),
             FleetProblem = Reason("fleet"),
