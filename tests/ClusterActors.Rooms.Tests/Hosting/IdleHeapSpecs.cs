@@ -1,5 +1,7 @@
+using ClusterActors.Rooms.Dispatch;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -54,15 +56,41 @@ public sealed class IdleHeapSpecs
         }
     }
 
+    [Fact]
+    public async Task The_check_for_lost_writes_leaves_no_objects_behind()
+    {
+        var (clock, store) = (new FakeTimeProvider(), new RemoteStore());
+        using var stop = new CancellationTokenSource();
+        await using var rooms = new RoomHarness(store, clock: clock, services: services => ClubRoom.AddTo(services.AddSingleton(new RoomClock(clock))));
+        await rooms.Runtime.Get<ClubRoom>("chess").AsServer().CallAsync(new ClubRoom.Add("ann"));
+        var stale = new StaleRooms(rooms.Runtime.Context);
+        var before = LiveObjects.ByType(rooms, stale, stop, clock);
+
+        for (var pass = 0; pass < Passes; pass++)
+            await stale.StopLostAsync(store, stop.Token);
+
+        Assert.DoesNotContain(LiveObjects.ByType(rooms, stale, stop, clock), type => type.Value - before.GetValueOrDefault(type.Key) > Passes / 4);
+    }
+
     public sealed class Yearly : IScheduledJob
     {
         public Task RunAsync(DateTimeOffset due, CancellationToken cancel) => Task.CompletedTask;
     }
 
     /// <summary>Continues a listing on another thread, as a database does.</summary>
-    private sealed class RemoteStore : IRoomStore
+    private sealed class RemoteStore : IFailoverRoomStore
     {
         private readonly MemoryRoomStore _inner = new();
+        private int _checks;
+
+        // Every second check finds a failover, and reads the records of the running rooms.
+        public async Task<string> ReadContinuityAsync(CancellationToken cancellation)
+        {
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            return $"{_checks++ / 2}";
+        }
+
+        public async Task<string?> ReadVersionAsync(RoomKey room, CancellationToken cancellation) => (await ReadAsync(room, cancellation))?.Version;
 
         public async Task<IReadOnlyList<AlarmEntry>> ListAlarmsAsync(
             int shard, (long Due, long Token) after, long until, int limit, CancellationToken cancellation)
