@@ -11,9 +11,6 @@ internal sealed class LifeLoad : IAsyncDisposable
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    // A join waits for eight ticks of 250 ms, and the first can come immediately.
-    private static readonly TimeSpan JoinLimit = TimeSpan.FromMilliseconds(1500);
-
     private readonly LifeFleet _fleet;
     private readonly LifeJournal _journal;
     private readonly CancellationTokenSource _end = new();
@@ -115,7 +112,6 @@ internal sealed class LifeLoad : IAsyncDisposable
     private async Task ChatAsync(LifeRun node, LifeClient client)
     {
         var (self, heard, joinedAt) = ($"{node.Name}/{Interlocked.Increment(ref _senders)}", new Dictionary<string, long>(), long.MaxValue);
-        var (began, awaitsClose) = (Stopwatch.GetTimestamp(), new HashSet<string>());
         client.Heard += Hear;
         if (await client.RunAsync("join") is not ["ok"])
             return;
@@ -134,17 +130,12 @@ internal sealed class LifeLoad : IAsyncDisposable
             {
                 // A member is promised only the messages that were sent after its join.
                 var isNext = number == last + 1 || (number > last && _said[(sender, number - 1)].At < Volatile.Read(ref joinedAt));
-
-                // After a join that gave up on a silent worker, the close for a gap can follow later messages. Until then, nothing counts as heard.
-                var isLateGap = !isNext && number > last && !awaitsClose.Contains(sender) && Stopwatch.GetElapsedTime(began, joinedAt) >= JoinLimit;
-                if (isLateGap && awaitsClose.Add(sender))
-                    _journal.Step($"  client {self} has joined late and missed messages of {sender}");
-                _journal.Require(isNext || isLateGap, $"client {self} received message {number} of {sender} after message {last}");
+                _journal.Require(isNext, $"client {self} received message {number} of {sender} after message {last}");
             }
 
             heard[sender] = number;
             var said = _said[(sender, number)];
-            Note(node, $"hear {said.Node}", said.At, hasWorked: awaitsClose.Count == 0, [sender, $"{number}"]);
+            Note(node, $"hear {said.Node}", said.At, hasWorked: true, [sender, $"{number}"]);
         }
     }
 
