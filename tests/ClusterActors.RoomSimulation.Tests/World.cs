@@ -14,7 +14,7 @@ internal sealed class World
         Dice = new Dice(seed);
         Scheduler = new Scheduler(Dice);
         Journal = new Journal(Scheduler, keepsJournal);
-        Settings = new Settings(Dice);
+        Settings = new Settings(Dice, isAboutAccess: seed % 6 == 0);
         Weather = new Weather(Dice, Scheduler);
         Plans = new Plans(Dice, Scheduler, Settings);
         Table = new Table(Journal);

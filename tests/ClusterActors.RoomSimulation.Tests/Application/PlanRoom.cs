@@ -8,7 +8,7 @@ using ClusterActors.RoomSimulation.Tests.Fleet;
 
 namespace ClusterActors.RoomSimulation.Tests.Application;
 
-/// <summary>The state and the view of every room.</summary>
+/// <summary>The state of every room.</summary>
 /// <param name="Runs">The last few runs that have saved it, oldest first.</param>
 /// <param name="Banned">The users without access.</param>
 internal sealed record Tally(int[] Runs, string[] Banned);
@@ -32,11 +32,11 @@ internal sealed record Tell(int Plan) : IRoomCall;
 internal sealed record TellAwaiting(int Plan) : IRoomCall;
 
 /// <summary>A room that does what each <see cref="Plan"/> says, and reports its runs to the ledger.</summary>
-internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, IRoomView<Tally>
+internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, IRoomView<Sight>
 {
     public static IRoomCall<Answer> CallOf(Plan plan) => plan.Awaits ? new DoAwaiting(plan.Id) : new Do(plan.Id);
 
-    public Tally View(string? viewer) => State;
+    public Sight View(string? viewer) => Sight.Of(State.Runs, viewer);
 
     public int Handle(Peek call) => State.Runs.LastOrDefault();
 
@@ -108,6 +108,8 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
     {
         var verdict = !instance.IsDead && plan.Verdicts.TryDequeue(out var next) ? next : Verdict.Saves;
         world.Ledger.NoteBegun(instance, plan, Caller, verdict);
+        if (State.Banned.Contains(Caller))
+            world.Scheduler.Fail($"A call runs for a user without access: {plan} for {Caller}.");
         if (plan.Way == Way.Send && RoomTurn.Current!.Request!.IsResend)
             world.Starts.CheckSuspect(instance, plan.Room, "call:", RarePath.SuspectCall);
         if (verdict is Verdict.RefusesEarly or Verdict.ThrowsEarly)

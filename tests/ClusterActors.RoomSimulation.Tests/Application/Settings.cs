@@ -5,15 +5,19 @@ using ClusterActors.RoomSimulation.Tests.Engine;
 namespace ClusterActors.RoomSimulation.Tests.Application;
 
 /// <summary>The options and the size of the application in one run.</summary>
-internal sealed class Settings(Dice dice)
+internal sealed class Settings(Dice dice, bool isAboutAccess)
 {
     public static IReadOnlyList<string> Users { get; } = ["ann", "bob"];
 
-    /// <summary>A room awaits only the rooms after it, so there is no cycle.</summary>
-    public IReadOnlyList<RoomKey> Rooms { get; } =
-        [.. Enumerable.Range(1, dice.Between(1, 4)).Select(number => new RoomKey(dice.Chance(0.35) ? ClubRoom.Type : AccountRoom.Type, $"r{number}"))];
+    /// <summary>Whether all pages watch one room with rules, whose users often lose their access. A leak needs several users in one room.</summary>
+    public bool IsAboutAccess => isAboutAccess;
 
-    public int Instances { get; } = dice.Between(1, 3);
+    /// <summary>A room awaits only the rooms after it, so there is no cycle.</summary>
+    public IReadOnlyList<RoomKey> Rooms { get; } = isAboutAccess
+        ? [new RoomKey(ClubRoom.Type, "r1")]
+        : [.. Enumerable.Range(1, dice.Between(1, 4)).Select(number => new RoomKey(dice.Chance(0.35) ? ClubRoom.Type : AccountRoom.Type, $"r{number}"))];
+
+    public int Instances { get; } = isAboutAccess ? 2 : dice.Between(1, 3);
 
     public TimeSpan CallTimeout { get; } = TimeSpan.FromSeconds(dice.Pick(2, 5, 10));
 

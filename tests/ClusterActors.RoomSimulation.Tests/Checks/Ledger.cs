@@ -118,6 +118,19 @@ internal sealed class Ledger(World world)
             Fail($"{by} sees what is not durable: {run}.");
     }
 
+    /// <summary>Checks that what a run has saved is durable, and that a user may read it.</summary>
+    public void NoteShown(Instance instance, int id, string user)
+    {
+        var run = this[id];
+        NoteSeen(instance, id, "A page");
+        if (!instance.IsDead && !this[run.Plan.Room].HasAllowedSince(run, user))
+            Fail($"A reader sees what it may not: {instance} shows {run} to {user}.");
+    }
+
+    /// <summary>Whether a record bans a user who has access in the stored state.</summary>
+    public bool RemovesAccess(RoomKey room, RoomRecord record) =>
+        _timelines.TryGetValue(room, out var timeline) && HeadOf(record)?.Banned.Any(user => !timeline.Bans(user)) == true;
+
     public void NoteWritten(RoomKey room, RoomRecord record)
     {
         if (!_timelines.TryGetValue(room, out var timeline))
@@ -128,7 +141,7 @@ internal sealed class Ledger(World world)
             world.Plans[JsonSerializer.Deserialize<Tell>(call.Json, JsonSerializerOptions.Web)!.Plan].HasFailed = true;
         }
 
-        var head = record.State is { } state ? this[JsonSerializer.Deserialize<Tally>(state, JsonSerializerOptions.Web)!.Runs[^1]] : null;
+        var head = HeadOf(record);
         world.Journal.Note($"store: {room} is written with {(object?)head ?? "no state"}{RecordText.Of(record)}");
         if (head is null || head != timeline.Head)
             NoteState(room, timeline, head);
@@ -146,6 +159,9 @@ internal sealed class Ledger(World world)
     }
 
     private void Fail(string violation) => world.Scheduler.Fail(violation);
+
+    private Run? HeadOf(RoomRecord record) =>
+        record.State is { } state ? this[JsonSerializer.Deserialize<Tally>(state, JsonSerializerOptions.Web)!.Runs[^1]] : null;
 
     private void NoteState(RoomKey room, Timeline timeline, Run? head)
     {

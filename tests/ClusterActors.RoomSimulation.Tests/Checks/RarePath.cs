@@ -29,6 +29,9 @@ internal enum RarePath
     /// <summary>The entries of a history's segment have found another version than that of their claim.</summary>
     FencedSegment,
 
+    /// <summary>A read of a history has succeeded, and its user has lost its access meanwhile.</summary>
+    RemovalDuringRead,
+
     ReportedGap,
     SuspectAlarm,
     SuspectCall,

@@ -43,6 +43,9 @@ internal sealed class Timeline
     public bool WasReplaced(Run? run, int length) =>
         _changes.FindLastIndex(change => change.Run == run) is var index && index < length - 1 && (index >= 0 || run is null);
 
+    /// <summary>Whether a user has no access in the stored state.</summary>
+    public bool Bans(string user) => Head?.Banned.Contains(user) == true;
+
     /// <summary>Whether a user has had access in the state of a run, or in a later one.</summary>
     public bool HasAllowedSince(Run run, string user) => _changes.FindIndex(change => change.Run == run) is var index
         && (index < 0 || _changes.Skip(index).Any(change => change.Run?.Banned.Contains(user) != true));

@@ -22,6 +22,10 @@ internal enum Moment
     // The writes of a history's segment (R4).
     ClaimOfSegment,
     WriteOfSegment,
+
+    // The commit that removes a user's access, and the reply that reports it to the instance of the user's watches.
+    RemovalOfAccess,
+    DenialOfWatch,
 }
 
 /// <summary>
@@ -37,7 +41,10 @@ internal sealed class Ambushes(World world)
     private const int MaxAtOnce = 2;
 
     // Each is ambushed once. Few runs write segments at all, so those are always among them.
-    private readonly HashSet<Moment> _moments = [.. Enum.GetValues<Moment>().Where(moment => IsOfSegment(moment) || world.Dice.Chance(0.4))];
+    private readonly HashSet<Moment> _moments = world.Settings.IsAboutAccess
+        ? [.. Enum.GetValues<Moment>().Where(IsOfAccess)]
+        : [.. Enum.GetValues<Moment>().Where(moment => !IsOfAccess(moment) && (IsOfSegment(moment) || world.Dice.Chance(0.4)))];
+
     private readonly bool _overrunsLeases = world.Dice.Chance(0.2);
     private int _running;
 
@@ -65,7 +72,10 @@ internal sealed class Ambushes(World world)
         world.Scheduler.After(0, machine: null, () => world.Scheduler.Spawn(async () =>
         {
             world.Journal.Note($"fault: the {moment} of {room} by {instance} is held back");
-            Strike(instance, room);
+
+            // Only a room that runs on can overtake its own denial.
+            if (moment != Moment.DenialOfWatch || Dice.Chance(0.4))
+                Strike(instance, room);
             List<Task> calls = [];
             await UseElsewhereAsync(moment, instance, room, calls);
             calls.Add(world.Users.ReadAsync(room, instance));
@@ -79,11 +89,13 @@ internal sealed class Ambushes(World world)
 
     private static bool IsOfSegment(Moment moment) => moment is Moment.ClaimOfSegment or Moment.WriteOfSegment;
 
+    private static bool IsOfAccess(Moment moment) => moment is Moment.RemovalOfAccess or Moment.DenialOfWatch;
+
     // A frequent operation has a lower chance, so that its ambush is not always at the beginning of a run.
     private static double ChanceOf(Moment moment) => moment switch
     {
         Moment.WriteOfRecord => 0.1,
-        Moment.AdditionOfEntry or Moment.RemovalOfEntry or Moment.Publication or Moment.ClaimOfSegment => 0.3,
+        Moment.AdditionOfEntry or Moment.RemovalOfEntry or Moment.Publication or Moment.ClaimOfSegment or Moment.RemovalOfAccess => 0.3,
         _ => 0.6,
     };
 

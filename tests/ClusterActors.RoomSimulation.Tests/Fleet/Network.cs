@@ -1,5 +1,6 @@
 using System.Buffers;
 using Akka.Actor;
+using ClusterActors.Rooms;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
@@ -16,6 +17,9 @@ internal sealed class Network(World world)
         /// <summary>What this attempt has saved, if it has run.</summary>
         public Run? Run { get; set; }
 
+        /// <summary>The room, if the request is the poll of a watch.</summary>
+        public RoomKey? Watched { get; init; }
+
         public void OnReply(RoomReply reply)
         {
             if (Target is null || From.IsDead)
@@ -24,8 +28,12 @@ internal sealed class Network(World world)
                 World.Ledger.NoteDropped(Run);
             if (From == Caller)
                 Target.OnReply(reply);
+            else if (Watched is { } room && reply.Json.AsSpan().IndexOf("forbidden"u8) >= 0 && World.Ambushes.Chooses(Moment.DenialOfWatch))
+                World.Ambushes.Begin(Moment.DenialOfWatch, From, room, Carry);
             else
-                World.Network.Carry(From, Caller, World.Network.Copy(reply), Target.OnReply);
+                Carry();
+
+            void Carry() => World.Network.Carry(From, Caller, World.Network.Copy(reply), Target.OnReply);
         }
     }
 
@@ -52,7 +60,8 @@ internal sealed class Network(World world)
         }
         else if (world.Cluster.OwnerOf(request.Room)?.Scanners.Contains(request.Room) != true)
         {
-            Route(caller, request with { ReplyTo = new Return(world, caller, caller, request.ReplyTo) });
+            var back = new Return(world, caller, caller, request.ReplyTo) { Watched = request.Body is WatchRequest ? request.Room : null };
+            Route(caller, request with { ReplyTo = back });
         }
     }
 

@@ -108,8 +108,11 @@ internal sealed class StoreConnection(World world, SimulatedStore store, Instanc
         if (_newKeys.Remove(room, out var keys) && !keys.Sent.IsCompleted)
             world.Paths.Add(RarePath.KeysInFlightAtCommit);
         var sentAt = instance.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        var moment = IsForeign(expected) ? Moment.FenceAfterMove
+            : world.Settings.IsAboutAccess && world.Ledger.RemovesAccess(room, RoomRecordJson.Read(json, out _)) ? Moment.RemovalOfAccess
+            : Moment.WriteOfRecord;
         Task<string?>? sent = null;
-        return sent = SendAsync("write", room, AimAt(IsForeign(expected) ? Moment.FenceAfterMove : Moment.WriteOfRecord, room), Write, cancellation);
+        return sent = SendAsync("write", room, AimAt(moment, room), Write, cancellation);
 
         string? Write()
         {

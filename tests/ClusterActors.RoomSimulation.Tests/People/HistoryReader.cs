@@ -30,7 +30,7 @@ internal sealed class HistoryReader(World world, Page page, RoomKey room) : Read
                 continue;
             }
 
-            CheckSeen(line.Run, connection);
+            World.Ledger.NoteShown(connection.Instance, line.Run, connection.UserIdentifier);
             _entries[number] = line.Run;
         }
     }

@@ -22,9 +22,12 @@ internal sealed class Page : ICommandChannel
         _name = $"page-{number}";
         _commands = new CommandQueue(this, $"{number:x32}", new MachineClock(world.Scheduler, machine: null));
         User = _nextUser = world.Dice.Pick(Settings.Users);
-        if (world.Dice.Chance(0.4))
-            Readers.Add(new ViewReader(world, this, world.Dice.Pick(world.Settings.Rooms)));
-        if (world.Dice.Chance(0.4))
+        var watches = world.Settings.IsAboutAccess ? 0.8 : 0.4;
+        if (world.Dice.Chance(watches))
+            Readers.Add(new ViewReader(world, this, world.Dice.Pick(world.Settings.Rooms), viewer: null));
+        if (world.Settings.IsAboutAccess && world.Dice.Chance(0.5))
+            Readers.Add(new ViewReader(world, this, world.Settings.Rooms[0], Sight.Team));
+        if (world.Dice.Chance(watches))
             Readers.Add(new HistoryReader(world, this, world.Dice.Pick(world.Settings.Rooms)));
         world.Cluster.Died += Notice;
         world.Cluster.Froze += Notice;

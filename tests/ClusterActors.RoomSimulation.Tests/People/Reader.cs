@@ -20,7 +20,7 @@ internal abstract class Reader(World world, Page page, RoomKey room)
     /// <summary>Returns how it differs from its room; <see langword="null"/> if it has caught up, or its user may not read.</summary>
     public string? Lag()
     {
-        if (Timeline.Head?.Banned.Contains(page.User) == true || Difference() is not { } difference)
+        if (Timeline.Bans(page.User) || Difference() is not { } difference)
             return null;
         if (NeedsReload)
             Reload();
@@ -68,12 +68,4 @@ internal abstract class Reader(World world, Page page, RoomKey room)
     protected abstract void Clear();
 
     protected abstract string? Difference();
-
-    /// <summary>Checks that a user may see what a run has saved.</summary>
-    protected void CheckSeen(int id, Connection connection)
-    {
-        World.Ledger.NoteSeen(connection.Instance, id, "A page");
-        if (!Timeline.HasAllowedSince(World.Ledger[id], connection.UserIdentifier))
-            World.Scheduler.Fail($"A reader sees what it may not: {this} gets {World.Ledger[id]} for {connection.UserIdentifier}.");
-    }
 }

@@ -10,6 +10,7 @@ internal sealed class Users(World world)
 {
     private const int MaxRepeats = 3;
 
+    private readonly Moderator _moderator = new(world);
     private readonly double _calls = world.Dice.Rate(0.5);
     private readonly double _keyedCalls = world.Dice.Rate(0.3);
     private readonly double _deletions = world.Dice.Rate(0.1);
@@ -20,11 +21,18 @@ internal sealed class Users(World world)
 
     public IEnumerable<Reader> Readers => Pages.SelectMany(page => page.Readers);
 
-    public void Arrive() => Pages.AddRange(Enumerable.Range(1, world.Dice.Between(1, 3)).Select(number => new Page(world, number)));
+    public void Arrive() =>
+        Pages.AddRange(Enumerable.Range(1, world.Settings.IsAboutAccess ? 3 : world.Dice.Between(1, 3)).Select(number => new Page(world, number)));
 
     public void Act()
     {
         var dice = world.Dice;
+        if (world.Settings.IsAboutAccess && dice.Chance(0.7))
+        {
+            _moderator.Act();
+            return;
+        }
+
         var page = dice.Pick(Pages);
         if (dice.Chance(_logins))
             world.Scheduler.After(dice.Spread(1, 300), machine: null, page.ChangeLogin);

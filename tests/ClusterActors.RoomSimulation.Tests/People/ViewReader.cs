@@ -5,25 +5,22 @@ using ClusterActors.SignalR.Client;
 
 namespace ClusterActors.RoomSimulation.Tests.People;
 
-/// <summary>Watches a view, and applies its patches with the code of the .NET client.</summary>
-internal sealed class ViewReader(World world, Page page, RoomKey room) : Reader(world, page, room)
+/// <summary>Watches the view of its user or of a shared viewer, and applies its patches with the code of the .NET client.</summary>
+internal sealed class ViewReader(World world, Page page, RoomKey room, string? viewer) : Reader(world, page, room)
 {
-    private Tally? _view;
+    private Sight? _view;
 
     protected override async Task ReadAsync(IRoomRef source, Connection connection, Func<bool> isOpen)
     {
         var document = new ViewDocument();
-        await foreach (var change in source.WatchChangesAsync(cancellation: connection.ConnectionAborted))
+        await foreach (var change in source.WatchChangesAsync(viewer, connection.ConnectionAborted))
         {
             if (!isOpen())
                 return;
             document.Apply(JsonElement.Parse(change.Json));
-            _view = document.Read<Tally>(JsonSerializerOptions.Web);
+            _view = document.Read<Sight>(JsonSerializerOptions.Web);
             World.Journal.Note($"{this} shows the runs [{string.Join(", ", _view.Runs)}]");
-            if (_view.Runs is [.., var last])
-                CheckSeen(last, connection);
-            if (_view.Banned.Contains(connection.UserIdentifier))
-                World.Scheduler.Fail($"A reader sees what it may not: {this} shows a state that bans {connection.UserIdentifier}.");
+            Check(_view, connection);
         }
     }
 
@@ -32,4 +29,16 @@ internal sealed class ViewReader(World world, Page page, RoomKey room) : Reader(
     protected override string? Difference() => _view?.Runs.SequenceEqual(Timeline.Current.TakeLast(4).Select(run => run.Id)) == true
         ? null
         : $"shows [{string.Join(", ", _view?.Runs ?? [])}], and the room has {(object?)Timeline.Head ?? "no state"}";
+
+    private void Check(Sight view, Connection connection)
+    {
+        var user = connection.UserIdentifier;
+        if (!view.Secrets.SequenceEqual(Sight.Of(view.Runs, viewer ?? user).Secrets))
+            World.Scheduler.Fail($"A viewer gets a view that is not its own: {this} shows {{{string.Concat(view.Secrets)}}} to {viewer ?? user}.");
+        if (view.Runs is not [.., var last])
+            return;
+        World.Ledger.NoteShown(connection.Instance, last, user);
+        if (World.Ledger[last].Banned.Contains(user))
+            World.Scheduler.Fail($"A reader sees what it may not: {this} shows a state that bans {user}.");
+    }
 }
