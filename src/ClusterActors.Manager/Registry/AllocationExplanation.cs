@@ -22,8 +22,7 @@ internal static class AllocationExplanation
         { Reason: ChoiceReason.OnlyOne } => "chosen: the only one with room",
         { Reason: ChoiceReason.Trial } => "chosen: to test whether clients can reach it again",
         { Reason: ChoiceReason.Origin } => "chosen: it serves the requested data",
-        { Reason: ChoiceReason.LastResort, Chosen.Report.Impaired: not null } => "chosen: it is not ready, but no other worker has room",
-        { Reason: ChoiceReason.LastResort } => "chosen: it is starting or stopping, but no other worker has room",
+        { Reason: ChoiceReason.LastResort } => "chosen: it is not ready, but no other worker has room",
         { Reason: ChoiceReason.Key } => "chosen: first with room in the order of this key",
         { Reason: ChoiceReason.Load, Other: { } other } => Invariant(
             $"chosen: lowest load of two picked ({choice.Chosen.Load(settings):0.00##} against {other.Load(settings):0.00##})"),
