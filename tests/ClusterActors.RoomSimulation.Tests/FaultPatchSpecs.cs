@@ -18,6 +18,7 @@ public partial class FaultPatchSpecs
         var rules = Rule().Matches(File.ReadAllText(Path.Combine(Repository.Root, "docs", "contribute", "room-rules.md")))
             .Select(rule => int.Parse(rule.Groups["number"].Value, CultureInfo.InvariantCulture))
             .Select(number => FormattableString.Invariant($"R{number:00}"))
+            .Append("access")
             .ToList();
 
         Assert.Contains("R01", rules);

@@ -40,7 +40,7 @@ internal sealed class Ambushes(World world)
 
     private const int MaxAtOnce = 2;
 
-    // Each is ambushed once. Few runs write segments at all, so those are always among them.
+    // Each but a denial is ambushed once. Few runs write segments at all, so those are always among them.
     private readonly HashSet<Moment> _moments = world.Settings.IsAboutAccess
         ? [.. Enum.GetValues<Moment>().Where(IsOfAccess)]
         : [.. Enum.GetValues<Moment>().Where(moment => !IsOfAccess(moment) && (IsOfSegment(moment) || world.Dice.Chance(0.4)))];
@@ -58,7 +58,8 @@ internal sealed class Ambushes(World world)
     {
         if (!world.Weather.IsStormy || !_moments.Contains(moment) || (_running >= MaxAtOnce && !IsOfSegment(moment)) || !Dice.Chance(ChanceOf(moment)))
             return false;
-        _moments.Remove(moment);
+        if (moment != Moment.DenialOfWatch)
+            _moments.Remove(moment);
         _running++;
         world.Paths.Add(moment);
         return true;
@@ -96,6 +97,7 @@ internal sealed class Ambushes(World world)
     {
         Moment.WriteOfRecord => 0.1,
         Moment.AdditionOfEntry or Moment.RemovalOfEntry or Moment.Publication or Moment.ClaimOfSegment or Moment.RemovalOfAccess => 0.3,
+        Moment.DenialOfWatch => 0.9,
         _ => 0.6,
     };
 

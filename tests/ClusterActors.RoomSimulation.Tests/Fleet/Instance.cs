@@ -19,9 +19,13 @@ namespace ClusterActors.RoomSimulation.Tests.Fleet;
 /// <summary>One process of the application. Its rooms run on the product's <see cref="RoomRuntime"/>, and this is their node.</summary>
 internal sealed class Instance : IRoomRouter, IDisposable
 {
-    private sealed class StepClock(MachineClock time, Scheduler scheduler, Machine machine) : RoomClock(time)
+    private sealed class StepClock(MachineClock time, World world, Machine machine) : RoomClock(time)
     {
-        public override void Queue(IThreadPoolWorkItem work) => scheduler.After(0, machine, work.Execute);
+        // A commit can overtake the turn that asks the rules about its readers only if that turn is slow.
+        public override void Queue(IThreadPoolWorkItem work) => world.Scheduler.After(
+            world.Settings.IsAboutAccess && work is RoomTurn { Kind: TurnKind.View } && world.Dice.Chance(0.3) ? 3 * world.Weather.Latency() : 0,
+            machine,
+            work.Execute);
     }
 
     private readonly World _world;
@@ -38,7 +42,7 @@ internal sealed class Instance : IRoomRouter, IDisposable
         Services = release.NewServices(world.Settings)
             .AddSingleton(world)
             .AddSingleton(this)
-            .AddSingleton<RoomClock>(new StepClock(Clock, world.Scheduler, Machine))
+            .AddSingleton<RoomClock>(new StepClock(Clock, world, Machine))
             .BuildServiceProvider();
         Runtime = Services.GetRequiredService<RoomRuntime>();
         Runtime.Attach(new RoomNode(new StoreConnection(world, world.Store, this), new Audience(world, this), Clock), Host.System, _meter);

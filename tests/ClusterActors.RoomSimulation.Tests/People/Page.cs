@@ -25,7 +25,7 @@ internal sealed class Page : ICommandChannel
         var watches = world.Settings.IsAboutAccess ? 0.8 : 0.4;
         if (world.Dice.Chance(watches))
             Readers.Add(new ViewReader(world, this, world.Dice.Pick(world.Settings.Rooms), viewer: null));
-        if (world.Settings.IsAboutAccess && world.Dice.Chance(0.5))
+        if (world.Settings.IsAboutAccess && world.Dice.Chance(watches))
             Readers.Add(new ViewReader(world, this, world.Settings.Rooms[0], Sight.Team));
         if (world.Dice.Chance(watches))
             Readers.Add(new HistoryReader(world, this, world.Dice.Pick(world.Settings.Rooms)));

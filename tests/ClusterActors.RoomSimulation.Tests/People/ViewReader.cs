@@ -21,6 +21,10 @@ internal sealed class ViewReader(World world, Page page, RoomKey room, string? v
             _view = document.Read<Sight>(JsonSerializerOptions.Web);
             World.Journal.Note($"{this} shows the runs [{string.Join(", ", _view.Runs)}]");
             Check(_view, connection);
+
+            // A slow page skips versions, so it needs other patches than the pages beside it.
+            if (World.Settings.IsAboutAccess && World.Weather.IsStormy && World.Dice.Chance(0.3))
+                await Task.Delay(TimeSpan.FromMilliseconds(World.Dice.Spread(10, 1000)), connection.Instance.Clock);
         }
     }
 
