@@ -10,6 +10,9 @@ internal static class SharedSystemCheck
     private const string Loggers = "akka.loggers";
     private const string Guardian = "akka.actor.guardian-supervisor-strategy";
 
+    // Akka parses its defaults again for each caller.
+    private static readonly (string Key, string? Value)[] AkkaDefaults = ValuesOf(ConfigurationFactory.Default());
+
     /// <summary>Logs a warning for each conflict.</summary>
     public static void Run(ActorSystem system)
     {
@@ -22,7 +25,7 @@ internal static class SharedSystemCheck
                 Guardian, guardian);
         }
 
-        foreach (var key in new[] { Loggers, Guardian }.Where(key => HidesSetting(system.Settings.Config, key)))
+        foreach (var (key, _) in AkkaDefaults.Where(ofAkka => HidesSetting(system.Settings.Config, ofAkka.Key, ofAkka.Value)))
         {
             system.Log.Warning(
                 "Your setting {Key} is ignored, because it was appended after the node's defaults. "
@@ -31,21 +34,22 @@ internal static class SharedSystemCheck
         }
     }
 
+    private static (string Key, string? Value)[] ValuesOf(Config config) => [(Loggers, ValueOf(config, Loggers)), (Guardian, ValueOf(config, Guardian))];
+
+    private static string? ValueOf(Config config, string key) => config.HasPath(key) ? config.GetValue(key).ToString() : null;
+
     /// <summary>Whether the node's default is in effect although a later fallback has a value of the application.</summary>
-    private static bool HidesSetting(Config config, string key)
+    private static bool HidesSetting(Config config, string key, string? ofAkka)
     {
-        if (!IsOfNode(ValueOf(config)))
+        if (!IsOfNode(ValueOf(config, key)))
             return false;
-        var ofAkka = ValueOf(ConfigurationFactory.Default());
         for (var layer = config.Fallback; layer is not null; layer = layer.Fallback)
         {
-            if (ValueOf(layer) is { } value && value != ofAkka && !IsOfNode(value))
+            if (ValueOf(layer, key) is { } value && value != ofAkka && !IsOfNode(value))
                 return true;
         }
 
         return false;
-
-        string? ValueOf(Config layer) => layer.HasPath(key) ? layer.GetValue(key).ToString() : null;
 
         static bool IsOfNode(string? value) => value?.Contains(", ClusterActors.Actors\"", StringComparison.Ordinal) == true;
     }

@@ -53,6 +53,8 @@ internal static partial class AkkaValues
     /// <summary>Records an error for each invalid value of one source.</summary>
     public static void Check(HoconSection written, SettingsJournal journal)
     {
+        if (!written.Leaves().Any())
+            return;
         var isOfCluster = written.Find("akka.remote") is not null || written.Find("akka.cluster") is not null;
         var defaults = isOfCluster ? AkkaDefaults.All : ConfigurationFactory.Default();
         foreach (var leaf in written.Leaves().ToList())
@@ -73,6 +75,9 @@ internal static partial class AkkaValues
     /// <param name="journal">Receives the errors.</param>
     public static void TryOut(HoconSection written, Config code, SettingsJournal journal)
     {
+        if (!written.Leaves().Any(leaf => OfActorSystem.Any(leaf.IsIn)))
+            return;
+
         // A value may name a section that the user has added, such as a dispatcher.
         var ofAkka = ConfigurationFactory.Default();
         var added = written.Leaves().Where(leaf => !OfActorSystem.Any(leaf.IsIn) && AkkaConfigConversion.Find(ofAkka, leaf.Path[..^1]) is null);
