@@ -121,6 +121,9 @@ internal sealed class SystemFiles(string root)
 
     public string Text(string path)
     {
+        // Each sample reads files that many machines lack, and an exception costs more than all of the reads.
+        if (!HasFile(path))
+            return "";
         var buffer = ArrayPool<byte>.Shared.Rent(MaxBytes);
         try
         {
