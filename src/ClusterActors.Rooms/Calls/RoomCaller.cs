@@ -152,7 +152,17 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     }
 
     /// <summary>Returns the calls that are in flight. It reads all slots.</summary>
-    public IEnumerable<PendingCall> ListInFlight() => _slots.OfType<PendingCall>();
+    public IEnumerable<PendingCall> ListInFlight()
+    {
+        List<PendingCall> calls = [];
+        foreach (var call in _slots)
+        {
+            if (call is not null)
+                calls.Add(call);
+        }
+
+        return calls;
+    }
 
     /// <summary>Frees the slot of a call that has ended.</summary>
     public void Release(PendingCall call) => Interlocked.CompareExchange(ref _slots[call.Slot], null, call);
