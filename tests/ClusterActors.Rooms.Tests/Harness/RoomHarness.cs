@@ -1,17 +1,21 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Core.Worker;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Types;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace ClusterActors.Rooms.Tests;
 
@@ -85,6 +89,8 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
     /// <summary>Stands for a reported gap in <see cref="Published"/>.</summary>
     public const string Gap = "(gap)";
 
+    private static readonly ConcurrentDictionary<string, RoomCatalog> Catalogs = new();
+
     private readonly ServiceProvider _services;
     private readonly IActorRef _parent;
 
@@ -102,6 +108,7 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
         var collection = new ServiceCollection();
         (services ?? Script.AddTo)(collection);
         _services = collection
+            .AddSingleton(CatalogOf)
             .Configure<RoomOptions>(defaults => defaults.CallTimeout = TimeSpan.FromMinutes(2))
             .Configure(options ?? (_ => { }))
             .BuildServiceProvider();
@@ -195,6 +202,17 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
     Task IRoomAudience.SubscribeAsync(RoomKey room, IClient client) => throw new NotSupportedException();
 
     void IRoomAudience.Unsubscribe(RoomKey room, IClient client) => throw new NotSupportedException();
+
+    /// <summary>Shares the catalogs that have the default JSON options, because compiling one takes longer than most tests.</summary>
+    private static RoomCatalog CatalogOf(IServiceProvider services)
+    {
+        var options = services.GetRequiredService<IOptions<RoomOptions>>().Value;
+        RoomClass[] classes = [.. services.GetServices<RoomClass>()];
+        options.Json.MakeReadOnly(populateMissingResolver: true);
+        if (options is not { PublishJson: null, HubJson: null, InspectPublished: null } || !PublishedJson.IsDefault(options.Json))
+            return new RoomCatalog(options, classes);
+        return Catalogs.GetOrAdd(string.Join(' ', classes.Select(room => room.Type)), _ => new RoomCatalog(options, classes));
+    }
 }
 
 /// <summary>A router or a reply target that is a function.</summary>
