@@ -3,6 +3,7 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Connections;
 
+[Collection(nameof(AloneCollection))]
 public class BuffersSpecs
 {
     private const int MiB = 1024 * 1024;

@@ -7,6 +7,7 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Connections;
 
+[Collection(nameof(AloneCollection))]
 public abstract class FailingActorSpecs(PollEngine engine) : TransportContract(engine)
 {
     public sealed class With_epoll() : FailingActorSpecs(PollEngine.Epoll);

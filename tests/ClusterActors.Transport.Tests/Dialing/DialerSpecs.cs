@@ -11,6 +11,7 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Dialing;
 
+[Collection(nameof(AloneCollection))]
 public abstract class DialerSpecs(PollEngine engine) : TransportContract(engine)
 {
     public sealed class With_epoll() : DialerSpecs(PollEngine.Epoll);

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography;
 using Akka.Actor;
 using ClusterActors.TestSupport;
 using ClusterActors.Transport.Connections;
@@ -37,10 +38,12 @@ public abstract class TransportContract(PollEngine engine) : IAsyncLifetime
         await Host.DisposeAsync();
     }
 
+    /// <summary>Returns the same bytes for the same seed. For megabytes, a cipher is much faster than a seeded <see cref="System.Random"/>.</summary>
     protected static byte[] Random(int length, int seed = 1)
     {
         var bytes = new byte[length];
-        new Random(seed).NextBytes(bytes);
+        using var cipher = new AesGcm(SHA256.HashData(BitConverter.GetBytes(seed)), tagSizeInBytes: 16);
+        cipher.Encrypt(nonce: new byte[12], bytes, bytes, tag: new byte[16]);
         return bytes;
     }
 

@@ -8,6 +8,7 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Listening;
 
+[Collection(nameof(AloneCollection))]
 public abstract class AcceptLoopSpecs(PollEngine engine) : TransportContract(engine)
 {
     public sealed class With_epoll() : AcceptLoopSpecs(PollEngine.Epoll);

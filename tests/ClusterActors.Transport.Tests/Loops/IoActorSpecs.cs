@@ -11,6 +11,7 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Loops;
 
+[Collection(nameof(AloneCollection))]
 public abstract class IoActorSpecs(PollEngine engine) : TransportContract(engine)
 {
     public sealed class With_epoll() : IoActorSpecs(PollEngine.Epoll);

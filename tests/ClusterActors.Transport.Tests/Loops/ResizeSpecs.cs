@@ -7,6 +7,7 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Loops;
 
+[Collection(nameof(AloneCollection))]
 public abstract class ResizeSpecs(PollEngine engine) : TransportContract(engine)
 {
     public sealed class With_epoll() : ResizeSpecs(PollEngine.Epoll);
