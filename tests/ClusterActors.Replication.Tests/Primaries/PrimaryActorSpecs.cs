@@ -18,7 +18,7 @@ using ClusterActors.TestHarness;
 namespace ClusterActors.Replication.Tests.Primaries;
 
 /// <summary>The owner of business data over a real store.</summary>
-public class PrimaryActorSpecs : ActorKit
+public sealed class PrimaryActorSpecs : ActorKit
 {
     private sealed class Waiter : IDataWaiter
     {
@@ -374,94 +374,91 @@ public class PrimaryActorSpecs : ActorKit
         Assert.Equal($"499 {new EntryVersion(0, Started, 501)}", Get(store, "k49"));
     }
 
-    public class DamagedFiles : PrimaryActorSpecs
+    private async Task<string> BreakAsync(Action<string> damage)
     {
-        private async Task<string> BreakAsync(Action<string> damage)
+        var (store, actor) = await OpenAsync();
+        await PutAsync(store, "a", "1");
+        await StopAsync(actor);
+        damage(Path.Combine(_files.Root, "origin"));
+
+        var (broken, _, startup) = Start();
+        var failure = await Assert.ThrowsAsync<StoreBrokenException>(() => startup.Ready.WaitAsync(Eventually.Limit));
+        Assert.Equal("not-ready", broken.Get("a"u8).Refusal!.Code);
+        return failure.Message;
+    }
+
+    [Fact]
+    public async Task A_corrupt_log_record_fails_the_start()
+    {
+        var message = await BreakAsync(directory =>
         {
-            var (store, actor) = await OpenAsync();
-            await PutAsync(store, "a", "1");
-            await StopAsync(actor);
-            damage(Path.Combine(_files.Root, "origin"));
+            var segment = Directory.GetFiles(Path.Combine(directory, "log")).Single();
+            using var file = File.Open(segment, FileMode.Open);
+            file.Position = 64 + 20;
+            file.WriteByte(0xff);
+        });
 
-            var (broken, _, startup) = Start();
-            var failure = await Assert.ThrowsAsync<StoreBrokenException>(() => startup.Ready.WaitAsync(Eventually.Limit));
-            Assert.Equal("not-ready", broken.Get("a"u8).Refusal!.Code);
-            return failure.Message;
-        }
+        Assert.Contains(".log is damaged at byte 64: ", message, StringComparison.Ordinal);
+    }
 
-        [Fact]
-        public async Task A_corrupt_log_record_fails_the_start()
+    [Fact]
+    public async Task A_missing_log_fails_the_start()
+    {
+        var message = await BreakAsync(directory => Directory.Delete(Path.Combine(directory, "log"), recursive: true));
+
+        Assert.Contains("the store's log is missing from", message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_missing_store_metadata_file_fails_the_start()
+    {
+        var message = await BreakAsync(directory => File.Delete(Path.Combine(directory, "origin.json")));
+
+        Assert.Contains("origin.json is missing, but the directory contains data", message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_edited_store_metadata_file_fails_the_start()
+    {
+        var message = await BreakAsync(directory =>
         {
-            var message = await BreakAsync(directory =>
-            {
-                var segment = Directory.GetFiles(Path.Combine(directory, "log")).Single();
-                using var file = File.Open(segment, FileMode.Open);
-                file.Position = 64 + 20;
-                file.WriteByte(0xff);
-            });
+            var file = Path.Combine(directory, "origin.json");
+            File.WriteAllText(file, File.ReadAllText(file).Replace($"\"start\": {Started}", "\"start\": 0", StringComparison.Ordinal));
+        });
 
-            Assert.Contains(".log is damaged at byte 64: ", message, StringComparison.Ordinal);
-        }
+        Assert.Contains("origin.json cannot be used: its sha256 does not match its content", message, StringComparison.Ordinal);
+    }
 
-        [Fact]
-        public async Task A_missing_log_fails_the_start()
-        {
-            var message = await BreakAsync(directory => Directory.Delete(Path.Combine(directory, "log"), recursive: true));
+    [Fact]
+    public async Task A_store_that_a_newer_version_has_written_stops_the_start_and_is_not_touched()
+    {
+        var (store, actor) = await OpenAsync();
+        await PutAsync(store, "a", "1");
+        await StopAsync(actor);
+        var table = Directory.GetFiles(Path.Combine(_files.Root, "origin", "entries"), "*.sst").Single();
+        var bytes = await File.ReadAllBytesAsync(table);
+        bytes[^12] = 60;
+        await File.WriteAllBytesAsync(table, bytes);
 
-            Assert.Contains("the store's log is missing from", message, StringComparison.Ordinal);
-        }
+        var (_, newer, startup) = Start();
 
-        [Fact]
-        public async Task A_missing_store_metadata_file_fails_the_start()
-        {
-            var message = await BreakAsync(directory => File.Delete(Path.Combine(directory, "origin.json")));
+        var failure = await Assert.ThrowsAsync<StartupException>(() => startup.Ready.WaitAsync(Eventually.Limit));
+        Assert.Contains("this version is too old to read it. Nothing is damaged; start the newer version", failure.Message, StringComparison.Ordinal);
+        await StopAsync(newer);
+        Assert.Equal(bytes, await File.ReadAllBytesAsync(table));
+        Assert.Equal([Path.Combine(_files.Root, "origin")], Directory.GetDirectories(_files.Root));
+    }
 
-            Assert.Contains("origin.json is missing, but the directory contains data", message, StringComparison.Ordinal);
-        }
+    [Fact]
+    public async Task Missing_entries_are_rebuilt_from_a_complete_log()
+    {
+        var (store, actor) = await OpenAsync();
+        await PutAsync(store, "a", "1");
+        await StopAsync(actor);
+        Directory.Delete(Path.Combine(_files.Root, "origin", "entries"), recursive: true);
 
-        [Fact]
-        public async Task An_edited_store_metadata_file_fails_the_start()
-        {
-            var message = await BreakAsync(directory =>
-            {
-                var file = Path.Combine(directory, "origin.json");
-                File.WriteAllText(file, File.ReadAllText(file).Replace($"\"start\": {Started}", "\"start\": 0", StringComparison.Ordinal));
-            });
+        var (again, _) = await OpenAsync();
 
-            Assert.Contains("origin.json cannot be used: its sha256 does not match its content", message, StringComparison.Ordinal);
-        }
-
-        [Fact]
-        public async Task A_store_that_a_newer_version_has_written_stops_the_start_and_is_not_touched()
-        {
-            var (store, actor) = await OpenAsync();
-            await PutAsync(store, "a", "1");
-            await StopAsync(actor);
-            var table = Directory.GetFiles(Path.Combine(_files.Root, "origin", "entries"), "*.sst").Single();
-            var bytes = await File.ReadAllBytesAsync(table);
-            bytes[^12] = 60;
-            await File.WriteAllBytesAsync(table, bytes);
-
-            var (_, newer, startup) = Start();
-
-            var failure = await Assert.ThrowsAsync<StartupException>(() => startup.Ready.WaitAsync(Eventually.Limit));
-            Assert.Contains("this version is too old to read it. Nothing is damaged; start the newer version", failure.Message, StringComparison.Ordinal);
-            await StopAsync(newer);
-            Assert.Equal(bytes, await File.ReadAllBytesAsync(table));
-            Assert.Equal([Path.Combine(_files.Root, "origin")], Directory.GetDirectories(_files.Root));
-        }
-
-        [Fact]
-        public async Task Missing_entries_are_rebuilt_from_a_complete_log()
-        {
-            var (store, actor) = await OpenAsync();
-            await PutAsync(store, "a", "1");
-            await StopAsync(actor);
-            Directory.Delete(Path.Combine(_files.Root, "origin", "entries"), recursive: true);
-
-            var (again, _) = await OpenAsync();
-
-            Assert.Equal($"1 0.{Started}.2", Get(again, "a"));
-        }
+        Assert.Equal($"1 0.{Started}.2", Get(again, "a"));
     }
 }
