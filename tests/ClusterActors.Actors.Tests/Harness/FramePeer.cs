@@ -46,9 +46,9 @@ internal sealed partial class FramePeer(TcpPeer tcp) : IDisposable
         else if (length == 127)
             length = BinaryPrimitives.ReadInt64BigEndian(await Tcp.ReadExactlyAsync(8));
         var masked = (start[1] & 0x80) != 0;
-        var key = masked ? await Tcp.ReadExactlyAsync(4) : [0, 0, 0, 0];
+        var key = masked ? await Tcp.ReadExactlyAsync(4) : [];
         var payload = await Tcp.ReadExactlyAsync((int)length);
-        for (var i = 0; i < payload.Length; i++)
+        for (var i = 0; masked && i < payload.Length; i++)
             payload[i] ^= key[i % 4];
         return new Frame(start[0] & 0x0f, (start[0] & 0x80) != 0, masked, payload);
     }

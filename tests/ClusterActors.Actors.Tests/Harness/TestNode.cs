@@ -26,6 +26,7 @@ internal sealed class TestNode : IAsyncDisposable
           connection.closeTimeout = 500ms
           links { redialMin = 20ms, redialMax = 200ms }
           authority.lease = 30s
+          store.segmentSize = 4MiB
         }
         """;
 

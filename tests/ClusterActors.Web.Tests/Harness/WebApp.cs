@@ -25,7 +25,7 @@ internal sealed class WebApp : IAsyncDisposable
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = environment, ContentRootPath = _files.Root });
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        string[] all = [$"dataDirectory={_files.Root}/data", "fleetStore:partitions=2", "store:reserve=0", .. settings];
+        string[] all = [$"dataDirectory={_files.Root}/data", "fleetStore:partitions=2", "store:reserve=0", "store:segmentSize=4MiB", .. settings];
         builder.Configuration.AddCommandLine([.. all.Select(setting => $"--ClusterActors:{setting}")]);
         add(builder.Services);
         _app = builder.Build();

@@ -61,7 +61,7 @@ internal sealed class WebNode : IAsyncDisposable
         string[] all =
         [
             "node=node-1", "port=0", "akkaMember=off", $"clustersPort={cluster}", $"clustersServer=127.0.0.1:{cluster}", "http.port=0", "worker.handler=echo",
-            $"dataDirectory=\"{files.Root}\"", "akka.stdout-loglevel=OFF", "akka.loglevel=WARNING", "akka.loggers=[]",
+            $"dataDirectory=\"{files.Root}\"", "store.segmentSize=4MiB", "akka.stdout-loglevel=OFF", "akka.loglevel=WARNING", "akka.loggers=[]",
             .. prepare?.Invoke(files) ?? [], .. settings,
         ];
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });

@@ -38,7 +38,8 @@ public sealed class HealthSpecs
     [Fact]
     public async Task Both_probes_fail_while_a_node_ends_because_it_has_lost_an_actor()
     {
-        await using var node = await WebNode.StartAsync("clustersSwitch=0");
+        // The shutdown waits for the lost actor for most of this phase.
+        await using var node = await WebNode.StartAsync("clustersSwitch=0", "akka.coordinated-shutdown.phases.before-service-unbind.timeout=4s");
         await IsReadyAsync(node);
         var probed = new TaskCompletionSource();
         node.System.OnStop(StopStage.HandOver, "wait-for-the-test", () => probed.Task);
