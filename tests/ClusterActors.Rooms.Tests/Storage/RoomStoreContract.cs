@@ -301,7 +301,7 @@ public sealed class FleetRoomStoreSpecs : RoomStoreContract, IAsyncLifetime
     protected override async Task<IRoomStore> CreateAsync()
     {
         var found = new List<IFleetStore>();
-        _worker = await TestWorker.StartAsync<StoreUser>(services => services.AddSingleton(found));
+        _worker = await TestWorker.StartAsync<StoreUser>(services => services.AddSingleton(found), settings: "clustersSwitch=0");
         return new FleetRoomStore(found.Single());
     }
 }
