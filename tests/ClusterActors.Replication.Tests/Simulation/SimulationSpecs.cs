@@ -12,16 +12,22 @@ public class SimulationSpecs(ITestOutputHelper output)
     private const string SeedsVariable = "CLUSTERACTORS_BACKUP_SEEDS";
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void Random_faults_cause_no_lost_write_or_stale_read_and_service_recovers() =>
         Run(0, SeedCount, Bend.None);
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void A_partition_keeps_the_same_guarantees_with_ordered_takeovers_and_promotion_in_place() => Run(0, SeedCount, Bend.None with { IsPartition = true });
 
     [Fact]
     public void A_worker_with_a_demoted_store_and_an_unregistered_one_takes_its_partition_back() => Run(51_714, 51_715, Bend.None with { IsPartition = true });
 
     [Theory]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     [InlineData(false)]
     [InlineData(true)]
     public void A_rolled_back_worker_or_voter_disk_loses_no_acknowledged_write(bool isPartition) =>
