@@ -29,7 +29,17 @@ public interface IRoomRef
     IRoomRef AsCaller() => throw NotImplemented();
 
     /// <summary>Calls the room and returns its reply, once everything that the call saved is durable.</summary>
-    /// <remarks>While the room is moving or its worker has failed, the call waits, for at most <see cref="RoomOptions.CallTimeout"/>.</remarks>
+    /// <remarks>
+    /// While the room is moving or its worker has failed, the call waits, for at most <see cref="RoomOptions.CallTimeout"/>.
+    /// <para>
+    /// When a room awaits this call, it gets a key from the outer call, its target and its arguments. Avoid arguments whose order varies, such as
+    /// a <c>HashSet</c>. Two equal calls in one run are separate calls, unless the first has failed.
+    /// </para>
+    /// <para>
+    /// Inside <c>CallOnceAsync</c>, all calls are remembered for <c>KeyLifetime</c>. Otherwise only those that save are: for <c>KeyLifetime</c>
+    /// inside <c>Send</c>, and until the deadline inside <c>CallAsync</c>. If a failed run has only read, its retry reads again.
+    /// </para>
+    /// </remarks>
     /// <param name="call">The call. It is serialized before this method returns.</param>
     /// <param name="cancellation">Stops waiting. The call may still take effect.</param>
     /// <exception cref="RoomException">The call failed. See <see cref="RoomException.MayHaveHappened"/>.</exception>
@@ -42,6 +52,10 @@ public interface IRoomRef
     /// <summary>Calls the room once for a key. A repeat gets the first reply, also while the first call still runs, and after a crash.</summary>
     /// <remarks>
     /// A key belongs to one room and one caller, and lasts for <see cref="RoomOptions.KeyLifetime"/>. A call that is refused or fails does not use it.
+    /// <para>
+    /// The key is saved even if the call only reads. Arguments are compared as JSON, so <c>10</c> and <c>10.0</c> differ. After a refusal or
+    /// failure, the key can be used with other arguments.
+    /// </para>
     /// </remarks>
     /// <param name="call">The call. It is serialized before this method returns.</param>
     /// <param name="key">Names the operation: 1 to 256 bytes of UTF-8 without control characters.</param>

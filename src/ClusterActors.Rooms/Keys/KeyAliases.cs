@@ -12,7 +12,7 @@ namespace ClusterActors.Rooms.Keys;
 /// <item>Whenever a room stores anything under such a key, it also stores which key the alias stands for.</item>
 /// <item>A call that arrives with a stored alias continues with that key instead of its own.</item>
 /// </list>
-/// The entry is part of the stored format. Version 0.11 keeps it, and no call has its id.
+/// The entry adds about 80 bytes, and is part of the stored format. Version 0.11 keeps it, and no call has its id.
 /// </remarks>
 internal static class KeyAliases
 {
