@@ -8,7 +8,17 @@ namespace ClusterActors;
 public static class RoomRefusalExtensions
 {
     /// <summary>Turns a room's refusal into a problem response here. Earlier middleware sees its status, and later middleware its exception.</summary>
-    /// <remarks>Call it after your exception handler, request log and metrics, and before middleware that must roll back, such as a unit of work.</remarks>
+    /// <remarks>
+    /// Call it after your exception handler, request log and metrics, and before middleware that must roll back, such as a unit of work.
+    /// <para>
+    /// With or without this method, the refusal replaces the reply of middleware that catches it and replies 500. Any other reply is sent
+    /// unchanged. With hubs, <c>UseExceptionHandler</c> sends the refusal without asking your handlers.
+    /// </para>
+    /// <para>
+    /// The response loses the endpoint's cookies and headers, except those set in <c>OnStarting</c>. A refusal inside another exception, as from
+    /// <c>.Result</c>, is a failure.
+    /// </para>
+    /// </remarks>
     /// <param name="app">The application.</param>
     /// <returns>The application.</returns>
     /// <exception cref="InvalidOperationException">The application has not called <c>AddClusterActors</c>.</exception>

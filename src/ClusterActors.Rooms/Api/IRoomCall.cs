@@ -6,7 +6,7 @@ public interface IRoomCall;
 
 /// <summary>Marks a type as a call to a room. Calls and replies travel as JSON.</summary>
 /// <remarks>The room handles it in a public method named <c>Handle</c> or <c>HandleAsync</c>.</remarks>
-/// <typeparam name="TReply">The type of the reply.</typeparam>
+/// <typeparam name="TReply">The type of the reply. The method returns exactly this type, directly or in a <c>Task</c> or <c>ValueTask</c>.</typeparam>
 public interface IRoomCall<TReply>;
 
 /// <summary>Declares that a room handles a call without a result.</summary>

@@ -4,6 +4,7 @@ using ClusterActors.Actors.Worker;
 namespace ClusterActors.Rooms;
 
 /// <summary>A reference to a room. It stays valid when the room stops or moves to another worker. Thread-safe.</summary>
+/// <remarks>When a room calls another room, that call waits for the calling room's earlier writes.</remarks>
 public interface IRoomRef
 {
     /// <summary>The room's id.</summary>

@@ -73,7 +73,13 @@ public abstract class Room
     internal virtual object BoxedState => throw new NotSupportedException(NeedsState);
 
     /// <summary>Ends the current call with a reason for its caller. Nothing is saved, published or sent, and no failure is logged.</summary>
-    /// <remarks>The caller gets a <see cref="RoomException"/> with <see cref="RoomError.Refused"/>.</remarks>
+    /// <remarks>
+    /// The caller gets a <see cref="RoomException"/> with <see cref="RoomError.Refused"/>.
+    /// <para>
+    /// A calling room passes it on unless it catches it. It ends a hub's stream. In a hub's <c>OnConnectedAsync</c>, it closes the client without
+    /// a reconnect. In an alarm, a timer, <c>OnStartAsync</c> or <c>OnUnsubscribedAsync</c>, a refusal is a failure.
+    /// </para>
+    /// </remarks>
     /// <example><c>throw Refuse("The game is full.", "full")</c></example>
     /// <param name="reason">A text for the user. It is cut after 2,000 characters.</param>
     /// <param name="code">Identifies the reason for programs: 1 to 64 ASCII letters, digits, dots, hyphens or underscores.</param>
@@ -262,6 +268,10 @@ public abstract class Room<TState> : Room
     /// Replaces <see cref="State"/>. It is written when the current call has completed, and is durable before the reply leaves.
     /// If the call throws, the room returns to the state that it had before.
     /// </summary>
+    /// <remarks>
+    /// Call it after a change in place too. If you forget that, <c>TestRoom</c> throws, and the environment Development logs a warning. Keep
+    /// values that you do not want to save in fields of the room.
+    /// </remarks>
     protected void Save(TState state)
     {
         if (state is null)

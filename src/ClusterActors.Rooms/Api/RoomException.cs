@@ -75,6 +75,10 @@ public enum RoomError
     Unknown,
 
     /// <summary>The call would wait for a room that is waiting for it.</summary>
+    /// <remarks>
+    /// It fails after one second. So does a room's unawaited call to itself, if the room stays busy that long. Start background work with
+    /// <c>Task.Run</c>, whose calls wait for their turn.
+    /// </remarks>
     Cycle,
 
     /// <summary>The stored state cannot be read. It is left unchanged, and the room can still be deleted.</summary>
