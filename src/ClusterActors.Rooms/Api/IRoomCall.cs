@@ -41,7 +41,10 @@ public sealed class RoomAttribute(string name) : Attribute
     public string Name { get; } = name;
 
     /// <summary>Whether a watch of a room that does not exist is refused with the code <c>not-found</c>, without starting the room.</summary>
-    /// <remarks>Set it if clients choose the ids. A deletion then ends the watches of the view. See <see cref="IRoomRef.ExistsAsync"/>.</remarks>
+    /// <remarks>
+    /// Set it if clients choose the ids. A deletion then ends the watches of the view. See <see cref="IRoomRef.ExistsAsync"/>.
+    /// <para>It applies to the view and the history, and costs one read of the store.</para>
+    /// </remarks>
     public bool WatchOnlyIfExists { get; set; }
 }
 

@@ -99,6 +99,11 @@ public interface IRoomRef
     /// It pauses while the room moves or its worker has failed, and then continues. It costs no write, and keeps the room running.
     /// It ends with a <see cref="RoomException"/> if the view throws, refuses or is too large, if the user may not read, or if the room cannot start.
     /// In an HTTP response, it also ends when the application stops. See also <see cref="RoomAttribute.WatchOnlyIfExists"/>.
+    /// <para>
+    /// One second after that stop, a response that has not begun gets status 503. After two, a client that does not read is disconnected. A stop
+    /// or a refusal aborts any begun body other than server-sent events. Once a response has begun, <c>UseExceptionHandler</c> logs the
+    /// exception.
+    /// </para>
     /// </remarks>
     /// <typeparam name="TView">The type in the room's <see cref="IRoomView{TView}"/>, or <see cref="System.Text.Json.JsonElement"/>.</typeparam>
     /// <param name="viewer">

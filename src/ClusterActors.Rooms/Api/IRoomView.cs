@@ -8,6 +8,12 @@ using ClusterActors.Rooms.Primitives;
 namespace ClusterActors.Rooms;
 
 /// <summary>Gives a room a view, which is all that its watchers see. See <see cref="IRoomRef.WatchAsync"/>.</summary>
+/// <remarks>
+/// The declared type of a value decides which members leave the room. An abstract class, a type without members or a type with
+/// <c>[JsonDerivedType]</c> sends the whole value and the name of its type. Any other type sends only its own members.
+/// <para>.NET readers restore fields, private setters and derived types. They cannot create an interface that has members.</para>
+/// <para>A view is written in the room, so a converter knows neither the reader nor its culture. Use the viewer for that.</para>
+/// </remarks>
 /// <typeparam name="TView">The view. It is serialized as a published value is, and is limited by <see cref="RoomOptions.MaxStateBytes"/>.</typeparam>
 public interface IRoomView<out TView>
 {
@@ -24,6 +30,14 @@ public interface IRoomView<out TView>
 /// <remarks>
 /// It is serialized as a JSON Patch (RFC 6902) with the operations <c>add</c>, <c>remove</c> and <c>replace</c>, and with <c>append</c>,
 /// which extends a string. A snapshot replaces the path <c>""</c>. An <c>add</c> to an object can name the member that follows in <c>before</c>.
+/// <para>
+/// A snapshot can come at any time, and a patch is never larger. A moved item is removed and added, and a list whose order has mostly changed
+/// is sent whole. Give items an <c>Id</c>, <c>Key</c> or <c>Name</c>, so that a changed item is recognized among added and removed ones.
+/// </para>
+/// <para>
+/// Return the stream unwrapped. A wrapper in your method or a hub filter costs a thread switch per client and change. A source-generated JSON
+/// context need not list this type, but a MessagePack resolver must include the standard one.
+/// </para>
 /// </remarks>
 [EditorBrowsable(Advanced)]
 [DataContract]
