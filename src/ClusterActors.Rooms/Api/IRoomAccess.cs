@@ -1,7 +1,14 @@
 namespace ClusterActors.Rooms;
 
 /// <summary>Gives a room access rules. Its references must then name a caller, with <see cref="IRoomRef.As"/> or <see cref="IRoomRef.AsServer"/>.</summary>
-/// <remarks>The server, rooms, jobs and the operator's commands are not checked.</remarks>
+/// <remarks>
+/// The server, rooms, jobs and the operator's commands are not checked.
+/// <para>
+/// Each user is checked, even if several share one viewer. After a deletion, subscribers are checked when the room is next used, before it
+/// publishes anything. A slow reader may miss the last changes before it loses its right.
+/// </para>
+/// <para>A handler's subscriber that loses its right receives the text <c>{"$refused":{"code":"forbidden","detail":"...","room":"team/red"}}</c>.</para>
+/// </remarks>
 public interface IRoomAccess
 {
     /// <summary>
@@ -11,7 +18,7 @@ public interface IRoomAccess
     /// <remarks>
     /// It can read the state and the room's fields, and cannot change the room. If it returns false, the user gets a <see cref="RoomException"/>
     /// with the code <c>forbidden</c>. To give a reason or a code of your own, throw a refusal.
-    /// Any other exception is logged, and denies the access too.
+    /// Any other exception is logged, and denies that user the access with <see cref="RoomError.Failed"/>.
     /// </remarks>
     /// <param name="user">The name that was passed to <see cref="IRoomRef.As"/>; <see langword="null"/> for an anonymous user.</param>
     /// <param name="access">What the user wants to do.</param>

@@ -14,7 +14,10 @@ public interface IRoomRef
     string Group { get; }
 
     /// <summary>Returns a reference to the same room that acts for a user. The room reads the name as <c>Caller</c>.</summary>
-    /// <remarks>The user is also the viewer of its watches. A room with <see cref="IRoomAccess"/> decides what the user may do.</remarks>
+    /// <remarks>
+    /// The user is also the viewer of its watches, and the user of its subscriptions. A room with <see cref="IRoomAccess"/> decides what the user may do.
+    /// In a room, prefer <see cref="AsCaller"/> to <c>As(Caller)</c>, which turns the server into an anonymous user.
+    /// </remarks>
     /// <param name="user">
     /// At most 256 bytes of UTF-8 without control characters; <see langword="null"/> for an anonymous user. Take it from the server's knowledge of the user.
     /// </param>
