@@ -7,6 +7,10 @@ namespace ClusterActors.Rooms;
 /// The history of a room: numbered entries that are saved with the state, and whose number does not affect the cost of a save.
 /// See <see cref="IRoomRef.ReadHistoryAsync"/> and <see cref="IRoomRef.WatchHistoryAsync"/>.
 /// </summary>
+/// <remarks>
+/// The old value of an edited entry leaves the store with the room's next few writes, which begin right after the call and continue after a
+/// crash. No later backup has it.
+/// </remarks>
 [EditorBrowsable(Advanced)]
 public interface IRoomHistory
 {
@@ -34,6 +38,7 @@ public interface IRoomHistory
     void Erase(long number) => throw NotImplemented();
 
     /// <summary>Sets how much of the history is kept. Call it in <see cref="Room.OnStartAsync"/>. By default, everything is kept.</summary>
+    /// <remarks>The limits are stored. Call it without arguments to lift them. Readers can get an entry for up to 45 seconds beyond its age.</remarks>
     /// <param name="count">The number of newest entries to keep, at least 1; <see langword="null"/> for any number.</param>
     /// <param name="age">How long to keep an entry, at least 1 s; <see langword="null"/> for ever. It can stay up to a minute longer.</param>
     void Keep(int? count = null, TimeSpan? age = null);
@@ -42,6 +47,11 @@ public interface IRoomHistory
 }
 
 /// <summary>An entry of a room's history.</summary>
+/// <remarks>
+/// A hub writes an entry for each reader, so a converter or property can depend on the reader's user and culture. Declared types work as in a
+/// view, but reading an entry as a base type does not hide the members of its derived type.
+/// <para>With Newtonsoft.Json and MessagePack, an entry has that protocol's format, unless its type has derived types or holds JSON.</para>
+/// </remarks>
 /// <param name="Number">Its position, from 1.</param>
 /// <param name="Value">What the room has appended.</param>
 [DataContract]

@@ -121,7 +121,10 @@ public interface IRoomRef
     IAsyncEnumerable<RoomChange> WatchChangesAsync(string? viewer = null, CancellationToken cancellation = default) => throw NotImplemented();
 
     /// <summary>Reads a page of the room's history, newest first, without starting the room. It leaves out erased entries.</summary>
-    /// <remarks>A room with <see cref="IRoomAccess"/> starts, to decide about a user.</remarks>
+    /// <remarks>
+    /// A room with <see cref="IRoomAccess"/> starts, to decide about a user.
+    /// <para>To read one entry, pass <c>before: number + 1, limit: 1</c> and compare its number. If it is erased, you get an earlier one.</para>
+    /// </remarks>
     /// <param name="before">Reads only entries with a lower number; <see langword="null"/> to begin with the newest.</param>
     /// <param name="limit">The maximum number of entries, 1 to 1,000.</param>
     /// <param name="cancellation">Stops waiting.</param>
@@ -133,6 +136,10 @@ public interface IRoomRef
     /// <remarks>
     /// It leaves out erased entries, and those that cannot be read, which it logs. It ends with a <see cref="RoomException"/> of the code
     /// <c>trimmed</c> if the entry after the reader's last one was trimmed, or the room was deleted.
+    /// <para>
+    /// A watch that has no entry yet is never refused for trimming. Right after an append, a watch of the newest entries can begin a few entries
+    /// early.
+    /// </para>
     /// </remarks>
     /// <param name="after">
     /// The number of the last entry that the reader has. 0 begins with the oldest entry that is left. A negative number, down to -1,000,
@@ -142,7 +149,10 @@ public interface IRoomRef
     IAsyncEnumerable<HistoryEntry<T>> WatchHistoryAsync<T>(long after = 0, CancellationToken cancellation = default) => throw NotImplemented();
 
     /// <summary>Like <see cref="WatchHistoryAsync"/>, and also tells of each earlier entry that is replaced or erased.</summary>
-    /// <remarks>It begins with the edits that were made since the entry <paramref name="after"/> was appended, so it can repeat some.</remarks>
+    /// <remarks>
+    /// It begins with the edits that were made since the entry <paramref name="after"/> was appended, so it can repeat some.
+    /// <para>It may skip to an entry's newest value. A replacement that cannot be read is reported as an erasure.</para>
+    /// </remarks>
     /// <inheritdoc cref="WatchHistoryAsync"/>
     IAsyncEnumerable<HistoryChange<T>> WatchHistoryChangesAsync<T>(long after = 0, CancellationToken cancellation = default) => throw NotImplemented();
 
