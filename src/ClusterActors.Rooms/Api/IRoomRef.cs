@@ -11,6 +11,7 @@ public interface IRoomRef
     string Id { get; }
 
     /// <summary>The group that receives what the room publishes, for example for <see cref="IGroups.WhoIsInAsync"/>.</summary>
+    /// <remarks>In a hub, <c>Groups.RemoveFromGroupAsync</c> with this name ends a subscription on any instance.</remarks>
     string Group { get; }
 
     /// <summary>Returns a reference to the same room that acts for a user. The room reads the name as <c>Caller</c>.</summary>

@@ -54,7 +54,8 @@ public abstract class Room
     protected IRoomJobs Jobs => Turn.JobsApi;
 
     /// <summary>The subscribed clients, oldest first. It includes the one that is arriving, and not the one that is leaving.</summary>
-    /// <exception cref="InvalidOperationException">The room overrides neither <see cref="OnSubscribedAsync"/> nor
+    /// <remarks>The list survives a move and a deletion. A check every 30 seconds costs a write.</remarks>
+    /// <exception cref="InvalidOperationException">The room has no <see cref="IRoomAccess"/>, and overrides neither <see cref="OnSubscribedAsync"/> nor
     /// <see cref="OnUnsubscribedAsync"/>.</exception>
     protected IReadOnlyList<Subscriber> Subscribers => Turn.Subscribers;
 
@@ -99,6 +100,7 @@ public abstract class Room
     protected void Publish<T>(T value) => Turn.PublishValue(value, typeof(T), recipient: null);
 
     /// <summary>Sends a text to the subscribed clients as a JSON string, so that a hub's client always receives this very string.</summary>
+    /// <remarks>A handler's client receives it with quotes.</remarks>
     /// <exception cref="ArgumentException">The message is too long for a group.</exception>
     protected void PublishText(string text) => Turn.Publish(MessageKind.Text, Quote(text));
 

@@ -60,7 +60,7 @@ public sealed class RoomOptions
     /// <summary>Serializes published values and views. Only derived types are added to it. It has no effect on what is stored.</summary>
     /// <remarks>
     /// The default, <see langword="null"/>, stands for the options of the hubs' JSON protocol. Without hubs, or if you have changed
-    /// <see cref="Json"/>, it stands for <see cref="Json"/>. Public fields are added to both.
+    /// <see cref="Json"/>, it stands for <see cref="Json"/>. Public fields are added to both. A MessagePack client gets a map with the JSON names.
     /// </remarks>
     public JsonSerializerOptions? PublishJson { get; set; }
 
