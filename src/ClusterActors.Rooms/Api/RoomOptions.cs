@@ -54,6 +54,14 @@ public sealed class RoomOptions
     /// <remarks>
     /// Rooms add fields, private setters, get-only properties and derived types to these options. A saved state keeps its names when you change
     /// the naming policy. To shape what clients receive, set <see cref="PublishJson"/> or the hubs' options instead.
+    /// <para>
+    /// Do not remove a custom naming policy, because the states that were saved with it become unreadable. Converters also apply to views and
+    /// published values, unless you set <c>PublishJson</c>.
+    /// </para>
+    /// <para>
+    /// JSON for your code and for a handler's clients has <c>&lt;</c>, <c>&gt;</c>, <c>&amp;</c> and <c>'</c> escaped, unless you set an encoder.
+    /// These escapes count against the size of a message. A string with half of a surrogate pair fails the call or the save.
+    /// </para>
     /// </remarks>
     public JsonSerializerOptions Json { get; set; } = new(JsonSerializerOptions.Web);
 

@@ -15,6 +15,11 @@ namespace ClusterActors.Rooms.Json;
 /// These are simple values, and records of them whose round trip runs none of the user's code. Collections and other classes
 /// are left out even if they are immutable, because they are compared by reference, so code could tell them from a copy. That does
 /// not matter for a state, which is never shared, so <see cref="CompileIsExact"/> accepts lists too.
+/// <para>
+/// A call to a room on the same instance skips JSON for such values. Inheritance, computed properties, initializers, converters and JSON
+/// attributes other than <c>[JsonPropertyName]</c> rule a record out. A changed option other than converters and the naming policy rules out
+/// all.
+/// </para>
 /// </remarks>
 /// <param name="configured">The user's options.</param>
 /// <param name="contracts">The options that write calls and replies.</param>

@@ -6,6 +6,7 @@ using ClusterActors.Rooms.Primitives;
 namespace ClusterActors.Rooms.Json;
 
 /// <summary>Writes the values of one type so that they come back unchanged, and reads them without overlooking a member. Thread-safe.</summary>
+/// <remarks>The check costs CPU in proportion to the value's size. Calls and replies of sealed records, lists and simple values skip it.</remarks>
 internal sealed class JsonCarrier
 {
     private static readonly DateTimeOffset SampleTime = new(2030, 1, 2, 13, 37, 0, TimeSpan.Zero);

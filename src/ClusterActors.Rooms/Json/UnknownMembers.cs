@@ -6,6 +6,10 @@ using ClusterActors.Rooms.Primitives;
 namespace ClusterActors.Rooms.Json;
 
 /// <summary>Finds the members of a JSON value that the running code does not have, and carries them over into a changed value.</summary>
+/// <remarks>
+/// An item of a list is recognized if it is unchanged, has the same <c>Id</c>, <c>Key</c> or <c>Name</c>, or is the only changed item and
+/// stays at its index.
+/// </remarks>
 internal static class UnknownMembers
 {
     /// <summary>A member, an entry or an item.</summary>

@@ -11,6 +11,7 @@ namespace ClusterActors.Rooms.Primitives;
 /// <remarks>
 /// It works on finished JSON, and is no encoder. No encoder of .NET leaves emoji alone, and the keys of calls are hashes of the JSON
 /// as the application's options write it.
+/// <para>Stored and sent text escapes only quotation marks, backslashes, control characters, U+2028 and U+2029.</para>
 /// </remarks>
 internal static class JsonText
 {
