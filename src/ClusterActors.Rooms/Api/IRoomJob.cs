@@ -10,7 +10,10 @@ public interface IRoomJob<in TInput>
     /// <summary>Runs one attempt. The job ends when this returns. If it throws, it is tried again as its <see cref="JobOptions"/> say.</summary>
     /// <param name="input">What the room has passed.</param>
     /// <param name="job">Reaches the room.</param>
-    /// <param name="cancel">Cancelled when the job is stopped or times out, or its room is deleted or moves. After a move, the job starts again.</param>
+    /// <param name="cancel">
+    /// Cancelled when the job is stopped, replaced or timed out, its room is deleted or moves, or its instance stops or loses its lease.
+    /// An attempt that returns after that has not completed the job. After a move, the job starts again.
+    /// </param>
     Task RunAsync(TInput input, RoomJobContext job, CancellationToken cancel);
 }
 
@@ -49,10 +52,14 @@ public interface IRoomJobs
 }
 
 /// <summary>Work that runs on one instance of the fleet at the times of a cron expression. Register it with <c>services.AddFleetSchedule</c>.</summary>
+/// <remarks>
+/// While instances have different expressions, the one on the instance of the schedule's room applies, or that of another if it has none.
+/// A changed expression therefore applies by the end of a deployment. A time that has already come is not lost.
+/// </remarks>
 public interface IScheduledJob
 {
     /// <summary>Runs in a scope of its own. After a failure, a move or a crash, it runs again for the same time.</summary>
-    /// <param name="due">The time that has come. If several were missed, there is one run for the last of them.</param>
+    /// <param name="due">The time that has come, or the last one if several were missed. <c>jobs run</c> passes the current time.</param>
     /// <param name="cancel">Cancelled when the schedule moves to another instance.</param>
     Task RunAsync(DateTimeOffset due, CancellationToken cancel);
 }

@@ -3,7 +3,11 @@ using ClusterActors.Rooms.Records;
 namespace ClusterActors.Rooms.Jobs;
 
 /// <summary>Keeps apart the jobs that were running when a process ended, so that the next crash shows which of them is to blame. Thread-safe.</summary>
-/// <remarks>A suspect stays inside until its attempt has ended or has outlasted its probation. The least suspect ones enter first.</remarks>
+/// <remarks>
+/// A suspect stays inside until its attempt has ended or has outlasted its probation. The least suspect ones enter first.
+/// After one or two crashes in a row, all suspects run together. After three, eight run at a time, and after four or five, only one.
+/// The sixth crash gives the job up. <see cref="Job.Crashed"/> sets the pauses and the probation.
+/// </remarks>
 internal sealed class SuspectGate
 {
     private sealed class Suspect(SuspectGate gate, int maxCompany) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), IDisposable
