@@ -14,6 +14,7 @@ public static class PostgreSqlServices
     private const string RegisteredSource = "Host=(the registered NpgsqlDataSource)";
 
     /// <summary>The SQL that creates the tables in the current schema, for your migrations. The package has it as <c>schema.sql</c> too.</summary>
+    /// <remarks>With DbUp, call <c>WithVariablesDisabled()</c>, because it takes the script's quote <c>$migration$</c> for a variable.</remarks>
     public static string SchemaSql => FleetSchema.Script.Text;
 
     /// <summary>
