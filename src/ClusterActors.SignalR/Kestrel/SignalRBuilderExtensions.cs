@@ -19,6 +19,11 @@ public static class SignalRBuilderExtensions
     /// <remarks>
     /// This is the recommended way to add ClusterActors to a web application. Settings are read from the configuration section
     /// <c>ClusterActors</c>. Without any, the application runs as a single instance.
+    /// <para>
+    /// Until the application has started, the first 1,000 sends are queued. In a fleet, further sends wait for the start, as do presence,
+    /// user commands and <c>InvokeAsync</c>. They throw if it has not begun within <c>fleetStore.timeout</c>. In <c>dotnet ef</c> and
+    /// build-time OpenAPI generation, a send does nothing.
+    /// </para>
     /// </remarks>
     /// <param name="builder">The result of <c>AddSignalR</c>.</param>
     /// <param name="configure">Sets options in code.</param>
@@ -48,6 +53,7 @@ public static class SignalRBuilderExtensions
     /// <remarks>
     /// The client's <c>connectionId</c> then differs from <see cref="HubCallerContext.ConnectionId"/>. The application does not start if a
     /// hub allows stateful reconnect or excludes WebSockets. Blazor Server is not affected, and still needs sticky sessions.
+    /// So does the authentication refresh of .NET 11.
     /// </remarks>
     /// <param name="builder">The result of <see cref="AddClusterActors"/>.</param>
     /// <exception cref="InvalidOperationException"><see cref="AddClusterActors"/> has not been called.</exception>
@@ -68,6 +74,9 @@ public static class SignalRBuilderExtensions
     /// Sets the path that identifies a hub in the fleet. By default that is the first path at which this application maps it. Use this
     /// for a hub with several paths, for two hubs at one path, and in an application that sends to a hub without mapping it.
     /// </summary>
+    /// <remarks>
+    /// Clients keep their address. Without this call, a hub with several paths logs a warning, and two hubs at one path fail the start.
+    /// </remarks>
     /// <typeparam name="THub">The hub.</typeparam>
     /// <param name="builder">The result of <c>AddSignalR</c>.</param>
     /// <param name="path">The path at which the other instances map the hub, such as <c>/chat</c>.</param>
