@@ -14,6 +14,7 @@ namespace ClusterActors.SignalR;
 /// <remarks>
 /// A call affects the connections that the user has to this hub at that moment. A user without connections is not an error. If an
 /// instance does not reply, the call takes effect on the others and then throws. You can repeat it. An early call waits for the node to start.
+/// After an instance has crashed, calls throw until it returns, or for about a minute.
 /// </remarks>
 /// <typeparam name="THub">A hub of the fleet.</typeparam>
 public interface IHubUsers<THub>
