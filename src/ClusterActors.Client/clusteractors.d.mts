@@ -26,7 +26,7 @@ export interface FleetOptions {
   key?: string | null;
   /** The access token, or a function that returns one before each connection. */
   token?: string | null | (() => string | Promise<string>);
-  /** How long a server may take to reply, in ms. */
+  /** How long a server may take to reply, in ms. The default is 5000. */
   timeout?: number;
   /** The WebSocket class. Before Node.js 22, pass the one from the package `ws`. */
   webSocket?: unknown;
@@ -37,7 +37,7 @@ export class FleetClient {
   constructor(options: FleetOptions);
   /** Called for each message. */
   onmessage: (data: FleetData) => void;
-  /** Called when the state changes. */
+  /** Called when the state changes. An exception is reported as uncaught, which ends a Node.js process. */
   onstate: (state: FleetState) => void;
   /** Sends a message. Returns false, and sends nothing, if there is no connection. */
   send(data: string | ArrayBuffer | ArrayBufferView | Blob): boolean;
@@ -74,9 +74,9 @@ export class FleetStore {
   put(key: string, value: string | ArrayBuffer | ArrayBufferView, options?: { ifVersion?: string | null; expires?: number }): Promise<string | null>;
   /** Resolves with false if the key did not exist or `ifVersion` did not match. */
   remove(key: string, options?: { ifVersion?: string }): Promise<boolean>;
-  /** Replaces a JSON value without losing concurrent updates. `change` may run several times. */
+  /** Replaces a JSON value without losing concurrent updates. `change` may run several times. It also replaces the expiry. */
   update<T>(key: string, change: (value: T | undefined) => T, options?: { expires?: number }): Promise<T>;
-  /** Adds to a counter and resolves with its new value. */
+  /** Adds to a counter and resolves with its new value. It also replaces the expiry. */
   add(key: string, amount?: number, options?: { expires?: number }): Promise<number>;
   /** Yields the keys with a prefix, in byte order. */
   list(prefix?: string): AsyncGenerator<string>;
@@ -107,6 +107,9 @@ export type LiveError = Error & { statusCode?: number };
  * - `live`: the connection and all its streams work.
  * - `reconnecting`: the connection or a stream is being opened, for the first time or after a failure.
  * - `refused`: the server has denied the connection or a stream, or the connection is closed. Waiting alone does not help.
+ *
+ * The status stays `live` while a room moves or waits for its store. A `follow` that has failed is live again with its next entry,
+ * or after 5 seconds without an error.
  */
 export type LiveStatus = "live" | "reconnecting" | "refused";
 
@@ -121,7 +124,10 @@ export interface WatchOptions {
 export interface FollowOptions<TValue = any> extends WatchOptions {
   /** The number of the last entry that you already have. The default is 0. */
   after?: number;
-  /** Begins with this number of the newest entries, from 1 to 1,000, unless `after` is set. The default is all entries. */
+  /**
+   * Begins with this number of the newest entries, from 1 to 1,000, unless `after` is above 0. The default is all entries.
+   * After a reconnect before the first entry, it counts from the newest entry again.
+   */
   last?: number;
   /**
    * Called when the room replaces an entry, if the hub method returns the result of `WatchHistoryChangesAsync`. An edit can arrive again
@@ -158,11 +164,20 @@ export function follow<TValue = any>(
 export interface CommandOptions {
   /** When to give up, in ms. The default is 2 minutes. Keep it below half of the server's `RoomOptions.KeyLifetime`. */
   timeout?: number;
-  /** Stops waiting and repeating, and rejects with the signal's reason, which gets the property `mayHaveHappened`. */
+  /**
+   * Stops waiting and repeating, and rejects with the signal's reason, which gets the property `mayHaveHappened`.
+   * Commands that share a signal share its reason, whose `mayHaveHappened` is true if it is for any of them.
+   */
   signal?: AbortSignal;
 }
 
-/** Why a command has rejected. The `message` of a refusal is its reason. */
+/**
+ * Why a command has rejected. The `message` of a refusal is its reason.
+ *
+ * A `HubException` has a code if its message ends with one in parentheses. SignalR's own refusals have none. A refusal sets
+ * `mayHaveHappened` after a move of the room, or after another call that may have saved. To refuse in a hub that has queued
+ * no work, throw a `RoomException` with `RoomError.Refused`.
+ */
 export interface CommandError extends Error {
   /** The code of the refusal, if it has one, or `outcome-unknown`. */
   code?: string;
@@ -178,6 +193,10 @@ export interface CommandError extends Error {
  * `CallOnceAsync`, so the command takes effect once. It waits for the connection. The commands of a connection are sent in order, and
  * repeated in order. It rejects with a `CommandError` as soon as it is refused, and after `timeout` if its outcome is unknown.
  * If the connection's user changes meanwhile, it rejects with the code `user-changed`.
+ *
+ * It gives up early after four attempts on which the hub throws or closes the connection. `MaximumParallelInvocationsPerClient`
+ * above 1 can reorder commands. A guest who is named by the connection id is another user after each reconnect. Commands that
+ * are given before the server has named the user can pass to the next connection's user.
  */
 export function command<TResult = any>(
   connection: HubConnectionLike, method: string, args?: readonly unknown[], options?: CommandOptions): Promise<TResult>;
@@ -203,7 +222,7 @@ export const retryForever: { nextRetryDelayInMilliseconds(retry: { readonly prev
  * Calls `start()` until it succeeds, with the delays of `retryForever`. Each failure goes to `onError`, or else to the console.
  * Rejects before the next attempt if `signal` is aborted. If the negotiation gets the status 401 or 403, it rejects with an error
  * that has this `statusCode`. After the start, `onError` also receives the errors with which the server refuses or closes the connection.
- * A hub that refuses the client ends the attempts, and the status is then `refused`.
+ * A hub that refuses the client ends the attempts, and the status is then `refused`. Calling `stop()` between two attempts does not end them.
  */
 export function startWithRetry(connection: HubConnectionLike, options?: { onError?: (error: Error) => void; signal?: AbortSignal }): Promise<void>;
 

@@ -3,6 +3,11 @@ using Microsoft.AspNetCore.SignalR;
 namespace ClusterActors.SignalR.Client;
 
 /// <summary>Thrown when a command is refused, cannot be sent, or has an unknown outcome.</summary>
+/// <remarks>
+/// A <c>HubException</c> has a code if its message ends with one in parentheses. SignalR's own refusals have none. A refusal sets
+/// <c>MayHaveHappened</c> after a move of the room, or after another call that may have saved. To refuse in a hub that has queued
+/// no work, throw a <c>RoomException</c> with <c>RoomError.Refused</c>.
+/// </remarks>
 /// <param name="message">The reason of the refusal, or what has failed.</param>
 /// <param name="innerException">The last error of the hub or the connection.</param>
 public sealed class CommandException(string message, Exception? innerException = null) : HubException(message, innerException)

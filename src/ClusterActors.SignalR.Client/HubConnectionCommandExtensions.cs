@@ -9,6 +9,11 @@ public static class HubConnectionCommandExtensions
     /// <remarks>
     /// It waits for the connection. The commands of a connection are sent in order, and repeated in order. If the connection's user changes
     /// meanwhile, the command ends with the code <c>user-changed</c>.
+    /// <para>
+    /// It gives up early after four attempts on which the hub throws or closes the connection. <c>MaximumParallelInvocationsPerClient</c>
+    /// above 1 can reorder commands. A guest who is named by the connection id is another user after each reconnect. Commands that
+    /// are given before the server has named the user can pass to the next connection's user.
+    /// </para>
     /// </remarks>
     /// <param name="connection">The connection.</param>
     /// <param name="method">A hub method that passes its last argument to <c>CallOnceAsync</c>.</param>

@@ -76,7 +76,9 @@ public static class HubConnectionLiveExtensions
     /// <param name="args">Its other arguments.</param>
     /// <param name="options">Sets where to begin, receives the failures, and learns of trimmed entries.</param>
     /// <param name="cancel">Ends the reading.</param>
-    /// <remarks>An entry that does not fit <typeparamref name="T"/> is reported and skipped. With MessagePack, SignalR logs it instead.</remarks>
+    /// <remarks>
+    /// An entry that does not fit <typeparamref name="T"/> is reported and skipped. With MessagePack or Newtonsoft.Json, SignalR may only log it.
+    /// </remarks>
     public static IAsyncEnumerable<FollowedEntry<T>> FollowAsync<T>(
         this HubConnection connection, string method, object?[] args, LiveOptions? options = null, CancellationToken cancel = default) =>
         connection.FollowChangesAsync<T>(method, args, options, cancel)
