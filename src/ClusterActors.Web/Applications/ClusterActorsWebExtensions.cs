@@ -51,7 +51,11 @@ public static class ClusterActorsWebExtensions
     /// Stores the Data Protection keys in the fleet store, so that cookies and antiforgery tokens are valid on every instance. This also
     /// adds the node.
     /// </summary>
-    /// <remarks>The keys are not encrypted unless you also call a method such as <c>ProtectKeysWithCertificate</c>.</remarks>
+    /// <remarks>
+    /// The keys are not encrypted unless you also call a method such as <c>ProtectKeysWithCertificate</c>. An instance that cannot read them
+    /// within <c>fleetStore.timeout</c> at its start logs an error, and tries again when a request needs them. It never uses a key of its own.
+    /// Instances notice a revoked or manually created key within 24 hours or at a restart, and the keys of a restored backup immediately.
+    /// </remarks>
     /// <param name="builder">The result of <c>AddDataProtection</c>.</param>
     public static IDataProtectionBuilder PersistKeysToClusterActors(this IDataProtectionBuilder builder)
     {
@@ -71,6 +75,11 @@ public static class ClusterActorsWebExtensions
     }
 
     /// <summary>Adds an <see cref="IDistributedCache"/> in the fleet store, for values of almost 1 MiB. This also adds the node.</summary>
+    /// <remarks>
+    /// A key is any string. Absolute expiry follows the reader's clock. Sliding expiry is up to 10 % late, and at most one minute.
+    /// While the store is unavailable, calls throw after <c>fleetStore.timeout</c>, and on PostgreSQL immediately after the first 3 seconds.
+    /// If only writes fail, a read waits up to a second to renew a sliding expiry and still returns the value, but <c>Refresh</c> throws.
+    /// </remarks>
     /// <param name="services">The services of the host.</param>
     public static IServiceCollection AddClusterActorsDistributedCache(this IServiceCollection services)
     {
