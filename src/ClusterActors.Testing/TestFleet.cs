@@ -18,7 +18,8 @@ namespace ClusterActors.Testing;
 
 /// <summary>
 /// Runs several workers and a manager inside the test process, on free local ports and with data in a temporary folder. The
-/// manager stays until the end, so you can kill or stop any worker. Failover takes about two seconds.
+/// manager stays until the end, so you can kill or stop any worker. Failover takes about two seconds, with <c>authority.lease=2s</c>.
+/// A kill cannot interrupt a running call of your handler.
 /// </summary>
 /// <remarks>
 /// <code>

@@ -14,7 +14,7 @@ namespace ClusterActors.Testing;
 
 /// <summary>
 /// Runs a handler in a worker inside the test process. The worker listens on free local ports, is its own manager and stores
-/// the handler's data in a temporary folder.
+/// the handler's data in a temporary folder, without a replica.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -76,7 +76,8 @@ public sealed class TestWorker : IAsyncDisposable
     /// <param name="services">
     /// Adds or replaces services. The defaults are <c>ILogger&lt;T&gt;</c> (which writes to <see cref="Log"/>),
     /// <see cref="TimeProvider"/> (which is <paramref name="clock"/>), <c>IConfiguration</c>, and the services that
-    /// <c>ConfigureServices</c> in the handler's assembly registers. Hosted services start and stop with the worker.
+    /// <c>ConfigureServices</c> in the handler's assembly registers. Hosted services start and stop with the worker,
+    /// unless you call <c>services.RemoveAll&lt;IHostedService&gt;()</c>.
     /// </param>
     /// <param name="clock">The clock for all of the worker's timeouts; real time by default.</param>
     /// <param name="settings">Overrides of the form <c>key=value</c>, as for <c>--set</c>.</param>
