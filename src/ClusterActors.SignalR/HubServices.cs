@@ -17,7 +17,18 @@ public static class HubServices
     /// Adds a node whose worker serves SignalR hubs. Settings are read from the <c>ClusterActors</c> section. Configure
     /// SignalR, authentication and authorization as in any ASP.NET Core application.
     /// </summary>
-    /// <remarks>Your middleware does not run for these hubs. Prefer <c>AddSignalR().AddClusterActors()</c>, which keeps them on Kestrel.</remarks>
+    /// <remarks>
+    /// Your middleware does not run for these hubs. Prefer <c>AddSignalR().AddClusterActors()</c>, which keeps them on Kestrel. To silence the
+    /// warning about that, set the log level of <c>ClusterActors.SignalR.Middleware</c> to <c>Error</c>.
+    /// <para>
+    /// The worker serves no other clients, and <c>worker.limits</c> counts a negotiate request as a connection. Calls run on the thread pool.
+    /// <c>IUserIdProvider</c> is called twice per connection, first without a protocol.
+    /// </para>
+    /// <para>
+    /// Until the node has started, 1,000 sends and group changes are queued. Further ones wait, as do <c>InvokeAsync</c> and presence, so do
+    /// not await them in the <c>StartAsync</c> of an earlier service. A send after the stop has no effect.
+    /// </para>
+    /// </remarks>
     /// <example><c>services.AddClusterActorsHubs(configuration, hubs => hubs.MapHub&lt;ChatHub&gt;("/chat"))</c></example>
     /// <param name="services">The services of the host.</param>
     /// <param name="configuration">The configuration of the host.</param>
