@@ -69,7 +69,9 @@ public static class NodeRegistration
     /// <remarks>
     /// This is the recommended way to host a handler. For hubs, call <c>AddSignalR().AddClusterActors()</c> instead.
     /// It also registers <see cref="IBusinessHost"/>, <see cref="IFleetStore"/> and <see cref="IDataOrigins"/>. If the application
-    /// calls <c>AddAkka</c> too, before or after, the node runs in a separate actor system.
+    /// calls <c>AddAkka</c> too, before or after, the node runs in a separate actor system, which starts after yours and stops before it.
+    /// Register the node before your hosted services. Until it has started, sends return false, <see cref="IBusinessHost.Groups"/> throws,
+    /// and a service must not await a store in <c>StartAsync</c>. Your host handles signals, and .NET exits immediately on SIGHUP.
     /// </remarks>
     /// <typeparam name="THandler">The handler type. Its constructor can take any service of the host.</typeparam>
     /// <param name="services">The services of the host.</param>
