@@ -1,4 +1,4 @@
-# docs/operate/helm.md describes this chart.
+# README.md describes this chart.
 
 image:
   # Required. Build the image with docker/Dockerfile, add your handler, and push it to your registry.
@@ -67,7 +67,7 @@ workers:
   publicAddress: ""
   # How long a stopping pod may take to move its data away. The shutdown itself gets 45 seconds more.
   preStopSeconds: 600
-  # To change the size later, see docs/operate/helm.md.
+  # To change the size later, see the chart's README.md.
   storage:
     size: 10Gi
     className: ""

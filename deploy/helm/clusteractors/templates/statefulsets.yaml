@@ -12,7 +12,7 @@
 {{- /* Kubernetes refuses another claim template, but only after Helm has changed the other resources. */}}
 {{- $claim := (first $current.spec.volumeClaimTemplates).spec }}
 {{- if ne (include "clusteractors.bytes" $claim.resources.requests.storage) (include "clusteractors.bytes" $values.storage.size) }}
-{{- fail (printf "%ss.storage.size is %s, but the StatefulSet %s-%s has %s, and Kubernetes cannot change that. Nothing was changed. Follow 'Enlarge the volumes' in docs/operate/helm.md." $role $values.storage.size $name $role $claim.resources.requests.storage) }}
+{{- fail (printf "%ss.storage.size is %s, but the StatefulSet %s-%s has %s, and Kubernetes cannot change that. Nothing was changed. Follow 'Enlarge the volumes' in the chart's README.md." $role $values.storage.size $name $role $claim.resources.requests.storage) }}
 {{- end }}
 {{- if ne ($claim.storageClassName | default "") ($values.storage.className | default "") }}
 {{- fail (printf "%ss.storage.className must stay %q, because Kubernetes cannot change it in the StatefulSet %s-%s. Nothing was changed." $role ($claim.storageClassName | default "") $name $role) }}
