@@ -1,4 +1,5 @@
-# Alert rules for Prometheus. docs/reference/alerts.md lists what to do for each alert.
+# Alert rules for Prometheus. The description of each alert says what to do.
+# After you change a rule, run: promtool test rules monitoring/alerts.test.yml
 # The severity "page" needs immediate attention. The severity "ticket" can wait for working hours.
 #
 # A counter of errors may appear only with its first error, which increase() does not see. These rules therefore use
@@ -28,7 +29,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "1 % of the calls of {{ $labels.clusteractors_hub }}.{{ $labels.clusteractors_method }} take longer than {{ $value | humanizeDuration }}"
-          description: "A trace shows whether the time is spent in the hub, in a room or in its save."
+          description: "A trace shows whether the time is spent in the hub, in a room or in its save. Move slow work into a job."
 
       - alert: ClusterActorsRoomCallsFail
         expr: |
@@ -82,7 +83,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "{{ $value }} jobs of {{ $labels.job }} wait for others to end"
-          description: "Jobs have been queueing for 30 minutes. Run 'clusteractors jobs list' to find those that hang, or raise the limit for running jobs."
+          description: "Jobs have been queueing for 30 minutes. Run 'clusteractors jobs list' to find those that hang, or raise the limit for running jobs. You can also add an instance."
 
       # On PostgreSQL an instance holds no data, so this fires only if none is left. The next three alerts cover the rest.
       - alert: ClusterActorsNodeDown
@@ -91,7 +92,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} is down"
-          description: "Prometheus has not reached this node's HTTP port for one minute. The node has stopped, or its machine or the network is down."
+          description: "Prometheus has not reached this node's HTTP port for one minute. The node has stopped, or its machine or the network is down. Check the machine and the node's log."
 
       - alert: ClusterActorsInstanceMissing
         expr: up{job=~"cluster-actors.*"} == 0 and on (job) clusteractors_database_reachable
@@ -114,7 +115,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.job }} has no instance"
-          description: "Service discovery finds no instance of a fleet that was running within the last hour."
+          description: "Service discovery finds no instance of a fleet that was running within the last hour. Start the application."
 
       - alert: ClusterActorsNoAuthority
         expr: sum by (job) (clusteractors_authority_held) == 0
@@ -122,7 +123,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.job }} has no leader"
-          description: "New clients are not allocated, and commands are refused. Connected clients are still served. A majority of the voters must be running and able to reach each other."
+          description: "New clients are not allocated, and commands are refused. Connected clients are still served. A majority of the voters must be running and able to reach each other. Bring them back. If they are permanently lost, follow 'Recover from a lost majority' in docs/operate/leadership.md."
 
       # A restarted voter cannot vote for one lease, which is at most 5 minutes.
       - alert: ClusterActorsVoterWithoutVote
@@ -131,7 +132,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.service_instance_id }} is a voter, but cannot vote"
-          description: "The fleet tolerates one failure fewer than it should. The node's /readyz has the reason. If it has lost its disk, run 'clusteractors readmit NODE'."
+          description: "The fleet tolerates one failure fewer than it should. The node's /readyz has the reason. If it has lost its disk, run 'clusteractors readmit NODE'. In a new fleet, start all voters."
 
       - alert: ClusterActorsOutsideFleet
         expr: clusteractors_node_in_fleet == 0 unless on (job, instance) clusteractors_authority_can_vote == 0
@@ -147,7 +148,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.service_instance_id }} cannot use the fleet's PostgreSQL database"
-          description: "Its calls to rooms and the fleet store fail. The node's log has the reason."
+          description: "Its calls to rooms and the fleet store fail. The node's log has the reason. Check PostgreSQL. The fleet recovers by itself when it returns."
 
       # A conflict, a missing key and an invalid call are replies of a working store. One failover ends before the alert fires.
       - alert: ClusterActorsStoreCallsFail
@@ -159,7 +160,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $value | humanize }} calls to the fleet store of {{ $labels.job }} have failed in 5 minutes"
-          description: "More than 5 % of the calls are refused or time out. The log and the callers' exceptions have the cause."
+          description: "More than 5 % of the calls are refused or time out. The log and the callers' exceptions have the cause. Look for a held lock or a revoked grant in PostgreSQL, or a partition without a primary."
 
       # An unreachable database and a stalled disk have alerts of their own.
       - alert: ClusterActorsImpaired
@@ -170,7 +171,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.service_instance_id }} cannot do all of its work: {{ $labels.clusteractors_state }}"
-          description: "not_ready: other nodes can do the work, and /readyz has the reason. degraded: the cause may affect all nodes, and the health check and the log have it."
+          description: "not_ready: other nodes can do the work, and /readyz has the reason. degraded: the cause may affect all nodes, and the health check and the log have it. Remove the cause. The node recovers without a restart."
 
       # A lost node counts until it returns or manager.keepGone has passed, and on PostgreSQL not at all. The second term serves a leader of version 0.6.
       - alert: ClusterActorsServerLost
@@ -183,7 +184,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $value }} nodes of {{ $labels.job }} are lost"
-          description: "These nodes stopped reporting to the leader without shutting down. Run 'clusteractors status' to list them."
+          description: "These nodes stopped reporting to the leader without shutting down. Run 'clusteractors status' to list them. The alert ends when they return, or after manager.keepGone."
 
       - alert: ClusterActorsFleetAlmostFull
         expr: sum by (job) (clusteractors_fleet_client_count / clusteractors_fleet_client_limit and on (job, instance) clusteractors_authority_held == 1) > 0.9
@@ -191,14 +192,14 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.job }} is at {{ $value | humanizePercentage }} of its client capacity"
-          description: "Start another worker, or raise worker.maxClientCount if CPU and memory allow it."
+          description: "Start another worker, or raise worker.maxClientCount if CPU and memory allow it. You can also undrain a drained worker."
 
       - alert: ClusterActorsNoRoom
         expr: sum by (job) (increase(clusteractors_manager_allocations_total{clusteractors_result="no_capacity"}[5m])) > 0
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.job }} cannot allocate clients"
-          description: "In the last 5 minutes, a client was refused because no worker had capacity. Run 'clusteractors allocate --explain' to see the reason for each worker."
+          description: "In the last 5 minutes, a client was refused because no worker had capacity. Run 'clusteractors allocate --explain' to see the reason for each worker. Add or undrain a worker, or raise worker.maxClientCount."
 
       - alert: ClusterActorsWorkersNotReached
         expr: sum by (job) (rate(clusteractors_manager_unclaimed_leases_total[10m])) / sum by (job) (rate(clusteractors_manager_allocations_total{clusteractors_result="granted"}[10m])) > 0.2
@@ -214,7 +215,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "{{ $labels.service_instance_id }} refuses clients: {{ $labels.clusteractors_reason }}"
-          description: "full: the worker has reached worker.maxClientCount. limit: connections per address or per second exceed worker.limits."
+          description: "full: the worker has reached worker.maxClientCount. limit: connections per address or per second exceed worker.limits. For full, add capacity. For limit, raise worker.limits, or add the load balancer to security.trustedProxies."
 
       - alert: ClusterActorsDraining
         expr: clusteractors_worker_draining == 1
@@ -284,7 +285,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "The last backup of {{ $labels.job }} is more than two days old"
-          description: "Check the job that backs up the fleet."
+          description: "Check the job that backs up the fleet. Run 'clusteractors backup export FILE' to take a backup now."
 
       - alert: ClusterActorsDiskAlmostFull
         expr: clusteractors_data_filesystem_available_bytes < 2e9
@@ -292,7 +293,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $value | humanize1024 }}B are free on the data disk of {{ $labels.service_instance_id }}"
-          description: "Below store.reserve (256 MiB by default), the worker rejects puts and receives new clients only as a last resort."
+          description: "Below store.reserve (256 MiB by default), the worker rejects puts and receives new clients only as a last resort. Free some space."
 
       - alert: ClusterActorsDiskStalled
         expr: clusteractors_data_disk_stalled == 1
@@ -300,7 +301,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "The data disk of {{ $labels.service_instance_id }} does not respond"
-          description: "The worker receives new clients only as a last resort, and its data is unavailable. It recovers when the disk does. 'clusteractors backup adopt' moves the data to another worker."
+          description: "The worker receives new clients only as a last resort, and its data is unavailable. It recovers when the disk does. 'clusteractors backup adopt' moves the data to another worker. Check the disk or its network."
 
       - alert: ClusterActorsRoomAlarmsOverdue
         expr: clusteractors_rooms_alarms_overdue > 0
@@ -324,7 +325,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "The schedule {{ $labels.clusteractors_schedule }} is late by {{ $value | humanizeDuration }}"
-          description: "Its last run has not ended, or its next cannot begin. Run 'clusteractors jobs list' to see which."
+          description: "Its last run has not ended, or its next cannot begin. Run 'clusteractors jobs list' to see which. Cancel a run that hangs, or look for the cause in the log."
 
       - alert: ClusterActorsProjectionLags
         expr: max by (job, clusteractors_projection) (clusteractors_rooms_projection_lag_seconds) > 60
@@ -332,7 +333,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "The projection {{ $labels.clusteractors_projection }} is {{ $value | humanizeDuration }} behind its rooms"
-          description: "Its target is down or too slow, or it fails for some rooms. Run 'clusteractors projections list' to see which."
+          description: "Its target is down or too slow, or it fails for some rooms. Run 'clusteractors projections list' to see which. Bring the target back, or correct what the failing rooms report."
 
       - alert: ClusterActorsSchedulePaused
         expr: max by (job, clusteractors_schedule) (last_over_time(clusteractors_rooms_schedule_paused[5m])) == 1
@@ -355,4 +356,4 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "Pending output on {{ $labels.service_instance_id }} uses {{ $value | humanizePercentage }} of its memory limit"
-          description: "Clients read too slowly. At 100 %, the worker closes the connections with the most pending output."
+          description: "Clients read too slowly. At 100 %, the worker closes the connections with the most pending output. The usual cause is a broadcast to many slow clients."
