@@ -37,7 +37,8 @@ internal static class DevCommand
         var verbose = new Option<bool>("--verbose") { Description = "Show the whole log of every node, not only errors." };
         var project = new Option<string>("--project")
         {
-            Description = "Build your web project, and run instances of it behind one address. Give its file or directory.",
+            Description = "Build your web project, and run instances of it behind one address. Give its file or directory. launchSettings.json is "
+                + "not read, and changed code needs a new start.",
             HelpName = "PATH",
         };
         var noBuild = new Option<bool>("--no-build") { Description = "With --project: run the result of the last build." };

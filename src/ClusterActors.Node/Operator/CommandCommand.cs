@@ -14,14 +14,22 @@ internal static class CommandCommand
     {
         var options = new OperatorOptions();
         var node = CommandTarget.Create(ArgumentArity.ZeroOrOne);
-        var all = new Option<bool>("--all") { Description = "Send the command to every worker that is up or draining, instead of NODE.", Recursive = true };
+        var all = new Option<bool>("--all")
+        {
+            Description = "Send the command to every worker that is up or draining, instead of NODE. If one refuses, the others still execute it.",
+            Recursive = true,
+        };
         var seq = new Option<string?>("--seq")
         {
-            Description = "Get the outcome of an earlier command whose reply was lost. The command is not executed twice.",
+            Description = "Get the outcome of an earlier command whose reply was lost. The command is not executed twice. A worker remembers "
+                + "1,000 commands for 10 minutes, until it restarts.",
             HelpName = "seq",
             Recursive = true,
         };
-        var command = new Command("command", "Change the threads, event loops, ports or log levels of a running worker.") { node, all, seq };
+        var command = new Command(
+            "command",
+            "Change the threads, event loops, ports or log levels of a running worker. You cannot remove the last thread, event "
+            + "loop or port.") { node, all, seq };
         options.AddTo(command, recursive: true);
         foreach (var verb in CommandVerbs.Create(RunAsync))
         {
@@ -137,7 +145,9 @@ internal static class CommandVerbs
             HelpName = "seconds",
             CustomParser = result => WholeNumber.Parse(result, "--drain", 0, int.MaxValue),
         };
-        var command = new Command("close-port", "Close a client port.") { port, drain };
+        var command = new Command(
+            "close-port",
+            "Close a client port. A draining worker may close its last port, and 'undrain' does not reopen it.") { port, drain };
         command.SetAction((parsed, cancellation) =>
             run(new ServerCommand.ClosePort(parsed.GetRequiredValue(port), parsed.GetValue(drain)), parsed, cancellation));
         return command;

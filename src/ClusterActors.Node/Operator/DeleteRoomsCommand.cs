@@ -12,11 +12,12 @@ internal static class DeleteRoomsCommand
     public static Command Create(OperatorConsole console)
     {
         var options = new OperatorOptions();
-        var type = new Argument<string>("TYPE") { Description = "The room's type. No worker needs to have its code." };
+        var type = new Argument<string>("TYPE") { Description = "The room's type. No worker needs to have its code, but one must register some room type." };
         var id = new Argument<string?>("ID") { Description = "The room's id.", Arity = ArgumentArity.ZeroOrOne };
         var all = new Option<bool>("--all") { Description = "Delete all rooms of the type." };
         var yes = new Option<bool>("--yes", "-y") { Description = "Skip the confirmation prompt." };
-        var command = new Command("delete", "Delete the state and the alarms of a room, or of all rooms of a type. No room is started.") { type, id, all, yes };
+        var command = new Command(
+            "delete", "Delete the state, history, jobs and alarms of a room, or of all rooms of a type. No room is started.") { type, id, all, yes };
         options.AddTo(command);
         command.Validators.Add(result =>
         {

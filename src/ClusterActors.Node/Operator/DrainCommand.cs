@@ -14,12 +14,13 @@ internal static class DrainCommand
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne);
         var wait = new Option<bool>("--wait", "-w")
         {
-            Description = "Wait until the worker has no clients and no outstanding leases. After Ctrl-C, it stays drained.",
+            Description = "Wait until the worker has no clients and no outstanding leases. A timeout or Ctrl-C exits with 1, and the worker stays drained.",
         };
         var timeout = DurationOption.Create("--timeout", "Maximum time for --wait, such as 60s, 5m or 1h. Default: no limit.");
         var pace = new MoveOptions("the connected clients", hasDefault: false);
         var command = new Command(
-            "drain", "Stop sending new clients to a worker. Its current clients stay, unless you give --over or --rate.") { node, wait, timeout };
+            "drain",
+            "Stop sending new clients to a worker. By default, hub clients are told to reconnect, and those of a handler stay.") { node, wait, timeout };
         pace.AddTo(command);
         command.Validators.Add(result =>
         {

@@ -15,7 +15,12 @@ internal static class ExchangeCommand
     {
         var from = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the sending worker.", "FROM");
         var to = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the receiving worker, or its cluster address as host:port.", "TO");
-        var content = new Option<string?>("--content") { Description = "Send this text to the receiver's handler and print the reply.", HelpName = "text" };
+        var content = new Option<string?>("--content")
+        {
+            Description = "Send this text to the receiver's handler and print the reply. With the handler chat, try "
+                + "'event=said&room=lobby&name=Operator&text=Hello'.",
+            HelpName = "text",
+        };
         var data = new Option<string?>("--data")
         {
             Description = "Copy the entries whose keys start with this prefix (\"\" for all). If interrupted, run the command again.",

@@ -17,7 +17,11 @@ internal static class HealthCommand
     public static Command Create(OperatorConsole console)
     {
         var settings = new SettingsOptions();
-        var live = new Option<bool>("--live") { Description = "Check only that the node responds. A draining worker is live, but not ready." };
+        var live = new Option<bool>("--live")
+        {
+            Description = "Check only that the node responds. A draining worker is live, but not ready. If the HTTP port is off, this connects to "
+                + "a client port or the cluster port.",
+        };
         var command = new Command("health", "Check the node on this machine, given the settings that it runs with. Exits with 0 only if it is ready.") { live };
         settings.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>

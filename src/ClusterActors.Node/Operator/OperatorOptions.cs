@@ -17,7 +17,7 @@ internal sealed class OperatorOptions
 
     public Option<ServerAddress[]> Managers { get; } = new("--manager", "-m")
     {
-        Description = "Cluster address of a manager. Repeat the option to try several in order.",
+        Description = "Cluster address of a manager. Repeat the option to try several in order. One that does not reply within 1 second is skipped.",
         HelpName = "host:port",
         Arity = ArgumentArity.OneOrMore,
         CustomParser = ParseManagers,

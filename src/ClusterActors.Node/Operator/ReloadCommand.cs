@@ -30,7 +30,9 @@ internal static class ReloadCommand
             Arity = ArgumentArity.ZeroOrMore,
         };
         var dryRun = new Option<bool>("--dry-run") { Description = "Only show what would change, and which secrets each node accepts." };
-        var command = new Command("reload", "Apply changed settings to running nodes, and list the changes that need a restart.") { nodes, dryRun };
+        var command = new Command(
+            "reload",
+            "Apply changed settings to running nodes, and list the changes that need a restart. It needs no leader.") { nodes, dryRun };
         return command.Runs(console, async call =>
         {
             if (await FindAsync(call.Client, call.Get(nodes) ?? [], console, call.Cancellation) is not { } targets)

@@ -39,7 +39,8 @@ internal static class RoomsCommand
         var type = new Argument<string?>("TYPE") { Description = "List only rooms of this type.", Arity = ArgumentArity.ZeroOrOne };
         var count = new Option<int>("--count", "-n")
         {
-            Description = "Maximum number of running rooms to list. With 0, only the counts are shown, which viewers may see too.",
+            Description = "Maximum number of running rooms to list. With 0, only the counts and schedules are shown, which viewers may see too, "
+                + "without the errors.",
             HelpName = "N",
             CustomParser = result => WholeNumber.Parse(result, "--count", 0, RoomsRequest.MaxCount),
             DefaultValueFactory = _ => UsualCount,

@@ -69,7 +69,10 @@ internal static class CheckConfigCommand
 {
     public static Command Create(OperatorConsole console)
     {
-        var file = new Argument<string>("FILE") { Description = "The HOCON file to check." };
+        var file = new Argument<string>("FILE")
+        {
+            Description = "The HOCON file to check. Its akka.remote and akka.cluster are checked only if the node uses them.",
+        };
         var set = RunCommand.SetOption();
         var environment = RunCommand.EnvironmentOption();
         var command = new Command("check-config", "Validate a configuration file without starting a node.") { file, set, environment };

@@ -17,7 +17,8 @@ internal static class StatusCommand
         var watch = new Option<bool>("--watch", "-w") { Description = "Refresh every second until you press Ctrl-C." };
         var events = new Option<int>("--events")
         {
-            Description = $"Also show the last N events (at most {FleetEvent.MaxEvents}), such as server state changes, commands and leader changes.",
+            Description = $"Also show the last N events (at most {FleetEvent.MaxEvents}), such as server state changes, commands and leader "
+                + "changes. If the fleet has a secret, this needs at least the viewer secret.",
             HelpName = "N",
             CustomParser = result => WholeNumber.Parse(result, "--events", 0, FleetEvent.MaxEvents),
         };

@@ -9,7 +9,7 @@ internal static class VotersCommand
 {
     public static Command Create(OperatorConsole console) => new("voters", "Add or remove a voter while the fleet serves. 'status' lists the voters.")
     {
-        CreateChange(console, "add", "Let a running manager or worker vote. All present voters must be running.", adds: true),
+        CreateChange(console, "add", "Let a running manager or worker vote. All present voters must be running. A worker becomes a witness.", adds: true),
         CreateChange(console, "remove", "Stop counting the vote of a server, which may be running or lost. It must not be the leader.", adds: false),
     };
 

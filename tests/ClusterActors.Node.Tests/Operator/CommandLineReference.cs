@@ -15,7 +15,7 @@ internal static partial class CommandLineReference
     private const string Introduction = """
         # Command line
 
-        <!-- Generated from src/ClusterActors.Node by CommandLineReferenceSpecs. Do not edit. To regenerate it, run:
+        <!-- Generated from src/ClusterActors.Node and CommandLineReference.cs by CommandLineReferenceSpecs. Do not edit. To regenerate it, run:
         CLUSTERACTORS_UPDATE_DOCS=1 dotnet test tests/ClusterActors.Node.Tests --filter CommandLineReferenceSpecs -->
 
         `clusteractors` runs a node and operates a running fleet. This page lists every command with its arguments and options.
@@ -29,20 +29,72 @@ internal static partial class CommandLineReference
         Add `--help` to any command to print its help. `clusteractors --version` prints the version.
         """;
 
+    // Details that would make --help too long, by command.
+    private static readonly Dictionary<string, string> Notes = new()
+    {
+        ["dev"] = """
+            In a script, wait for the line that starts with `ready: `. The command keeps running when its input is closed, and
+            cleans up even after SIGKILL. If a node cannot start, it exits with that node's code. To keep a fleet's data, start each
+            file `hocon/fleet-*.hocon` with `--config` instead.
+
+            With `--project`, the instances run in `Development` unless you set another environment. Requests go to the ready
+            instances in turn, but a SignalR connection stays with one. The header `X-ClusterActors-Instance` names it. On Windows,
+            `stop` and `restart` kill the instance.
+            """,
+        ["reload"] = """
+            It exits with 2 if a configuration has an error, and then no node changes. It exits with 1 if a node does not reply, and
+            the others reload. In your own host, it reloads the whole `IConfiguration`. Akka.NET's own loggers never become more
+            verbose than at the start.
+            """,
+        ["status"] = """
+            Each manager keeps its 200 newest events in memory. On PostgreSQL, a new leader can lack earlier events. Section 4 of
+            the [protocol](../../src/ClusterActors.Protocol/PROTOCOL.md) defines the fields of `--json`.
+            """,
+        ["drain"] = """
+            The worker still accepts clients that were allocated earlier or connect directly to a client port.
+
+            With `--over` or `--rate`, the oldest connections move first, and each has up to 10 seconds to finish its message.
+            Nothing changes if the other workers have too little room. Ctrl-C stops the move, but a lost connection does not.
+            """,
+        ["can-stop"] = """
+            Writes can still pause with `backup.whenShort = refuse`, or if a second of three workers is down.
+            """,
+        ["backup import"] = """
+            Entries get new versions and keep their expiry time. Expired entries are skipped.
+
+            A key with another value in the fleet is a *collision*. Schedules and Data Protection keys are not. Neither is a room
+            that was only read or was deleted, unless it has subscribers, undelivered calls or keys. Without `--overwrite`, a value
+            that is written during the import is never replaced.
+
+            With `--overwrite` and a file that has rooms, all rooms stop first. Nothing is written if they do not stop within
+            `--wait`, which counts as at least 45 seconds. If a worker joins, restarts or loses contact, the writing starts over,
+            and fails the third time.
+            """,
+        ["rooms delete"] = """
+            The instance logs who has deleted what.
+            """,
+        ["jobs retry"] = """
+            A set-aside job has to wait while its room has an active job of the same name. A job that was set aside for crashes is
+            set aside again after one more.
+            """,
+    };
+
     // Commands that connect to a manager share these options, so the page lists them once.
     private static readonly Option[] Shared = SharedOptions();
 
     public static string Render(RootCommand root)
     {
         var commands = Below([root]).ToList();
+        Assert.Empty(Notes.Keys.Except(commands.Select(Name)));
+        var unconnected = commands.Where(path => path[^1].Action is not null && !OptionsOf(path).Any(IsShared));
         string[] blocks =
         [
             Introduction.ReplaceLineEndings("\n"),
             string.Join('\n', commands.Where(path => path.Length == 2).Select(Summary)),
             "## Connection options",
-            "The commands that connect to a manager share these options.",
+            $"All commands accept these options, except {string.Join(", ", unconnected.Select(Link))}.",
             string.Join('\n', Shared.Select(Item)),
-            .. commands.SelectMany(Section),
+            .. commands.SelectMany(path => Section(path, commands)),
         ];
         return string.Join("\n\n", blocks) + "\n";
     }
@@ -60,25 +112,41 @@ internal static partial class CommandLineReference
 
     private static string Name(Command[] path) => string.Join(' ', path.Skip(1).Select(command => command.Name));
 
-    private static IEnumerable<string> Section(Command[] path)
+    private static string Link(Command[] path) => $"[`{Name(path)}`](#{Name(path).Replace(' ', '-')})";
+
+    private static List<Option> OptionsOf(Command[] path) =>
+    [
+        .. path[^1].Options.Concat(path[..^1].SelectMany(parent => parent.Options).Where(option => option.Recursive))
+            .Where(option => option is not (HelpOption or { Hidden: true })),
+    ];
+
+    private static IEnumerable<string> Section(Command[] path, List<Command[]> commands)
     {
-        var options = path[^1].Options.Concat(path[..^1].SelectMany(parent => parent.Options).Where(option => option.Recursive))
-            .Where(option => option is not (HelpOption or { Hidden: true })).ToList();
-        var shared = Shared.Where(common => options.Any(option => IsSame(option, common))).ToList();
-        var own = options.Where(option => !shared.Any(common => IsSame(option, common))).ToList();
-        var arguments = path.SelectMany(command => command.Arguments).Where(argument => !argument.Hidden).ToList();
+        var options = OptionsOf(path);
+
+        // Only the first command that has an option describes it.
+        var described = options.Where(option => !IsShared(option))
+            .ToLookup(option => commands.First(other => OptionsOf(other).Select(Item).Contains(Item(option))));
+        string[] items =
+        [
+            .. path[^1].Arguments.Where(argument => !argument.Hidden).Select(Item),
+            .. described[path].Select(Item),
+            .. described.Where(group => group.Key != path).Select(group => $"- {Code(group.Select(option => option.Name))}: See {Link(group.Key)}."),
+        ];
+        var missing = Shared.Where(common => !options.Any(option => IsSame(option, common))).Select(option => option.Name).ToList();
 
         yield return $"{new string('#', path.Length)} {Name(path)}";
         yield return Prose(path[^1].Description);
         yield return $"```text\n{Usage(path, options)}\n```";
-        if (arguments.Count + own.Count > 0)
-            yield return string.Join('\n', arguments.Select(Item).Concat(own.Select(Item)));
-        if (shared.Count > 0)
-        {
-            var missing = Shared.Except(shared).Select(option => $"`{option.Name}`").ToList();
-            yield return $"Accepts the [connection options](#connection-options){(missing.Count == 0 ? "" : $", except their {string.Join(" and ", missing)}")}.";
-        }
+        if (items.Length > 0)
+            yield return string.Join('\n', items);
+        if (missing.Count > 0 && options.Any(IsShared))
+            yield return $"Accepts the [connection options](#connection-options), except their {Code(missing)}.";
+        if (Notes.TryGetValue(Name(path), out var note))
+            yield return note.ReplaceLineEndings("\n");
     }
+
+    private static bool IsShared(Option option) => Shared.Any(common => IsSame(option, common));
 
     private static bool IsSame(Option one, Option other) => one.Name == other.Name && one.Description == other.Description;
 
@@ -99,7 +167,7 @@ internal static partial class CommandLineReference
 
     private static string Value(Option option) => option.ValueType == typeof(bool) ? "" : $" <{option.HelpName ?? option.Name.TrimStart('-')}>";
 
-    private static string Summary(Command[] path) => $"- [`{Name(path)}`](#{Name(path)}): {Prose(path[^1].Description?.Split(". ")[0].TrimEnd('.'))}.";
+    private static string Summary(Command[] path) => $"- {Link(path)}: {Prose(path[^1].Description?.Split(". ")[0].TrimEnd('.'))}.";
 
     private static string Item(Argument argument) => Item([argument.Name], argument.Description, argument.HasDefaultValue ? argument.GetDefaultValue() : null);
 

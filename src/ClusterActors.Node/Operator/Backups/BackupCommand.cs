@@ -8,7 +8,9 @@ namespace ClusterActors.Node.Operator.Backups;
 /// <summary><c>backup</c>: the commands for local stores and their replicas.</summary>
 internal static class BackupCommand
 {
-    public static Command Create(OperatorConsole console) => new("backup", "Inspect, verify, restore, move, export and import the workers' local stores.")
+    public static Command Create(OperatorConsole console) => new(
+        "backup",
+        "Inspect, verify, restore, move, export and import the fleet store, with its rooms, and the local stores.")
     {
         BackupStatusCommand.Create(console),
         BackupOrderCommands.CreateScrub(console),

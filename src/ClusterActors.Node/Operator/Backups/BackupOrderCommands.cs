@@ -41,7 +41,10 @@ internal static class BackupOrderCommands
     public static Command CreateRestore(OperatorConsole console)
     {
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the worker whose store to restore.");
-        var command = new Command("restore", "Restore a worker's own store from its replicas or from its current primary.") { node };
+        var command = new Command(
+            "restore",
+            "Restore a worker's own store from its replicas or from its current primary. If the primary is running, writes pause "
+            + "briefly.") { node };
         return Forcible(command, console, (call, force) => new BackupTarget(
             call.Get(node)!, new ServerCommand.Backup(BackupOrder.Restore, Origin: null, force)));
     }
@@ -60,7 +63,10 @@ internal static class BackupOrderCommands
             Required = true,
             CustomParser = result => CommandTarget.Parse(result, "--by"),
         };
-        var command = new Command("adopt", "Make another worker the primary of a store, after a failure or to move the store.") { origin, by };
+        var command = new Command(
+            "adopt",
+            "Make another worker the primary of a store, after a failure or to move the store. If the primary is running, writes "
+            + "pause briefly.") { origin, by };
         return Forcible(command, console, (call, force) => new BackupTarget(
             call.Get(by)!, new ServerCommand.Backup(BackupOrder.Adopt, call.Get(origin), force)));
     }
@@ -95,7 +101,11 @@ internal static class BackupOrderCommands
         return Confirmation.AskAsync(console, "yes", "use --yes to accept the loss", cancellation);
     }
 
-    private static Option<bool> NoWait() => new("--no-wait") { Description = "Return as soon as the operation has started. Follow it with 'backup status'." };
+    private static Option<bool> NoWait() => new("--no-wait")
+    {
+        Description = "Return as soon as the operation has started. Follow it with 'backup status'. The operation also continues after "
+            + "Ctrl-C.",
+    };
 }
 
 /// <summary>A backup operation and the worker that runs it.</summary>

@@ -12,9 +12,16 @@ internal static class DecommissionCommand
     public static Command Create(OperatorConsole console)
     {
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne);
-        var undo = new Option<bool>("--undo") { Description = "Use the worker again. It takes back its local store and its share of the partitions." };
+        var undo = new Option<bool>("--undo")
+        {
+            Description = "Use the worker again. It takes back its local store and its share of the partitions. A local store that was still "
+                + "being copied moves anyway; run 'backup restore' then.",
+        };
         var noWait = new Option<bool>("--no-wait") { Description = "Return as soon as the worker has started. Run the command again to follow it." };
-        var command = new Command("decommission", "Drain a worker and move all data off it. Exits with 0 when its disk may be deleted.") { node, undo, noWait };
+        var command = new Command(
+            "decommission",
+            "Drain a worker and move all data off it. Exits with 0 when its disk may be deleted. The move continues after Ctrl-C or "
+            + "a restart.") { node, undo, noWait };
         return command.Runs(console, async call =>
         {
             var (name, json, on) = (call.Get(node)!, call.IsJson, !call.Get(undo));

@@ -12,8 +12,8 @@ internal static class JobOrderCommands
     [
         ForJobs(console, JobsOrder.Cancel, "Stop a job that is running, waiting or failing, and set it aside.", "Cancelled and set aside"),
         ForJobs(console, JobsOrder.Retry, "Run work that is set aside again, or a failing job now.", "Tried again"),
-        ForJobs(console, JobsOrder.Drop, "Delete work that is set aside.", "Dropped"),
-        ForSchedule(console, JobsOrder.Run, "Start a run of a schedule now. Its next time stays."),
+        ForJobs(console, JobsOrder.Drop, "Delete work that is set aside. For a room type that you have removed, use 'rooms delete'.", "Dropped"),
+        ForSchedule(console, JobsOrder.Run, "Start a run of a schedule now. Its next time stays. This is refused during a run."),
         ForSchedule(console, JobsOrder.Pause, "Pause a schedule. A run in progress goes on."),
         ForSchedule(console, JobsOrder.Resume, "Resume a schedule. The times during the pause are skipped."),
     ];

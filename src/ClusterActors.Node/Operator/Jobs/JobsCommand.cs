@@ -13,7 +13,7 @@ internal static class JobsCommand
     public static Command Create(OperatorConsole console)
     {
         var jobs = Listing("jobs", "List and control the jobs and schedules of the fleet. Without a command, it lists them.", console);
-        jobs.Add(Listing("list", "List the schedules, the jobs, and the one-way calls and alarms that are set aside.", console));
+        jobs.Add(Listing("list", "List the schedules, the jobs, and the one-way calls and alarms that are set aside. No room is started.", console));
         foreach (var order in JobOrderCommands.Create(console))
             jobs.Add(order);
 
@@ -52,7 +52,12 @@ internal static class JobsCommand
             CustomParser = result => WholeNumber.Parse(result, "--count", 0, MaxCount),
             DefaultValueFactory = _ => JobsRequest.UsualCount,
         };
-        var after = new Option<string?>("--after") { Description = "Continue a list, with the value from its last line.", HelpName = "NEXT" };
+        var after = new Option<string?>("--after")
+        {
+            Description = "Continue a list, with the value from its last line. The list is not sorted, and a job that changes between two pages "
+                + "can be missing or appear twice.",
+            HelpName = "NEXT",
+        };
         var command = new Command(name, description) { state, type, count, after };
         command.Validators.Add(result =>
             RoomsCommand.Validate(result, new JobsRequest { Type = result.GetValue(type), After = result.GetValue(after) }.WhyNot()));

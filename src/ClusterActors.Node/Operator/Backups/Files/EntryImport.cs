@@ -4,6 +4,10 @@ using ClusterActors.Protocol.Data;
 namespace ClusterActors.Node.Operator.Backups.Files;
 
 /// <summary>Imports one or more stores of a file into one target, in batches. It skips entries that have expired.</summary>
+/// <remarks>
+/// Without <c>--overwrite</c>, rooms run during an import. It therefore writes older history entries first, then rooms and other data, then
+/// schedules, and last the entries that wake rooms.
+/// </remarks>
 /// <param name="file">The file.</param>
 /// <param name="sources">The stores to import. If several have the same key, the first one's entry is used.</param>
 /// <param name="time">The clock for expiries.</param>

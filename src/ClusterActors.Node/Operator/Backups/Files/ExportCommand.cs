@@ -13,7 +13,10 @@ internal static class ExportCommand
     public static Command Create(OperatorConsole console)
     {
         var wait = TransferFleet.WaitOption();
-        var file = new Argument<string>("FILE") { Description = "The file to write. It must not exist." };
+        var file = new Argument<string>("FILE")
+        {
+            Description = "The file to write. It must not exist. It is named FILE.part until it is complete, and only your user can read it.",
+        };
         var origin = new Option<string?>("--origin")
         {
             Description = "Export only this local store. Its name is the node id of its original worker, as shown by 'backup status'.",
@@ -22,7 +25,8 @@ internal static class ExportCommand
         };
         var skip = new Option<string[]>("--skip")
         {
-            Description = "Leave out a local store, or a partition such as fleet/7. Repeat the option for several.",
+            Description = "Leave out a local store, or a partition such as fleet/7. Repeat the option for several. The file records this, and "
+                + "does not count as the fleet's last backup.",
             HelpName = "STORE",
         };
         var command = new Command("export", "Back up the fleet store and all local stores to a file, or one local store. All data stays online.")

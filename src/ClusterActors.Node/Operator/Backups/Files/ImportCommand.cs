@@ -11,12 +11,16 @@ internal sealed class ImportCommand
 {
     private readonly Argument<string> _file = new("FILE") { Description = "A file written by 'backup export'." };
     private readonly Option<int> _wait = TransferFleet.WaitOption();
-    private readonly Option<bool> _missing = new("--missing-only") { Description = "Skip keys that already exist." };
-    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Verify the file and report collisions, but write nothing." };
+    private readonly Option<bool> _missing = new("--missing-only") { Description = "Skip keys that already exist. This also keeps the fleet's schedules." };
+    private readonly Option<bool> _dryRun = new("--dry-run")
+    {
+        Description = "Verify the file and report collisions, but write nothing. With --json, it lists all collisions.",
+    };
 
     private readonly Option<bool> _overwrite = new("--overwrite")
     {
-        Description = "Replace the values of keys that already exist. This is the default only when one store is imported into a local store.",
+        Description = "Replace the values of keys that already exist. This is the default only when one store is imported into a local store. "
+            + "It also replaces schedules and expiry times.",
     };
 
     private readonly Option<string?> _origin = new("--origin")
@@ -28,7 +32,7 @@ internal sealed class ImportCommand
 
     private readonly Option<string?> _into = new("--into")
     {
-        Description = "Import the file's local stores into the fleet store.",
+        Description = "Import the file's local stores into the fleet store. For equal keys, the fleet store wins, and then the first local store by name.",
         HelpName = ImportPlan.Fleet,
     };
 
