@@ -138,8 +138,8 @@ export interface FollowOptions<TValue = any> extends WatchOptions {
   onErased?: (number: number) => void;
   /**
    * Called when the next entries are no longer stored. The entries continue at `first` or later. If you have already seen that number,
-   * another history begins, as after a deletion or a change of the login, so clear what you show. Without this callback, `onError` is called,
-   * and the entries of another room are withheld.
+   * another history begins, as after a deletion or a change of the login, so clear what you show. Without this callback, `onError` is called.
+   * The entries then continue after a deletion. Those of another room are withheld, and the status becomes `refused`.
    */
   onTrimmed?: (first: number) => void;
 }

@@ -11,7 +11,7 @@ namespace ClusterActors.Gateway;
 /// </summary>
 /// <remarks>
 /// These impairments are never local. A part does not know whether the other nodes can do its job, and a fault of all nodes must not
-/// empty the load balancer. The table in <c>docs/operate/monitor.md</c> lists the parts.
+/// empty the load balancer. "Impaired parts" in <c>docs/reference/errors.md</c> lists the parts.
 /// </remarks>
 internal sealed class HealthWatch : IDisposable
 {

@@ -5,7 +5,7 @@ using Npgsql;
 
 namespace ClusterActors.PostgreSql;
 
-/// <summary>Creates and migrates the schema of a fleet. S1 to S5 are the rules in <c>docs/contribute/postgresql-rules.md</c>.</summary>
+/// <summary>Creates and migrates the schema of a fleet. S1 to S5 are the rules in <c>src/ClusterActors.PostgreSql/RULES.md</c>.</summary>
 internal static partial class FleetSchema
 {
     // S1. Version 0.8 recorded no revision.

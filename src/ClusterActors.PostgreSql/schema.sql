@@ -7,7 +7,7 @@
 --   GRANT EXECUTE ON ALL ROUTINES IN SCHEMA clusteractors TO shop;
 --
 -- After an upgrade, repeat these commands from SET search_path on. The fleet can keep running, and the script can be one transaction.
--- P1 to P9 and S1 to S5 are the rules in docs/contribute/postgresql-rules.md.
+-- P1 to P9 and S1 to S5 are the rules in src/ClusterActors.PostgreSql/RULES.md.
 
 -- As one transaction, the script takes turns with other runs of it and with instances that migrate (S2).
 DO $$ BEGIN PERFORM pg_advisory_xact_lock(4858329993435049331); END $$;

@@ -37,6 +37,11 @@ public interface IAsyncBusinessHandler : IBusinessHandler
     }
 
     /// <summary>Called for each message from a client.</summary>
+    /// <remarks>
+    /// Each call starts with an empty execution context. When either side closes the connection, a running call gets 2 seconds. Messages
+    /// before a client's close frame are still handled. Waiting messages are skipped, logged and counted after a cancellation, an exception
+    /// or a close by the server.
+    /// </remarks>
     /// <param name="client">The client.</param>
     /// <param name="message">The message. It is valid until the call completes.</param>
     /// <param name="cancellation">Cancelled when the connection ends, whichever side closes it.</param>

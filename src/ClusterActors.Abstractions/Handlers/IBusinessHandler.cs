@@ -52,6 +52,9 @@ public interface IBusinessHandler
     /// Called for each message from a client. An exception is logged and closes the client with code 1011 (RFC 6455 section
     /// 7.4.1).
     /// </summary>
+    /// <remarks>
+    /// After a client's close frame, the worker waits for its earlier messages to be handled. After a connection reset, it skips them.
+    /// </remarks>
     void OnMessage(IClient client, in ClientMessage message);
 
     /// <summary>
@@ -149,7 +152,7 @@ public sealed record ExchangeReply
     /// <summary>
     /// The <see cref="FailureCode"/> of a failed exchange. With <c>refused</c>, the other handler rejected the message. With
     /// <c>unreachable</c>, <c>unknown-node</c>, <c>no-capacity</c> or <c>out-of-range</c>, the message was not delivered.
-    /// With <c>timeout</c>, it may or may not have been delivered.
+    /// With <c>timeout</c>, it may or may not have been delivered. With <c>internal</c>, the other handler has thrown an exception.
     /// </summary>
     public string? Code { get; }
 

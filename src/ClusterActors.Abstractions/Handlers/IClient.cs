@@ -20,6 +20,7 @@ public interface IClient
     /// before the client joins a group. <see cref="IBusinessHost.SendToAll(string)"/> and
     /// <see cref="IBusinessHost.SendToFleet"/> skip a client that has one.
     /// </summary>
+    /// <remarks>Members that share an encoder share the converted message.</remarks>
     IMessageEncoder? Encoder
     {
         get => null;

@@ -19,7 +19,8 @@ public interface IClientGate
     /// <param name="cancellation">Cancelled when the handshake times out (<c>connection.handshakeTimeout</c>).</param>
     /// <remarks>
     /// If the call throws, the client is refused and the exception is logged. Each call starts with an empty execution
-    /// context. An <see cref="AsyncLocal{T}"/> or culture that it sets reaches no other call.
+    /// context. An <see cref="AsyncLocal{T}"/> or culture that it sets reaches no other call. An exception gives status 500, and a timeout
+    /// 503. What the admission leaves out comes from the token.
     /// </remarks>
     ValueTask<ClientAdmission> AdmitAsync(ClientRequest request, CancellationToken cancellation);
 }
@@ -89,6 +90,7 @@ public sealed record ClientAdmission
     public string? User { get; init; }
 
     /// <summary>Further facts about the client. For a token these are its claims, with arrays and objects as JSON.</summary>
+    /// <remarks>Booleans are <c>True</c> or <c>False</c>.</remarks>
     public IReadOnlyDictionary<string, string> Properties { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <summary>
@@ -96,6 +98,7 @@ public sealed record ClientAdmission
     /// the token, unless an <see cref="IClientGate"/> sets another principal. Without either, each read returns a new
     /// principal with the name <see cref="User"/>, or an unauthenticated one if the user is not known.
     /// </summary>
+    /// <remarks>For a token, it has one claim per value, and its name and name identifier are <c>sub</c>.</remarks>
     [JsonIgnore]
     public ClaimsPrincipal Principal
     {
@@ -106,6 +109,7 @@ public sealed record ClientAdmission
     }
 
     /// <summary>An object for the handler, such as a session that the gate has loaded. It becomes <see cref="IClient.State"/>.</summary>
+    /// <remarks>The client can disconnect before the handler sees it, so store nothing that needs disposal.</remarks>
     [JsonIgnore]
     public object? State { get; init; }
 
@@ -113,6 +117,7 @@ public sealed record ClientAdmission
     public string? Subprotocol { get; init; }
 
     /// <summary>The time at which the connection is closed, or <see langword="null"/> for no limit.</summary>
+    /// <remarks>It cannot extend the life of a token.</remarks>
     public DateTimeOffset? Until { get; init; }
 
     /// <summary>The HTTP status of the rejection, or <see langword="null"/> if the client is accepted.</summary>

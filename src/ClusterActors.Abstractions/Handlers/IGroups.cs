@@ -17,6 +17,7 @@ namespace ClusterActors.Actors.Worker;
 public interface IGroups
 {
     /// <summary>Adds a client to a group until it is removed or disconnects. Adding it again has no effect.</summary>
+    /// <remarks>It does not wait until other workers know of the member.</remarks>
     /// <param name="client">A client of this worker.</param>
     /// <param name="group">Name of the group.</param>
     /// <returns>False if the client has disconnected.</returns>
@@ -33,13 +34,14 @@ public interface IGroups
     /// <remarks>
     /// The client can resume on any worker. Workers may order messages differently, so it may get duplicates of messages sent
     /// on other workers up to 2 seconds before <paramref name="after"/>. After a delay between workers, this covers the
-    /// whole delay.
+    /// whole delay. A join takes one round trip, or none if the group has members on this worker. A replay runs as fast as the client
+    /// reads, and only the new messages that wait for it count against <c>connection.outputLimit</c>.
     /// </remarks>
     /// <param name="client">A client of this worker.</param>
     /// <param name="group">Name of the group.</param>
     /// <param name="after">The id of the last message that the client has seen, or <see langword="null"/> if it has seen
     /// none.</param>
-    /// <param name="most">The maximum number of messages to replay. The latest are chosen.</param>
+    /// <param name="most">The maximum number of messages to replay. The latest are chosen. 0 joins without fetching the history.</param>
     /// <returns>
     /// True if the client got every message after <paramref name="after"/>. False if it has disconnected, if messages were
     /// evicted or lost between workers, or if a worker that may have some did not reply. The client then gets the available

@@ -17,7 +17,8 @@ public static class ClusterActorsServices
     /// Use this in an application without hubs. With hubs, call <c>AddSignalR().AddClusterActors()</c>, which includes it.
     /// The node starts before the application's hosted services, or earlier at its first use, and stops after them. You can call this
     /// more than once. If you also add a node with a handler, as with <c>AddClusterActors&lt;THandler&gt;</c>, the application
-    /// uses that node.
+    /// uses that node. Resolving services opens no file and no port. While the application starts, calls to the embedded store wait for the
+    /// other instances for up to three times <c>fleetStore.timeout</c>.
     /// </remarks>
     /// <param name="services">The services of the host.</param>
     /// <param name="configure">Sets options in code.</param>

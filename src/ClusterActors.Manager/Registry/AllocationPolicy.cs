@@ -278,7 +278,7 @@ internal enum ChoiceReason
     /// <summary>It serves the requested store.</summary>
     Origin,
 
-    /// <summary>It is starting or stopping, but no other worker has room.</summary>
+    /// <summary>It is not ready, as during a start or stop or with a full or stalled disk, but no other worker has room.</summary>
     LastResort,
 }
 

@@ -47,7 +47,7 @@ internal sealed record OwnedValue(string Text, bool IsInCode, NodeSettings Node)
 /// <param name="Judge">Decides about a value.</param>
 internal sealed record OwnedKey(IReadOnlyList<string> Keys, string Instead, Func<OwnedValue, Verdict> Judge);
 
-/// <summary>The Akka.NET keys that a member of the fleet's Akka.Cluster owns. docs/operate/configure.md prints this table. Pure.</summary>
+/// <summary>The Akka.NET keys that a member of the fleet's Akka.Cluster owns. docs/develop/akka.md prints this table. Pure.</summary>
 internal static class OwnedAkkaKeys
 {
     /// <summary>The section of the transport.</summary>

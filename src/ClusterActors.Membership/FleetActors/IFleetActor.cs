@@ -37,6 +37,12 @@ public static class FleetActorRegistration
     /// Runs sharded actors and singletons on the workers of the fleet, and registers <see cref="IFleetActor{TKey}"/>. The node
     /// provides the address, the seed nodes, the roles and the downing. Call this in the same way on every worker.
     /// </summary>
+    /// <remarks>
+    /// The node needs <c>clustersSwitch = 1</c> and <c>akkaMember = on</c>. Only workers that call this accept your messages. Your HOCON
+    /// overrides the node's defaults, but you must prepend a value that is Akka.NET's own default. Health checks become those of the
+    /// application if it calls <c>AddHealthChecks</c>, with the prefix <c>fleet-actors.</c> if a name is taken. The program
+    /// <c>clusteractors</c> does not run them.
+    /// </remarks>
     /// <example><c>services.AddFleetActors(akka => akka.WithSingleton&lt;Clock&gt;("clock", Props.Create&lt;Clock&gt;()))</c></example>
     /// <param name="services">The services of the host or of the handler's assembly.</param>
     /// <param name="configure">

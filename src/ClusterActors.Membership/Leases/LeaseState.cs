@@ -9,7 +9,7 @@ namespace ClusterActors.Membership.Leases;
 /// <remarks>
 /// The leader downs a member only after it has not renewed the member's lease for a whole <see cref="Duration"/> (see
 /// <see cref="Downing"/>). The member trusts 80 % of that time, counted from its request. Three things renew the lease
-/// (rules M1 to M5 in docs/contribute/leadership-rules.md):
+/// (rules M1 to M5 in src/ClusterActors.Manager/RULES.md):
 /// <list type="bullet">
 /// <item>The leader grants it.</item>
 /// <item>A majority of the voters knows of no acting leader, or the database shows that it is late, and the lease has not

@@ -40,7 +40,7 @@ internal enum Verdict
 internal sealed record SeenNode(string Run, string Node, Kinship Kinship, long Heartbeat, bool HasLease);
 
 /// <summary>
-/// Decides whether another application is running on the schema (rule D12 in <c>docs/contribute/leadership-rules.md</c>). Pure. Times are on
+/// Decides whether another application is running on the schema (rule D12 in <c>src/ClusterActors.Manager/RULES.md</c>). Pure. Times are on
 /// this node's clock.
 /// </summary>
 internal sealed record AdmissionState

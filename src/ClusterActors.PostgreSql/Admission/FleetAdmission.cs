@@ -5,7 +5,7 @@ using ClusterActors.Core.Configuration;
 namespace ClusterActors.PostgreSql.Admission;
 
 /// <summary>
-/// Keeps a starting node out of a schema on which another application is running (rule D12 in <c>docs/contribute/leadership-rules.md</c>).
+/// Keeps a starting node out of a schema on which another application is running (rule D12 in <c>src/ClusterActors.Manager/RULES.md</c>).
 /// Calls must not overlap.
 /// </summary>
 internal sealed class FleetAdmission

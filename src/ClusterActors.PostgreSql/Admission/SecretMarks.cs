@@ -8,7 +8,7 @@ namespace ClusterActors.PostgreSql.Admission;
 
 /// <summary>
 /// Creates and checks the marks with which a node's row tells what secrets the node accepts (rule D12 in
-/// <c>docs/contribute/leadership-rules.md</c>). Thread-safe.
+/// <c>src/ClusterActors.Manager/RULES.md</c>). Thread-safe.
 /// </summary>
 /// <remarks>
 /// Anyone who reads the database or a dump sees the marks, so a mark is a salted, slow hash. Computing one takes about 0.1 s. A node therefore

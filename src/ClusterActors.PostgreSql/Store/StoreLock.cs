@@ -5,7 +5,7 @@ using Npgsql;
 namespace ClusterActors.PostgreSql.Store;
 
 /// <summary>
-/// The statements that lock the store's clock (rule P1 in <c>docs/contribute/postgresql-rules.md</c>), and the way to take that lock from an
+/// The statements that lock the store's clock (rule P1 in <c>src/ClusterActors.PostgreSql/RULES.md</c>), and the way to take that lock from an
 /// instance that has stopped in one of them (P8). Thread-safe.
 /// </summary>
 /// <remarks>Instances recognize each other's sessions by the text of these statements, so it must stay that of earlier versions.</remarks>

@@ -13,7 +13,7 @@ namespace ClusterActors.PostgreSql.Store;
 
 /// <summary>
 /// Runs the only statement that an idle instance repeats for its data. It shows that the database works, and finds the changes for the
-/// watches, the entries that have expired and the next alarms. P1 to P9 are the rules in <c>docs/contribute/postgresql-rules.md</c>.
+/// watches, the entries that have expired and the next alarms. P1 to P9 are the rules in <c>src/ClusterActors.PostgreSql/RULES.md</c>.
 /// Thread-safe.
 /// </summary>
 /// <param name="database">The database.</param>

@@ -11,7 +11,7 @@ namespace ClusterActors.PostgreSql.Store;
 /// <summary>
 /// Applies the writes that are waiting with one call of <c>clusteractors_store_write</c>, so that they share a round trip and a sync.
 /// One batch is in flight at a time, which keeps the writes in order. P1 to P9 are the rules in
-/// <c>docs/contribute/postgresql-rules.md</c>. Thread-safe.
+/// <c>src/ClusterActors.PostgreSql/RULES.md</c>. Thread-safe.
 /// </summary>
 internal sealed class StoreWriter : IDisposable
 {

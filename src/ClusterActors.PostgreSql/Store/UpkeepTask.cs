@@ -4,7 +4,7 @@ namespace ClusterActors.PostgreSql.Store;
 
 /// <summary>
 /// A write that polls ask for. It runs in the background, because it can wait for the store's lock, and reads must go on meanwhile (rule P8
-/// in <c>docs/contribute/postgresql-rules.md</c>). Calls must not overlap.
+/// in <c>src/ClusterActors.PostgreSql/RULES.md</c>). Calls must not overlap.
 /// </summary>
 /// <param name="purpose">Completes the sentence "Cannot ...".</param>
 /// <param name="log">Receives a warning for the first of consecutive failures.</param>

@@ -182,7 +182,10 @@ public abstract class Room
         throw new NotSupportedException($"{GetType().Name} has the alarm \"{name}\" but does not override OnAlarmAsync.");
 
     /// <summary>Called when a timer is due. An exception is logged, and a periodic timer continues.</summary>
-    /// <remarks>A room that overrides this method starts without a call while it has subscribers, also after a move or a crash.</remarks>
+    /// <remarks>
+    /// A room that overrides this method starts without a call while it has subscribers, also after a move or a crash. After a tick that
+    /// hangs, the timer pauses for <see cref="RoomOptions.CallTimeout"/>.
+    /// </remarks>
     /// <param name="name">The timer's name.</param>
     /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the room's object is discarded.</param>
     protected virtual ValueTask OnTimerAsync(string name, CancellationToken cancel) =>

@@ -39,7 +39,11 @@ public sealed class RoomOptions
     public int MaxStreamsPerConnection { get; set; } = 2000;
 
     /// <summary>How often a one-way call may fail in its target before it is set aside, at least 1. The default is 10, which takes about 9 minutes.</summary>
-    /// <remarks>Attempts that do not reach the target are not counted. With <see cref="int.MaxValue"/>, later calls always keep their order.</remarks>
+    /// <remarks>
+    /// Attempts that do not reach the target are not counted. With <see cref="int.MaxValue"/>, later calls always keep their order. With
+    /// any other value, a call whose handler has changed other rooms is set aside before <see cref="KeyLifetime"/> ends, even with attempts
+    /// left.
+    /// </remarks>
     public int MaxSendAttempts { get; set; } = 10;
 
     /// <summary>How often a job may fail before it is set aside, at least 1. The default is 5, with 15 seconds of pauses.</summary>

@@ -9,7 +9,7 @@ namespace ClusterActors.Rooms.Dispatch;
 
 /// <summary>Commits the batches of one room, one at a time. It belongs to one <see cref="Lifecycle.RoomActor"/>.</summary>
 /// <remarks>
-/// The store changes one key at a time, so a commit takes these steps (R6 in <c>docs/contribute/room-rules.md</c>). Each begins when the
+/// The store changes one key at a time, so a commit takes these steps (R6 in <c>src/ClusterActors.Rooms/RULES.md</c>). Each begins when the
 /// previous one has succeeded, and none is repeated (R3).
 /// <list type="number">
 /// <item>Wait for the segments of keys that the record names.</item>

@@ -75,7 +75,10 @@ public static class RoomServices
     }
 
     /// <summary>Runs a job on one instance of the fleet at the times of a cron expression. It is enough that one instance registers it.</summary>
-    /// <remarks>Runs do not overlap. The times that pass during an outage or a long run become one run.</remarks>
+    /// <remarks>
+    /// Runs do not overlap. The times that pass during an outage or a long run become one run. The log scope of a run has the room type
+    /// <c>fleet.schedule</c>, and the schedule's name as the room id.
+    /// </remarks>
     /// <typeparam name="TJob">The job. Its constructor can take any service.</typeparam>
     /// <param name="services">The services of the host, or those passed to the <c>ConfigureServices</c> of a loaded assembly.</param>
     /// <param name="cron">Five fields, as in <c>0 3 * * *</c>, or six that begin with the second.</param>

@@ -23,7 +23,7 @@ namespace ClusterActors.Rooms.Lifecycle;
 /// </summary>
 /// <remarks>
 /// The actor passes through each <see cref="State"/> at most once, in their order, and can skip any. It therefore never loads twice (R3 in
-/// <c>docs/contribute/room-rules.md</c>). Once it has closed, it tells all callers to retry, and their next request starts a new actor.
+/// <c>src/ClusterActors.Rooms/RULES.md</c>). Once it has closed, it tells all callers to retry, and their next request starts a new actor.
 /// </remarks>
 internal sealed class RoomActor : UntypedActor, IDisposable
 {

@@ -10,7 +10,10 @@ namespace ClusterActors.Rooms.Memory;
 /// <remarks>
 /// A room loads only if there is memory to spare for it. Otherwise it waits, while the guard collects the garbage and stops the rooms that
 /// were idle longest. If that does not help, the guard refuses rooms until there is memory again. <see cref="MemoryPressure"/> decides.
-/// Between two samples, every allocated byte counts as used, so a burst cannot outrun the guard.
+/// Between two samples, every allocated byte counts as used, so a burst cannot outrun the guard. A start that has waited for half of
+/// <c>CallTimeout</c> is refused too. A container's memory includes native memory, but not cached files. With cgroup v2, it includes socket
+/// buffers and kernel memory. A container that cannot see its parent counts only its own memory, and learns the parent's limit only with
+/// cgroup v1.
 /// </remarks>
 internal sealed class MemoryGuard(RoomContext context) : IDisposable
 {

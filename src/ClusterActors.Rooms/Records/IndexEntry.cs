@@ -27,7 +27,7 @@ internal enum IndexOwner
 }
 
 /// <summary>What an entry of the alarm index means. Only this file knows how its numbers encode that, which is part of the stored format.</summary>
-/// <remarks>Rules R12 to R17 in <c>docs/contribute/room-rules.md</c> describe the cases.</remarks>
+/// <remarks>Rules R12 to R17 in <c>src/ClusterActors.Rooms/RULES.md</c> describe the cases.</remarks>
 internal abstract record IndexEntry
 {
     /// <summary>Has a scanner wake the room at a time.</summary>

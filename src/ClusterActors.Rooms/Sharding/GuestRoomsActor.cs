@@ -10,7 +10,7 @@ namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>
 /// The parent of the <em>guests</em>: the rooms that run on this worker because the owner of their shard lacks their type. A guest acts only under a
-/// sublease from that owner (rule M6 in <c>docs/contribute/leadership-rules.md</c>). It has one behavior, and is silent without guests.
+/// sublease from that owner (rule M6 in <c>src/ClusterActors.Manager/RULES.md</c>). It has one behavior, and is silent without guests.
 /// </summary>
 /// <param name="worker">What it needs of this worker.</param>
 internal sealed class GuestRoomsActor(GuestRoomsActor.Worker worker) : UntypedActor, IWithTimers

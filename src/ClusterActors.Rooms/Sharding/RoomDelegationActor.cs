@@ -10,7 +10,7 @@ using Cluster = Akka.Cluster.Cluster;
 namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>
-/// Has other workers run the rooms of this worker's shards whose type it lacks (rule M6 in <c>docs/contribute/leadership-rules.md</c>). A
+/// Has other workers run the rooms of this worker's shards whose type it lacks (rule M6 in <c>src/ClusterActors.Manager/RULES.md</c>). A
 /// <see cref="StandInActor"/> takes each room's place in its shard, and stops only after the room has. It has no children and one behavior.
 /// </summary>
 /// <param name="restOfLease">Returns what is left of this worker's lease.</param>

@@ -40,7 +40,11 @@ internal sealed class RoomSpan(Activity activity, RoomTraces traces) : IDisposab
 /// <remarks>
 /// A span's parent is always the origin that came with its work, and never the ambient activity of the thread that runs it. Stored work can
 /// cause more of itself for ever, so a trace ends after <see cref="TraceOrigin.MaxHops"/>. The application's samplers and processors run when a
-/// span starts and ends, and their exceptions are only reported.
+/// span starts and ends, and their exceptions are only reported. The parent of a call is its caller, and that of a save is each turn that
+/// shares the write. The parent of an alarm, or of an attempt of a job or a one-way call, is the turn that has started it. An alarm that
+/// sets itself again or has failed 17 times, and a run of a schedule, begin a trace with links to their causes. A projection's batch links
+/// to at most 16 changes of a room, after a crash to the last one, and in a rebuild to none. A job that is canceled by a move is no error.
+/// A stored origin adds about 100 bytes to the room's record. Timers, views and calls to the fleet store have no spans.
 /// </remarks>
 /// <param name="meter">The meter of the node that reports them.</param>
 internal sealed class RoomTraces(Meter meter)

@@ -6,7 +6,7 @@ using static ClusterActors.Manager.Leadership.Rules.LeadershipInput;
 namespace ClusterActors.Manager.Leadership.Database;
 
 /// <summary>
-/// The election by a lease in a database (rules D1 to D11 in docs/contribute/leadership-rules.md). Every write is a compare-and-set,
+/// The election by a lease in a database (rules D1 to D11 in src/ClusterActors.Manager/RULES.md). Every write is a compare-and-set,
 /// and every node measures time on its own clock. The virtual members let a test weaken a rule, and show that it is needed.
 /// </summary>
 internal class LeaseElection : ILeaderElection

@@ -6,7 +6,7 @@ namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>
 /// The leadership state machine of one node, in its roles as voter, candidate, leader and worker. It is pure: time and
-/// randomness are passed in. The rules A1 to A16 are in docs/contribute/leadership-rules.md.
+/// randomness are passed in. The rules A1 to A16 are in src/ClusterActors.Manager/RULES.md.
 /// </summary>
 internal static class LeadershipDecisions
 {

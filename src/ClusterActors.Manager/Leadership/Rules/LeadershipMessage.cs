@@ -1,6 +1,6 @@
 namespace ClusterActors.Manager.Leadership.Rules;
 
-/// <summary>A message of the leader election protocol (rules A1 to A16 in docs/contribute/leadership-rules.md).</summary>
+/// <summary>A message of the leader election protocol (rules A1 to A16 in src/ClusterActors.Manager/RULES.md).</summary>
 /// <param name="From">The sender's run.</param>
 /// <param name="Set">The voter set that the sender uses.</param>
 internal abstract record LeadershipMessage(ManagerRun From, VoterSetId Set);
