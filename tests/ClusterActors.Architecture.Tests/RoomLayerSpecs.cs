@@ -7,7 +7,7 @@ public class RoomLayerSpecs
 {
     private const string Project = "ClusterActors.Rooms";
 
-    // Five groups of layers, from the lowest to the highest. docs/contribute/source-map.md describes the folders.
+    // Five groups of layers, from the lowest to the highest. src/ClusterActors.Rooms/README.md describes the folders.
     private static readonly string[][] Foundation = [["Primitives", "Time"], ["Api"], ["Classes"], ["Json"]];
     private static readonly string[][] Data = [["Records"], ["Requests"], ["Storage"]];
     private static readonly string[][] Services = [["Types"], ["Telemetry"], ["Calls"], ["Context"]];

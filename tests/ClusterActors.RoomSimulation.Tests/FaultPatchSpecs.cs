@@ -15,7 +15,7 @@ public partial class FaultPatchSpecs
     [Fact]
     public void Each_rule_of_rooms_has_a_patch_and_each_patch_has_a_rule()
     {
-        var rules = Rule().Matches(File.ReadAllText(Path.Combine(Repository.Root, "docs", "contribute", "room-rules.md")))
+        var rules = Rule().Matches(File.ReadAllText(Path.Combine(Repository.Root, "src", "ClusterActors.Rooms", "RULES.md")))
             .Select(rule => int.Parse(rule.Groups["number"].Value, CultureInfo.InvariantCulture))
             .Select(number => FormattableString.Invariant($"R{number:00}"))
             .Append("access")

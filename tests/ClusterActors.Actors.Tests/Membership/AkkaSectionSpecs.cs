@@ -268,7 +268,7 @@ public sealed partial class AkkaSectionSpecs : IDisposable
     [Fact]
     public void The_manual_prints_the_table_of_owned_keys()
     {
-        var rows = File.ReadLines(Repository.PathOf("docs/operate/configure.md"))
+        var rows = File.ReadLines(Repository.PathOf("docs/develop/akka.md"))
             .SkipWhile(line => line != "### Keys that the node owns").Skip(1).TakeWhile(line => !line.StartsWith('#'))
             .Where(line => line.StartsWith("| `", StringComparison.Ordinal)).Select(line => line.Split(" | "))
             .Select(cells => $"{string.Join(' ', Code().Matches(cells[0]).Select(key => $"akka.{key.Groups[1]}"))}: {cells[^1].Replace("`", "")}");

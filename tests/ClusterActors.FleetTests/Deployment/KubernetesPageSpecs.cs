@@ -1,9 +1,8 @@
 using System.Text.Json;
-using ClusterActors.Node.Tests.Manual;
 
 namespace ClusterActors.FleetTests.Deployment;
 
-/// <summary>Gives the manifests of docs/operate/kubernetes.md to a real API server, which runs no pods.</summary>
+/// <summary>Gives the manifests in deploy/kubernetes to a real API server, which runs no pods.</summary>
 public sealed class KubernetesPageSpecs : IDisposable
 {
     private readonly TemporaryFiles _files = new();
@@ -18,8 +17,8 @@ public sealed class KubernetesPageSpecs : IDisposable
         await server.StartAsync();
         await server.PostAsync("api/v1/namespaces", """{ "metadata": { "name": "shop", "labels": { "pod-security.kubernetes.io/warn": "restricted" } } }""");
         _files.Write("page/Chart.yaml", "{ apiVersion: v2, name: page, version: 1.0.0 }");
-        foreach (var example in ManualPage.At("docs/operate/kubernetes.md").Examples("yaml"))
-            _files.Write($"page/templates/line-{example.Line}.yaml", example.Code);
+        foreach (var file in Directory.GetFiles(Path.Combine(Repository.Root, "deploy", "kubernetes"), "*.yaml"))
+            _files.Write($"page/templates/{Path.GetFileName(file)}", await File.ReadAllTextAsync(file));
 
         var output = await new Helm(_files.Root, server.KubeConfig).ExpectAsync(0, "STATUS: deployed", "install", "shop", "./page", "--namespace=shop");
 

@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace ClusterActors.Node.Tests.Manual;
 
-/// <summary>Compiles the C# blocks of the READMEs in the root and of the manual, one assembly per page.</summary>
+/// <summary>Compiles the C# blocks of the manual and of the Markdown files beside the code, one assembly per page.</summary>
 /// <remarks>
 /// A block can hold types, methods or statements, and can use the types of the other blocks on its page. A block with
 /// <c>using</c> directives must list all that it needs. Any other block gets <see cref="UsualUsings"/>. Methods and
@@ -56,7 +56,7 @@ public sealed partial class CSharpExampleSpecs : IDisposable
     public static TheoryData<string> Pages =>
     [
         .. ManualPage.All
-            .Where(page => (page.Path.StartsWith("docs/", StringComparison.Ordinal) || !page.Path.Contains('/')) && page.Examples("csharp").Any())
+            .Where(page => !Excluded().IsMatch(page.Path) && page.Examples("csharp").Any())
             .Select(page => page.Path),
     ];
 
@@ -126,6 +126,10 @@ public sealed partial class CSharpExampleSpecs : IDisposable
 
     [GeneratedRegex("^<!-- not compiled: needs .+ -->$")]
     private static partial Regex Exemption();
+
+    // The READMEs of packages and the recipes need code from outside the page. ClusterActors.Rooms is not a package.
+    [GeneratedRegex(@"^src/(?!ClusterActors\.Rooms/).+/README\.md$|/Manual/Recipes/")]
+    private static partial Regex Excluded();
 
     private void Compile(ManualPage page) => Compile(page, _folder);
 }

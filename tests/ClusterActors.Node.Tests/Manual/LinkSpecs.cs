@@ -29,6 +29,19 @@ public sealed partial class LinkSpecs
         Assert.Equal(isBroken, BrokenLinks(new ManualPage("docs/page.md", $"# The `data` handler\n\n[text]({link})")).Any());
 
     [Fact]
+    public void Every_page_that_code_or_a_shipped_file_names_exists()
+    {
+        // The first page exists only in these tests, and the second only on the site.
+        string[] known = ["docs/page.md", "docs/index.md", .. ManualPage.All.Select(page => page.Path)];
+        var named = ManualPage.Files.Where(file => SourceFile().IsMatch(file) && !file.Contains("ReleasedSchemas", StringComparison.Ordinal))
+            .SelectMany(file => PagePath().Matches(File.ReadAllText(file)).Select(match => (File: file, Page: match.Value))).ToList();
+        var missing = named.Where(name => !known.Contains(name.Page)).ToList();
+
+        Assert.NotEmpty(named);
+        Assert.True(missing.Count == 0, $"Missing pages:\n{string.Join('\n', missing)}");
+    }
+
+    [Fact]
     public void The_index_and_the_navigation_of_the_site_list_every_page()
     {
         var pages = ManualPage.InDocs.Select(page => page.Path["docs/".Length..]).Where(path => path != "README.md").ToList();
@@ -54,7 +67,7 @@ public sealed partial class LinkSpecs
     [Fact]
     public void Every_test_that_is_named_for_a_guarantee_exists()
     {
-        var named = ManualPage.At("docs/contribute/guarantee-tests.md").CodeSpans
+        var named = ManualPage.At("tests/GUARANTEES.md").CodeSpans
             .Select(span => TestName().Match(span)).Where(match => match.Success).ToList();
 
         // The tests are in several projects, so this reads their source.
@@ -86,6 +99,12 @@ public sealed partial class LinkSpecs
 
         return target is not null && (link is not [_, var anchor] || target.Anchors.Contains(anchor));
     }
+
+    [GeneratedRegex(@"(\.(cs|csproj|props|targets|hocon|sql|sh|m?js|mts|html|ya?ml|tpl|service)|Dockerfile)$")]
+    private static partial Regex SourceFile();
+
+    [GeneratedRegex(@"\b(docs|src|tests|deploy|samples)/[\w./-]+\.md\b")]
+    private static partial Regex PagePath();
 
     [GeneratedRegex("^[a-z]+:")]
     private static partial Regex Scheme();

@@ -28,16 +28,22 @@ internal sealed class ManualPage(string path, string text)
 
     private readonly MarkdownDocument _document = Markdown.Parse(text, Pipeline);
 
-    /// <summary>Every Markdown file of the repository.</summary>
-    public static IReadOnlyList<ManualPage> All { get; } =
+    /// <summary>The full path of every file of the repository.</summary>
+    public static IReadOnlyList<string> Files { get; } =
     [
         .. new FileSystemEnumerable<string>(Repository.Root, (ref entry) => entry.ToFullPath(), new() { RecurseSubdirectories = true, AttributesToSkip = 0 })
         {
-            ShouldIncludePredicate = (ref entry) => !entry.IsDirectory && entry.FileName.EndsWith(".md", StringComparison.Ordinal),
+            ShouldIncludePredicate = (ref entry) => !entry.IsDirectory,
             ShouldRecursePredicate = (ref entry) => !Ignored.Contains(entry.FileName.ToString()),
         }
-        .Order(StringComparer.Ordinal)
-        .Select(file => new ManualPage(System.IO.Path.GetRelativePath(Repository.Root, file).Replace('\\', '/'), File.ReadAllText(file))),
+        .Order(StringComparer.Ordinal),
+    ];
+
+    /// <summary>Every Markdown file of the repository.</summary>
+    public static IReadOnlyList<ManualPage> All { get; } =
+    [
+        .. Files.Where(file => file.EndsWith(".md", StringComparison.Ordinal))
+            .Select(file => new ManualPage(System.IO.Path.GetRelativePath(Repository.Root, file).Replace('\\', '/'), File.ReadAllText(file))),
     ];
 
     /// <summary>The pages in the folder <c>docs</c>.</summary>

@@ -40,6 +40,18 @@ public sealed class TutorialSpecs
     public void The_main_packages_begin_with_the_example_of_the_README(string page) =>
         Assert.Equal(ManualPage.At("README.md").Examples("csharp").Single().Code, ManualPage.At(page).Examples("csharp").First().Code);
 
+    [Theory]
+    [InlineData("sh")]
+    [InlineData("hocon")]
+    [InlineData("csharp")]
+    public void Both_guides_to_the_console_have_the_same_code(string language)
+    {
+        var english = ManualPage.At("docs/start/console.md").Examples(language).Select(example => example.Code).ToList();
+
+        Assert.NotEmpty(english);
+        Assert.Equal(english, ManualPage.At("docs/start/console.zh.md").Examples(language).Select(example => example.Code));
+    }
+
     [Fact]
     public void Both_READMEs_have_the_same_code_and_links()
     {

@@ -33,7 +33,7 @@ public sealed class ManualSpecs
         services.AddClusterActorsDistributedCache().AddHealthChecks().AddClusterActors();
         services.AddDataProtection().PersistKeysToClusterActors();
 
-        var page = Read("host-seam.md");
+        var page = Read("HOSTING.md");
         var entered = services.Except(plain).Select(service => service.ServiceType).Except(repeated)
             .Select(type => type.GenericTypeArguments is [var options] ? options : type)
             .Where(type => type.Namespace!.Split('.')[0] is "Microsoft" or "System")

@@ -53,11 +53,10 @@ public sealed partial class MonitoringFilesSpecs
     [Fact]
     public async Task Every_alert_is_documented()
     {
-        var manual = await ReadAsync("docs/reference/alerts.md");
-        var alerts = Alerts().Matches(await ReadAsync("monitoring/alerts.yml"));
+        var alerts = (await ReadAsync("monitoring/alerts.yml")).Split("- alert: ")[1..];
 
         Assert.NotEmpty(alerts);
-        Assert.All(alerts, alert => Assert.Contains($"`{alert.Groups["name"].Value}`", manual, StringComparison.Ordinal));
+        Assert.All(alerts, alert => Assert.Matches("\n +description: \"[^\"]", alert));
     }
 
     private static IEnumerable<string> PrometheusNames(Instrument instrument)
@@ -90,7 +89,4 @@ public sealed partial class MonitoringFilesSpecs
 
     [GeneratedRegex(@"\bclusteractors_[a-z_]+")]
     private static partial Regex Used();
-
-    [GeneratedRegex(@"alert: (?<name>\w+)")]
-    private static partial Regex Alerts();
 }

@@ -55,7 +55,7 @@ static int Usage()
                ClusterActors.Benchmarks postgresql CONNECTION_STRING PAIRS SECONDS
                ClusterActors.Benchmarks postgresql-watch CONNECTION_STRING
                ClusterActors.Benchmarks postgresql-writers CONNECTION_STRING PAIRS SECONDS watched|unwatched
-        The measurements of whole servers are run by run.sh; see docs/contribute/benchmarking.md.
+        The measurements of whole servers are run by run.sh; see tests/benchmarks/README.md.
         """);
     return 2;
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures whole servers and compares them with the goals; docs/contribute/benchmarking.md tells what and why.
+# Measures whole servers and compares them with the goals; tests/benchmarks/README.md tells what and why.
 # usage: run.sh [reports] [echo-loop] [echo-threads] [async] [websocket] [uwebsockets] [wss] [idle] [scrape] [groups] [links] [secure-links]
 #               [commands] [threads] [authority] [failover] [rollout] [store-local] [store-one] [store-slow] [store-memory] [store-restore] [store-move]
 #               [fleet-store] [rooms] [postgresql] [hubs] [application] [weight] [ready] [baseline]      (none named: all)
@@ -195,7 +195,7 @@ websocket() {
 uwebsockets() { # against the fastest WebSocket server there is, which has to be built by hand
   local other_port other_pid depth
   if [[ -z $UWEBSOCKETS ]]; then
-    say '  skipped: set UWEBSOCKETS to a program that echoes on the port it is given (docs/contribute/benchmarking.md)'
+    say '  skipped: set UWEBSOCKETS to a program that echoes on the port it is given (tests/benchmarks/README.md)'
     return 0
   fi
   next_port; other_port=$last_port

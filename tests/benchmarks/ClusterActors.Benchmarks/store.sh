@@ -147,7 +147,7 @@ slow_node() { # COMMAND... : a node with handler data, each of whose syncs retur
 store_slow() { # against an earlier version
   local earlier_port clients pair each ratio errors
   local -a earlier ratios shown
-  [[ -n $BASELINE ]] || { say '  skipped: set BASELINE to the command of an earlier version (docs/contribute/benchmarking.md)'; return 0; }
+  [[ -n $BASELINE ]] || { say '  skipped: set BASELINE to the command of an earlier version (tests/benchmarks/README.md)'; return 0; }
   command -v strace >/dev/null || { say 'strace is not installed, which makes the syncs slow (Debian: apt install strace)'; return 1; }
   read -r -a earlier <<<"$BASELINE"
   on_a_disk && slow_node "${earlier[@]}" || return 1
