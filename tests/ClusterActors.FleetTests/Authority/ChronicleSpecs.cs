@@ -3,6 +3,7 @@ using Xunit.Sdk;
 namespace ClusterActors.FleetTests.Authority;
 
 /// <summary>What the other specs rest on can fail.</summary>
+[Trait("Category", "Gate")]
 public class ChronicleSpecs
 {
     private readonly Chronicle _chronicle = new();

@@ -5,6 +5,7 @@ using ClusterActors.Client;
 namespace ClusterActors.FleetTests.Authority;
 
 /// <summary>Authority is handed over as an operator orders, to every kind of server, well and awake or not.</summary>
+[Trait("Category", "Gate")]
 public sealed class HandoverSpecs(HandoverSpecs.Fixture fleet) : AuthoritySpecs(fleet.Fleet), IClassFixture<HandoverSpecs.Fixture>
 {
     [Fact]

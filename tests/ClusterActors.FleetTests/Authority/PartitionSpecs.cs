@@ -1,6 +1,7 @@
 namespace ClusterActors.FleetTests.Authority;
 
 /// <summary>Three managers and two workers on a network that is cut between managers, while clients and workers reach all of them.</summary>
+[Trait("Category", "Gate")]
 public sealed class PartitionSpecs(PartitionSpecs.Fixture fixture) : IClassFixture<PartitionSpecs.Fixture>
 {
     [SkippableFact]

@@ -4,6 +4,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.FleetTests.Authority;
 
 /// <summary>Three managers and two workers, and the holder of authority dies, sleeps, or leaves.</summary>
+[Trait("Category", "Gate")]
 public sealed class TakeoverSpecs(FleetOfThree fleet) : AuthoritySpecs(fleet.Fleet), IClassFixture<FleetOfThree>
 {
     private static readonly ClientSettings Patient = new() { Timeout = Eventually.Limit, CommandTimeout = Eventually.Limit };

@@ -9,6 +9,7 @@ namespace ClusterActors.FleetTests.Backup;
 /// Workers of a fleet that are lost under load, with their disks or without. Writes are refused while a level cannot be given, so that each that was acknowledged has
 /// the copies it was promised.
 /// </summary>
+[Trait("Category", "Gate")]
 public sealed class LossSpecs
 {
     private const int RoundsInSoak = 50;

@@ -9,6 +9,7 @@ namespace ClusterActors.FleetTests.Bank;
 /// Pages pay with commands through a load balancer, rooms pass the money on, and a projection copies it to PostgreSQL, while instances
 /// and that database fail. <c>CLUSTERACTORS_BANK_SEED</c> selects another order of the faults, and other victims.
 /// </summary>
+[Trait("Category", "Gate")]
 public sealed class BankChaosSpecs(ITestOutputHelper output)
 {
     private enum Fault

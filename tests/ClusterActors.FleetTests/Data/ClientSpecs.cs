@@ -3,6 +3,7 @@ using ClusterActors.Protocol.Data;
 namespace ClusterActors.FleetTests.Data;
 
 /// <summary>What clients can keep on a lone server, over TCP and over a WebSocket.</summary>
+[Trait("Category", "Gate")]
 public sealed class ClientSpecs(OneServer server) : IClassFixture<OneServer>
 {
     private const int Mebi = 1024 * 1024;

@@ -3,6 +3,7 @@ using System.Globalization;
 namespace ClusterActors.FleetTests.Data;
 
 /// <summary>A store that is not as it was written: nothing is served from what cannot be believed.</summary>
+[Trait("Category", "Gate")]
 public sealed class DamageSpecs(KilledStore store) : IClassFixture<KilledStore>
 {
     private const int StoreBroken = 4;

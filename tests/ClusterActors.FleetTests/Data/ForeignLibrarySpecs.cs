@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 namespace ClusterActors.FleetTests.Data;
 
 /// <summary>A library of RocksDB's name that belongs to somebody else.</summary>
+[Trait("Category", "Gate")]
 public sealed class ForeignLibrarySpecs : IDisposable
 {
     private readonly ScratchFolder _folder = new();

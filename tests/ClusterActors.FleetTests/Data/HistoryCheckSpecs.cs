@@ -3,6 +3,7 @@ using ClusterActors.Protocol.Data;
 namespace ClusterActors.FleetTests.Data;
 
 /// <summary>What the other specs rest on can fail.</summary>
+[Trait("Category", "Gate")]
 public class HistoryCheckSpecs
 {
     private readonly List<Deed> _deeds = [];

@@ -7,6 +7,7 @@ using ClusterActors.Rooms.Tests;
 namespace ClusterActors.FleetTests.Deployment;
 
 /// <summary>The nodes of the Compose files, each with the image's command and its own variables, in a network namespace.</summary>
+[Trait("Category", "Gate")]
 public sealed class ComposeSpecs : IAsyncLifetime, IDisposable
 {
     private const string Put = "op=put&key=a&value=written";

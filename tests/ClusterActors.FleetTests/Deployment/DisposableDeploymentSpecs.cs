@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 namespace ClusterActors.FleetTests.Deployment;
 
 /// <summary>The chart and the Compose file for a fleet on PostgreSQL.</summary>
+[Trait("Category", "Gate")]
 public sealed class DisposableDeploymentSpecs : IDisposable
 {
     private const string OnPostgreSql = "--set=postgreSql.existingSecret=database";

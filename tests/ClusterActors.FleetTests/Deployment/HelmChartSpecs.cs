@@ -24,6 +24,7 @@ public sealed class HelmChartSpecs : IDisposable
     public void Dispose() => _files.Dispose();
 
     [SkippableFact]
+    [Trait("Category", "Gate")]
     public async Task The_chart_passes_lint_and_has_the_version_of_the_program()
     {
         Skip.IfNot(Tools.Has("helm"), "needs helm");
@@ -33,6 +34,7 @@ public sealed class HelmChartSpecs : IDisposable
     }
 
     [SkippableFact]
+    [Trait("Category", "Gate")]
     public async Task A_tool_that_only_renders_the_chart_can_keep_the_address_of_a_worker_that_leaves()
     {
         Skip.IfNot(Tools.Has("helm"), "needs helm");
@@ -50,6 +52,7 @@ public sealed class HelmChartSpecs : IDisposable
     [InlineData("workers.publicAddress=chat.example.com", "publicAddress")]
     [InlineData("ingress.enabled=true", "ingress.host is required")]
     [InlineData("autoscaling.enabled=true,autoscaling.maxReplicas=2", "must not exceed")]
+    [Trait("Category", "Gate")]
     public async Task Invalid_values_are_refused(string values, string error)
     {
         Skip.IfNot(Tools.Has("helm"), "needs helm");

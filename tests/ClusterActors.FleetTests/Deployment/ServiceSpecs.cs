@@ -18,6 +18,7 @@ public sealed class ServiceSpecs : IDisposable
     public void Dispose() => _files.Dispose();
 
     [SkippableFact]
+    [Trait("Category", "Gate")]
     public async Task The_unit_is_valid_and_hardened()
     {
         Skip.IfNot(Tools.Has("systemd-analyze"), "needs systemd-analyze");
@@ -36,6 +37,7 @@ public sealed class ServiceSpecs : IDisposable
     }
 
     [SkippableFact]
+    [Trait("Category", "Gate")]
     public async Task The_manual_installs_shipped_files_that_give_the_unit_valid_settings()
     {
         Requires.Linux("a shell");
@@ -53,6 +55,7 @@ public sealed class ServiceSpecs : IDisposable
     }
 
     [SkippableFact]
+    [Trait("Category", "Gate")]
     public async Task A_node_notifies_systemd_when_it_is_ready_and_asks_for_time_to_stop()
     {
         Requires.Linux("NOTIFY_SOCKET");
@@ -91,6 +94,7 @@ public sealed class ServiceSpecs : IDisposable
     [SkippableTheory]
     [InlineData("hocon/docker.hocon")]
     [InlineData("deploy/helm/clusteractors/templates/settings.yaml")]
+    [Trait("Category", "Gate")]
     public async Task The_HTTP_port_of_a_container_accepts_IPv4_and_IPv6(string file)
     {
         Skip.IfNot(File.Exists("/proc/net/if_inet6") && File.ReadAllText("/proc/net/if_inet6").Contains(" lo\n", StringComparison.Ordinal), "needs IPv6 on loopback");
@@ -107,6 +111,7 @@ public sealed class ServiceSpecs : IDisposable
     }
 
     [SkippableFact]
+    [Trait("Category", "Gate")]
     public async Task A_node_runs_with_too_few_file_descriptors_and_without_its_systemd_socket_and_reports_both()
     {
         Skip.IfNot(Tools.Has("prlimit"), "needs prlimit");
@@ -149,6 +154,7 @@ public sealed class ServiceSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Health_fails_with_exit_code_1_and_the_reason()
     {
         Assert.Contains("does not respond", await FailureAsync("--set", $"http.port={FreePort.Next()}"), StringComparison.Ordinal);
@@ -166,6 +172,7 @@ public sealed class ServiceSpecs : IDisposable
     [Theory]
     [InlineData("port", "clustersPort")]
     [InlineData("clustersPort", "port")] // A worker that restores its data has only this one.
+    [Trait("Category", "Gate")]
     public async Task Without_an_HTTP_port_a_node_is_live_while_one_of_its_ports_is_open(string open, string closed)
     {
         using var listener = new TcpListener(IPAddress.Loopback, FreePort.Next());

@@ -18,12 +18,14 @@ public sealed class DevTourSpecs : IDisposable
     [InlineData("clusteractors try \"op=say&text=it's me\"", "try", "op=say&text=it's me")]
     [InlineData("exchange a b --data ''", "exchange", "a", "b", "--data", "")]
     [InlineData("try --key='a b' 5\"", "try", "--key=a b", "5\"")]
+    [Trait("Category", "Gate")]
     public void A_typed_line_is_split_as_in_a_shell(string line, params string[] words) => Assert.Equal(words, DevOperator.Split(line));
 
     [Theory]
     [InlineData("status --watch")]
     [InlineData("dashboard")]
     [InlineData("run")]
+    [Trait("Category", "Gate")]
     public async Task A_command_that_never_ends_is_refused(string line)
     {
         var console = new CapturedConsole();
@@ -38,10 +40,12 @@ public sealed class DevTourSpecs : IDisposable
     [InlineData(false, 1, "worker.handler=chat")]
     [InlineData(false, 2, "worker.handler=echo")]
     [InlineData(false, 2, "worker.handler=chat", "log.format=json")]
+    [Trait("Category", "Gate")]
     public void The_tour_needs_the_usual_fleet(bool canRun, int workers, params string[] sets) =>
         Assert.Equal(canRun, Tour.WhyNot(Layout(workers, sets)) is null);
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void The_page_of_duties_has_the_same_commands_in_both_languages() => Assert.Equal(
         ManualPage.At("docs/start/duties.md").Examples("text").Select(example => example.Code),
         ManualPage.At("docs/start/duties.zh.md").Examples("text").Select(example => example.Code));

@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace ClusterActors.FleetTests.Life;
 
 /// <summary>Takes a fleet of processes through the starts, stops, kills and freezes that a seed chooses, while clients check its guarantees.</summary>
+[Trait("Category", "Gate")]
 public sealed class FleetLifeSpecs(PostgreSqlServer server, ITestOutputHelper output) : IClassFixture<PostgreSqlServer>
 {
     private const int SoakEpisodes = 6;

@@ -72,6 +72,7 @@ public static class CommandSpecs
         public async Task DisposeAsync() => await _client.DisposeAsync();
 
         [Fact]
+        [Trait("Category", "Gate")]
         public async Task Commands_add_and_remove_worker_threads_while_a_client_is_served()
         {
             await SaysAsync("worker threads 2 -> 5", "add-workers", "3");
@@ -86,6 +87,7 @@ public static class CommandSpecs
         }
 
         [Fact]
+        [Trait("Category", "Gate")]
         public async Task Commands_add_and_remove_event_loops_while_a_client_is_served()
         {
             await SaysAsync("reader-writers 1 -> 4", "add-reader-writers", "3");
@@ -99,6 +101,7 @@ public static class CommandSpecs
         }
 
         [Fact]
+        [Trait("Category", "Gate")]
         public async Task Commands_open_and_close_ports_and_keep_or_drain_their_clients()
         {
             var (kept, drained, first) = (FreePort.Next(), FreePort.Next(), _worker.BusinessPorts[0]);
@@ -123,6 +126,7 @@ public static class CommandSpecs
         }
 
         [Fact]
+        [Trait("Category", "Gate")]
         public async Task A_drained_worker_is_not_allocated_until_it_is_undrained()
         {
             await DrainAsync(0, "draining, 1 client left", "drain", "worker");
@@ -141,6 +145,7 @@ public static class CommandSpecs
         }
 
         [Fact]
+        [Trait("Category", "Gate")]
         public async Task An_operator_lists_the_clients_of_a_worker_and_disconnects_one()
         {
             await ReportsAsync(report => report.ClientCount == 1);
@@ -159,6 +164,7 @@ public static class CommandSpecs
         }
 
         [Fact]
+        [Trait("Category", "Gate")]
         public async Task A_command_that_is_resent_with_the_same_seq_is_executed_once()
         {
             await using var operators = new ManagerClient([_manager.Manager]);
@@ -194,6 +200,7 @@ public static class CommandSpecs
     public sealed class EachCommand(ManagerAndWorker servers) : IClassFixture<ManagerAndWorker>
     {
         [Fact]
+        [Trait("Category", "Gate")]
         public async Task A_command_is_written_to_the_audit_log_of_the_manager_and_the_worker()
         {
             await using var operators = new ManagerClient([servers.Manager.Manager]);
@@ -209,6 +216,7 @@ public static class CommandSpecs
         }
 
         [Fact]
+        [Trait("Category", "Gate")]
         public async Task A_command_appears_in_the_events_of_the_manager()
         {
             await servers.CallAsync(0, "worker threads", "command", "worker", "add-workers", "1");

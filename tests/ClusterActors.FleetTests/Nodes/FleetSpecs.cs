@@ -9,6 +9,7 @@ public static class FleetSpecs
     public class AManagerAndTwoWorkers
     {
         [Fact]
+        [Trait("Category", "Gate")]
         public async Task Clients_are_allocated_to_both_workers_and_the_reports_are_accurate()
         {
             await using var manager = await NodeProcess.RunManagerAsync();

@@ -63,6 +63,7 @@ public static class LifecycleSpecs
     public class Starting
     {
         [Fact]
+        [Trait("Category", "Gate")]
         public async Task A_starting_node_prints_its_addresses_and_a_status_command()
         {
             await using var node = await NodeProcess.RunManagerAsync();
@@ -87,6 +88,7 @@ public static class LifecycleSpecs
         }
 
         [Fact]
+        [Trait("Category", "Gate")]
         public async Task A_node_lists_every_configuration_error_and_exits_with_2()
         {
             await using var node = NodeProcess.Start("run", "--set", "clustersRole=4", "--set", "prot=[1]");
@@ -98,6 +100,7 @@ public static class LifecycleSpecs
         }
 
         [Fact]
+        [Trait("Category", "Gate")]
         public async Task A_node_exits_with_2_when_the_handler_does_not_exist()
         {
             await using var node = NodeProcess.Start("run", "--set", "worker.handler=\"No.Such, Thing\"");

@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace ClusterActors.FleetTests.Nodes;
 
 /// <summary>The log of a real node as programs read it.</summary>
+[Trait("Category", "Gate")]
 public class LogSpecs
 {
     [Fact]

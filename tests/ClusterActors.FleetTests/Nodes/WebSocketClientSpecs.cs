@@ -7,6 +7,7 @@ namespace ClusterActors.FleetTests.Nodes;
 public class WebSocketClientSpecs
 {
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task The_client_of_dotnet_is_served()
     {
         await using var node = await NodeProcess.RunAsync("clustersSwitch=0", "port=[0]");

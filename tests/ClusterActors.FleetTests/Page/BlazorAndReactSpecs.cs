@@ -34,6 +34,7 @@ public sealed class BlazorAndReactSpecs : IAsyncLifetime, IDisposable
     [InlineData("razor", "Components/Stock.razor")]
     [InlineData("js", "React/hooks.js")]
     [InlineData("jsx", "React/shop.jsx")]
+    [Trait("Category", "Gate")]
     public void The_manual_shows_the_file_of_the_sample(string language, string file) => Assert.Equal(
         File.ReadAllText(Path.Combine(Sample, file)).ReplaceLineEndings().Trim(),
         ManualPage.At("docs/develop/blazor-and-react.md").Examples(language).Single().Code.ReplaceLineEndings());

@@ -7,6 +7,7 @@ using Npgsql;
 namespace ClusterActors.FleetTests.PostgreSql;
 
 /// <summary>Processes of the program whose only setting for their fleet is a connection string.</summary>
+[Trait("Category", "Gate")]
 public sealed class DatabaseFleetSpecs(PostgreSqlServer server) : IClassFixture<PostgreSqlServer>, IAsyncLifetime
 {
     private readonly List<NodeProcess> _nodes = [];

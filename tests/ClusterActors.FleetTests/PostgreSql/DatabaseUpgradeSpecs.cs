@@ -4,6 +4,7 @@ using Npgsql;
 namespace ClusterActors.FleetTests.PostgreSql;
 
 /// <summary>An instance of the previous release and one of this version, on one schema.</summary>
+[Trait("Category", "Gate")]
 public sealed class DatabaseUpgradeSpecs(PostgreSqlServer server) : IClassFixture<PostgreSqlServer>
 {
     private const int Writes = 50;

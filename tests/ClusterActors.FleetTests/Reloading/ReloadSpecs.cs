@@ -9,6 +9,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.FleetTests.Reloading;
 
 /// <summary>The command <c>reload</c> and SIGHUP, on a manager and a worker that each have a settings file.</summary>
+[Trait("Category", "Gate")]
 public sealed class ReloadSpecs(ReloadSpecs.Nodes nodes) : IClassFixture<ReloadSpecs.Nodes>, IAsyncLifetime
 {
     public sealed class Nodes : IAsyncLifetime, IDisposable

@@ -7,6 +7,7 @@ using Xunit.Abstractions;
 namespace ClusterActors.FleetTests.Rooms;
 
 /// <summary>Upgrades a fleet of the previous release one node at a time and rolls it back, while pages send commands and watch their rooms.</summary>
+[Trait("Category", "Gate")]
 public sealed class LiveUpgradeSpecs(PostgreSqlServer server, ITestOutputHelper output) : IClassFixture<PostgreSqlServer>
 {
     // So many that each node gets one.

@@ -4,6 +4,7 @@ namespace ClusterActors.Node.Tests.ReleasedFormats;
 
 /// <summary>The files that <c>backup export</c> of the releases has written. That of version 0.5 has only a local store.</summary>
 [Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class ReleasedBackupSpecs(ITestOutputHelper output)
 {
     public static TheoryData<string> Releases => ReleasedData.Since("0.5");

@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace ClusterActors.Node.Tests.ReleasedFormats;
 
 /// <summary>The data directories that the releases have left after a crash.</summary>
+[Trait("Category", "Gate")]
 public sealed class ReleasedDirectorySpecs(ITestOutputHelper output)
 {
     public static TheoryData<string> Releases => ReleasedData.Since("0.5");

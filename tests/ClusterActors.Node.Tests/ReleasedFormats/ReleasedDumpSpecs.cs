@@ -7,6 +7,7 @@ namespace ClusterActors.Node.Tests.ReleasedFormats;
 /// <summary>The schemas that the releases have left after a crash. Version 0.7 has only its rooms in PostgreSQL.</summary>
 [Trait("Category", "Slow")]
 [Trait("Subject", "PostgreSQL")]
+[Trait("Category", "Gate")]
 public sealed class ReleasedDumpSpecs(PostgreSqlServer server, ITestOutputHelper output) : IClassFixture<PostgreSqlServer>
 {
     // Of the segments of histories, only a claim expires.

@@ -10,6 +10,7 @@ namespace ClusterActors.SignalR.Tests.Released;
 
 /// <summary>Compares what the users of unchanged programs see with the <see cref="Recordings"/> of released versions.</summary>
 /// <remarks>The script <c>record</c> compiles this folder against the oldest of them, so it must use no newer API.</remarks>
+[Trait("Category", "Gate")]
 public sealed class ReleasedBehaviorSpecs
 {
     private static readonly string[] Filters = ["no", "early", "quoting", "late", "per-hub"];

@@ -9,6 +9,7 @@ namespace ClusterActors.FleetTests.Data.FleetStore;
 /// frozen or isolated worker stay with it, because it is the one that could serve stale reads. <see cref="Life.FleetLifeSpecs"/>
 /// has the stops, quick restarts and short freezes.
 /// </summary>
+[Trait("Category", "Gate")]
 public sealed class ChaosSpecs(ITestOutputHelper output)
 {
     private enum Fault

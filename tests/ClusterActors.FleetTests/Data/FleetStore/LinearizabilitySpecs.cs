@@ -7,6 +7,7 @@ namespace ClusterActors.FleetTests.Data.FleetStore;
 /// Histories of one key. A request is written as <c>sent-answered operation [value] [if value]</c>, with <c>?</c> for no
 /// answer. A value is a number, and is also its version.
 /// </summary>
+[Trait("Category", "Gate")]
 public class LinearizabilitySpecs
 {
     [Theory]
