@@ -38,7 +38,9 @@ public sealed class CutOffOwnerSpecs
         }
 
         await network.MendAsync();
-        await Eventually.HoldsAsync(async () => (await fleet.ViewAsync(owner, owner))?.State == OriginState.Elsewhere, () => $"the old owner knows that it is not one any more\n{fleet.Context()}");
+        await Eventually.HoldsAsync(
+            async () => (await fleet.ViewAsync(owner, owner))?.State == OriginState.Elsewhere,
+            () => $"the old owner knows that it is not one any more\n{fleet.Context()}");
         await fleet.OrderAsync("backup", "restore", owner.Node);
         await fleet.ReadBackAsync();
     }

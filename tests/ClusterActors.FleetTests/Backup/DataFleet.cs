@@ -80,8 +80,12 @@ public sealed class DataFleet : VotingFleet
         const string Key = "probe";
         await using var client = await DataClient.ConnectAsync(Place);
         DataReply? last = null;
-        await Eventually.HoldsAsync(async () => (last = await client.PutAsync(Key, "value")) is { IsOk: true } && last.Acks == level, () => $"writes are acknowledged by {level}; last {last}\n{Context()}");
-        await Eventually.HoldsAsync(async () => (await client.RemoveAsync(Key)) is { IsOk: true } or { Code: DataCode.NotFound }, () => $"{Key} is removed again\n{Context()}");
+        await Eventually.HoldsAsync(
+            async () => (last = await client.PutAsync(Key, "value")) is { IsOk: true } && last.Acks == level,
+            () => $"writes are acknowledged by {level}; last {last}\n{Context()}");
+        await Eventually.HoldsAsync(
+            async () => (await client.RemoveAsync(Key)) is { IsOk: true } or { Code: DataCode.NotFound },
+            () => $"{Key} is removed again\n{Context()}");
     }
 
     /// <summary>What the manager hears of the data of a worker from one that tells of it.</summary>

@@ -45,7 +45,9 @@ public static class Readback
         while (true)
         {
             DataReply? page = null;
-            await Eventually.HoldsAsync(async () => (page = await client.ListAsync("", keys.LastOrDefault() ?? "", Page)).IsOk, () => $"keys are listed, and not refused: {page?.Msg}");
+            await Eventually.HoldsAsync(
+                async () => (page = await client.ListAsync("", keys.LastOrDefault() ?? "", Page)).IsOk,
+                () => $"keys are listed, and not refused: {page?.Msg}");
             keys.AddRange(page!.Keys);
             if (!page.More)
                 return keys;

@@ -31,7 +31,9 @@ public sealed class ReadinessSpecs
         Task RepliesAsync(int node, string expected)
         {
             var reply = "";
-            return Eventually.HoldsAsync(async () => (reply = await ReadyzAsync(node)) == expected + "\n", () => $"node-{node} replies '{expected}', and not '{reply}'");
+            return Eventually.HoldsAsync(
+                async () => (reply = await ReadyzAsync(node)) == expected + "\n",
+                () => $"node-{node} replies '{expected}', and not '{reply}'");
         }
 
         async Task<string> ReadyzAsync(int node)

@@ -88,7 +88,9 @@ public sealed class ServiceSpecs : IDisposable
             "clustersRole=1", "port=0", "clustersPort=0", $"clustersServer=127.0.0.1:{FreePort.Next()}", "akkaMember=off", "worker.handler=data", $"http.port={http}"]));
 
         Assert.StartsWith("READY=1\nSTATUS=Not ready yet: ", await ReceiveAsync(systemd, "READY"), StringComparison.Ordinal);
-        await Eventually.HoldsAsync(async () => await CapturedConsole.WithRealTime().RunAsync("health", "--live", "--set", $"http.port={http}") == 0, () => $"the node is live\n{node.Output}");
+        await Eventually.HoldsAsync(
+            async () => await CapturedConsole.WithRealTime().RunAsync("health", "--live", "--set", $"http.port={http}") == 0,
+            () => $"the node is live\n{node.Output}");
     }
 
     [SkippableTheory]
@@ -185,7 +187,8 @@ public sealed class ServiceSpecs : IDisposable
     }
 
     private static string[] Instruction(string start) => JsonSerializer.Deserialize<string[]>(
-        File.ReadLines(Path.Combine(Repository.Root, "docker", "Dockerfile")).Single(line => line.StartsWith(start, StringComparison.Ordinal))[start.Length..])!;
+        File.ReadLines(Path.Combine(Repository.Root, "docker", "Dockerfile"))
+            .Single(line => line.StartsWith(start, StringComparison.Ordinal))[start.Length..])!;
 
     private static async Task<string> ReceiveAsync(Socket socket, string start)
     {

@@ -66,7 +66,9 @@ internal sealed class SystemdMachine : IAsyncDisposable
     public Task ShowsAsync(string script, string text)
     {
         var last = (ExitCode: 0, Output: "");
-        return Eventually.HoldsAsync(async () => (last = await TryAsync(script)).ExitCode == 0 && last.Output.Contains(text, StringComparison.Ordinal), () => $"{script} prints {text}\n{last.Output}");
+        return Eventually.HoldsAsync(
+            async () => (last = await TryAsync(script)).ExitCode == 0 && last.Output.Contains(text, StringComparison.Ordinal),
+            () => $"{script} prints {text}\n{last.Output}");
     }
 
     public async Task PowerOffAsync()

@@ -31,7 +31,9 @@ public sealed class BreakpointSpecs
         }
 
         // The first call opens the store and compiles its code, which can outlast the short timeouts on a busy machine.
-        await Eventually.HoldsAsync(async () => (await CountAsync("warm-up")).StartsWith("saved", StringComparison.Ordinal), () => $"a room replies\n{app.Output}");
+        await Eventually.HoldsAsync(
+            async () => (await CountAsync("warm-up")).StartsWith("saved", StringComparison.Ordinal),
+            () => $"a room replies\n{app.Output}");
         Assert.Equal("saved 1, in memory 1", await CountAsync("paused"));
         Assert.Equal("saved 1, in memory 1", await CountAsync("other"));
 

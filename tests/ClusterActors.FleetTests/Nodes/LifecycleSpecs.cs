@@ -36,7 +36,9 @@ public static class LifecycleSpecs
             var http = FreePort.Next();
             await using var node = NodeProcess.StartWithin(
                 ["sh", "-c", Script, Path.Combine(folder.Path, "console")], NodeProcess.Call(["clustersSwitch=0", "port=[0]", $"http.port={http}"]));
-            await Eventually.HoldsAsync(async () => await CapturedConsole.WithRealTime().RunAsync("health", "--set", $"http.port={http}") == 0, () => "it is ready");
+            await Eventually.HoldsAsync(
+                async () => await CapturedConsole.WithRealTime().RunAsync("health", "--set", $"http.port={http}") == 0,
+                () => "it is ready");
 
             node.Send(Signal.Terminate);
 

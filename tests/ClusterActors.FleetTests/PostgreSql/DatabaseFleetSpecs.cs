@@ -57,7 +57,8 @@ public sealed class DatabaseFleetSpecs(PostgreSqlServer server) : IClassFixture<
         await PostgreSqlServer.ExecuteAsync(admin, "CREATE DATABASE away");
         var database = new NpgsqlConnectionStringBuilder(admin) { Database = "away" }.ConnectionString;
         var ports = new[] { FreePort.Next(), FreePort.Next() };
-        var nodes = (await Task.WhenAll(ports.Select(port => StartAsync(1, database, "worker.handler=chat", Timing.Short, $"http.port={port}")))).SelectMany(one => one).ToArray();
+        var nodes = (await Task.WhenAll(ports.Select(port => StartAsync(1, database, "worker.handler=chat", Timing.Short, $"http.port={port}"))))
+            .SelectMany(one => one).ToArray();
         var before = await AgreeAsync(nodes);
         await using var ann = await EnterAsync(nodes[0], "Ann");
         using var http = new HttpClient();
@@ -66,7 +67,8 @@ public sealed class DatabaseFleetSpecs(PostgreSqlServer server) : IClassFixture<
 
         await PostgreSqlServer.ExecuteAsync(admin, "ALTER DATABASE away ALLOW_CONNECTIONS false");
         await PostgreSqlServer.ExecuteAsync(admin, "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE datname = 'away'");
-        await Eventually.HoldsAsync(async () => (await Fleet.ViewAsync(nodes[0].Manager))?.Why?.Contains("database cannot be used", StringComparison.Ordinal) == true, Context);
+        await Eventually.HoldsAsync(
+            async () => (await Fleet.ViewAsync(nodes[0].Manager))?.Why?.Contains("database cannot be used", StringComparison.Ordinal) == true, Context);
 
         await using var bo = await EnterAsync(nodes[1], "Bo");
         await bo.SendAsync("op=say&id=1&text=still here");

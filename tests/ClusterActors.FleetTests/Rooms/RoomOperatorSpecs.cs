@@ -36,12 +36,16 @@ public sealed class RoomOperatorSpecs
 
         await fleet.IsWholeAsync();
         var show = new RoomsRequest { Type = "counter", Id = "room-7" };
-        await Eventually.HoldsAsync(async () => await fleet.AskAsync(show) is { Running: [], Stored.Alarms.Count: 0 }, () => $"the room stops\n{fleet.Context()}");
+        await Eventually.HoldsAsync(
+            async () => await fleet.AskAsync(show) is { Running: [], Stored.Alarms.Count: 0 },
+            () => $"the room stops\n{fleet.Context()}");
         var shown = JsonElement.Parse((await RunAsync(0, "show", "counter", "room-7", "--json")).Output);
         Assert.Equal(load.Acknowledged()[7].Count(), shown.GetProperty("state").GetProperty("value").GetInt32());
         Assert.Equal(JsonValueKind.Null, shown.GetProperty("node").ValueKind);
         var list = new RoomsRequest { Type = "counter", Prefix = "", After = "room-5" };
-        await Eventually.HoldsAsync(async () => await fleet.AskAsync(list) is { Saved: { Ids: ["room-6", "room-7"], Next: null } }, () => $"the saved rooms are listed\n{fleet.Context()}");
+        await Eventually.HoldsAsync(
+            async () => await fleet.AskAsync(list) is { Saved: { Ids: ["room-6", "room-7"], Next: null } },
+            () => $"the saved rooms are listed\n{fleet.Context()}");
 
         Assert.Equal((0, 0), (shown.GetProperty("waitingCount").GetInt32(), shown.GetProperty("setAside").GetArrayLength()));
         Assert.Contains("Name either one call", (await RunAsync(2, "retry", "counter", "room-7")).Errors, StringComparison.Ordinal);
@@ -87,7 +91,9 @@ public sealed class RoomOperatorSpecs
         await TakeAsync(bo, "t1", after: ticket);
 
         await first.PauseAsync();
-        await Eventually.HoldsAsync(() => Task.FromResult(second.Output.Contains("is gone from the Akka.Cluster", StringComparison.Ordinal)), () => $"t1 is removed\n{second.Output}");
+        await Eventually.HoldsAsync(
+            () => Task.FromResult(second.Output.Contains("is gone from the Akka.Cluster", StringComparison.Ordinal)),
+            () => $"t1 is removed\n{second.Output}");
         await TakeAsync(bo, "t2", after: 0);
 
         // The frozen worker rejoins with a new actor system, behind the same handles.

@@ -38,7 +38,9 @@ public sealed class LargeValueSpecs(ITestOutputHelper output)
         Task WritesContinueAsync()
         {
             var wanted = Volatile.Read(ref _writes) + WritesPerPhase;
-            return Eventually.HoldsAsync(() => Task.FromResult(Volatile.Read(ref _writes) >= wanted), () => $"{wanted} writes are acknowledged\n{fleet.Context()}");
+            return Eventually.HoldsAsync(
+                () => Task.FromResult(Volatile.Read(ref _writes) >= wanted),
+                () => $"{wanted} writes are acknowledged\n{fleet.Context()}");
         }
     }
 

@@ -234,7 +234,9 @@ internal sealed class StoreFleet : ProcessFleet
         DataReply? page = null;
         do
         {
-            await Eventually.HoldsAsync(async () => (page = await client.ListAsync("", keys.LastOrDefault() ?? "", 300)).IsOk, () => $"keys are listed: {page?.Msg}\n{Context()}");
+            await Eventually.HoldsAsync(
+                async () => (page = await client.ListAsync("", keys.LastOrDefault() ?? "", 300)).IsOk,
+                () => $"keys are listed: {page?.Msg}\n{Context()}");
             keys.AddRange(page!.Keys);
         }
         while (page.More);

@@ -150,7 +150,11 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     private static async Task IsReplicatedAsync(StoreFleet fleet, FleetMember node)
     {
         await using var client = await DataClient.ConnectAsync(fleet.PlaceOf(node));
-        await Eventually.HoldsAsync(async () => await client.PutAsync("probe", "") is { Acks: AckLevel.One }, () => $"{node.Node} has a replica\n{fleet.Context()}");
-        await Eventually.HoldsAsync(async () => await client.RemoveAsync("probe") is { IsOk: true } or { Code: DataCode.NotFound }, () => "the probe is removed");
+        await Eventually.HoldsAsync(
+            async () => await client.PutAsync("probe", "") is { Acks: AckLevel.One },
+            () => $"{node.Node} has a replica\n{fleet.Context()}");
+        await Eventually.HoldsAsync(
+            async () => await client.RemoveAsync("probe") is { IsOk: true } or { Code: DataCode.NotFound },
+            () => "the probe is removed");
     }
 }
