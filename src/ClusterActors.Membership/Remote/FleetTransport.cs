@@ -119,7 +119,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
             }
         }
 
-        throw new InvalidAssociationException($"{remoteAddress} {Unproven}");
+        throw new InvalidAssociationException($"{remoteAddress} {Unproven}. That is harmless if it is just starting or stopping");
     }
 
     /// <summary>Closes the port, and closes each connection after it has sent its queue or timed out.</summary>
