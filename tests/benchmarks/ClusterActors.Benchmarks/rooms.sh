@@ -6,18 +6,19 @@ ROOMS_PARTS=${ROOMS_PARTS:-calls saves pooled-saves store moves memory alarms} #
 export ROOMS_SETTLE=${ROOMS_SETTLE:-30}                          # seconds of load before the first pair that do not count
 export LIVE_ROOMS=${LIVE_ROOMS:-100000} STORED_ROOMS=${STORED_ROOMS:-1000000}
 
-start_postgres() { # OPTION... : sets ROOMS_POSTGRES to the connection string of a new server with default durability
+start_postgres() { # OPTION... : sets ROOMS_POSTGRES to the connection string of a new server with default durability. With standby_of=PORT, it is a standby.
   local programs folder=$work/postgres-$last_port
-  local -a as=()
+  local -a as=() create=(initdb --auth=trust --locale=C -E UTF8)
+  [[ -z ${standby_of:-} ]] || create=(pg_basebackup -h 127.0.0.1 -p "$standby_of" --write-recovery-conf --checkpoint=fast)
   programs=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1)
   [[ -x $programs/initdb ]] || { say 'this scenario needs the Debian package postgresql'; return 1; }
-  mkdir "$folder" || return 1
+  mkdir -m 700 "$folder" || return 1
   if ((EUID == 0)); then
     # PostgreSQL refuses to run as root.
     as=(setpriv --reuid=postgres --regid=postgres --clear-groups)
     chmod o+x "$work" && chown postgres "$folder" || return 1
   fi
-  (cd / && "${as[@]}" "$programs/initdb" -D "$folder" -U postgres --auth=trust --no-sync --locale=C -E UTF8 >/dev/null) || return 1
+  (cd / && "${as[@]}" "$programs/${create[0]}" "${create[@]:1}" -D "$folder" -U postgres --no-sync >/dev/null) || return 1
   next_port
   start postgres "$last_port" "${as[@]}" "$programs/postgres" -D "$folder" -p "$last_port" -h 127.0.0.1 -k '' -c max_connections=300 "$@" || return 1
   export ROOMS_POSTGRES="Host=127.0.0.1;Port=$last_port;Username=postgres;GSS Encryption Mode=Disable${POSTGRES_OPTIONS:+;$POSTGRES_OPTIONS}"

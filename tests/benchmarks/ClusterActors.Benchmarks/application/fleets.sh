@@ -52,6 +52,18 @@ site_start_database() { # SIDE
   site_await PostgreSQL site_sql "$1" -c 'SELECT 1'
 }
 
+site_awaits_a_standby() { [[ $(site_sql "$1" -c "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'") == 2 ]]; } # SIDE
+
+site_add_standbys() { # SIDE : its database then keeps three copies and waits for two, as the embedded store does
+  for _ in 1 2; do
+    standby_of=${site_database_port[$1]} start_postgres || return 1
+    site_database[$1]+=" $server_pid"
+  done
+  sync -f "$work" # or the copies would be written during the turns
+  site_sql "$1" -c "ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (*)'" -c 'SELECT pg_reload_conf()' >/dev/null \
+    && site_await 'the standbys' site_awaits_a_standby "$1"
+}
+
 site_start() { # SIDE : three instances with default settings, and the servers that they need
   local side=$1 index port redis managers
   local -a cluster_ports=() in_fleet=(--ClusterActors:{host=127.0.0.1,"security:secretFile=$work/site.secret"})
@@ -73,7 +85,7 @@ site_start() { # SIDE : three instances with default settings, and the servers t
       ;;
     postgresql | own-postgresql)
       site_start_database "$side" || return 1
-      for index in 0 1 2; do site_instance "$side" "${in_fleet[@]}" "--fleet=$ROOMS_POSTGRES"; done
+      for index in 0 1 2; do site_instance "$side" "${in_fleet[@]}" "--fleet=Max Auto Prepare=20;$ROOMS_POSTGRES"; done
       ;;
     floor)
       for index in 0 1 2; do site_instance "$side" --plain=true; done
@@ -115,7 +127,7 @@ site_cpu() { # PID... : prints the CPU seconds of the processes and their childr
   { cat "${files[@]}" 2>/dev/null || true; } | awk -v ticks="$(getconf CLK_TCK)" '{ sum += $14 + $15 + $16 + $17 } END { print sum / ticks }'
 }
 
-site_compiler_ms() { # SIDE : prints the CPU of the threads that optimize code. Each exits when it has been idle for 4 s, so this can fall.
+site_compiler_ms() { # SIDE : prints the CPU of the threads that optimize code
   local pid
   for pid in ${site_pids[$1]}; do cat "/proc/$pid"/task/*/stat 2>/dev/null; done \
     | awk -F ') ' -v ticks="$(getconf CLK_TCK)" '$1 ~ /NET Tiered/ { split($2, field, " "); sum += field[12] + field[13] } END { printf "%d", 1000 * sum / ticks }'
@@ -190,4 +202,10 @@ site_command() { echo "${*:2}" >&"${site_commands[$1]}" && read -r -u "${site_re
 
 site_load() { site_command "$@" && say "    $*: $line"; } # SIDE COMMAND...
 
-site_lead_in() { site_command "$1" run "$2" 0.5; } # SIDE RATE : the side has just been idle
+site_await_reply() { read -r -u "${site_replies[$1]}" line; } # SIDE
+
+site_load_all() { # COMMAND... : on all sides at the same time
+  local side
+  for side in "${sides[@]}"; do echo "$*" >&"${site_commands[$side]}"; done
+  site_each site_await_reply
+}

@@ -1,11 +1,16 @@
-# Part of scenario application: the samples of each figure, and their medians beside the goals.
+# Part of scenario application: the samples of each figure, and their ratios beside the goals.
 # shellcheck shell=bash disable=SC2034,SC2046,SC2086,SC2154
 
 declare -A site_sampled=() # by "workload figure side"
 
-site_sample() { site_sampled["$workload $1 $2"]+=" $3"; } # FIGURE SIDE VALUE
+site_sample() { site_sampled["$workload $1 $2"]+=" $3"; } # FIGURE SIDE VALUE|AMOUNT/DIVISOR
 
 site_samples() { printf '%s' "${site_sampled["$workload $1 $2"]:-}"; } # FIGURE SIDE
+
+site_pooled() { # SAMPLE... : prints the median of values, or the sum of the amounts over that of their divisors
+  [[ $1 == */* ]] || { median "$@"; return; }
+  printf '%s\n' "$@" | awk -F / '{ amount += $1; divisor += $2 } END { print amount / divisor }'
+}
 
 site_median() { [[ -z $(site_samples "$@") ]] || median $(site_samples "$@"); } # FIGURE SIDE : prints nothing without samples
 
@@ -18,54 +23,73 @@ site_range() { # FIGURE SIDE
 
 site_shown() { printf '%s' "$(site_rounded "$(site_median "$1" "$2")")${3:+ $3}$(site_range "$1" "$2")"; } # FIGURE SIDE UNIT
 
-# In WHAT, {FIGURE} stands for the median of another figure. A goal is a ratio to the peer, and a kind without one has no goal.
-site_record() { # FIGURE WHAT UNIT ['>='|'<=' KIND=GOAL...]
-  local side result what shown ratio goal peer
-  peer=$(site_median "$1" "${site_reference-peer}")
-  for side in $APPLICATION_SIDES; do
-    result=$(site_median "$1" "$side") what=$2 ratio=''
-    [[ -n $result ]] || continue
-    while [[ $what =~ \{([a-z0-9-]+)\} ]]; do what=${what/"${BASH_REMATCH[0]}"/$(site_rounded "$(site_median "${BASH_REMATCH[1]}" "$side")")}; done
-    shown=$(site_shown "$1" "$side" "$3") goal=$(value "$(site_kind "$side")" "${*:5}")
-    if [[ $side != peer ]] && ! at_most "${peer:-0}" 0; then
-      ratio=$(quotient "$result" "$peer")
-      shown+=$(printf ', %.2fx' "$ratio")
-    fi
-    if [[ -z $goal || -z $ratio ]]; then
+site_ratios() { # FIGURE SIDE : prints each of its samples over that of the first side, in ascending order
+  awk -v own="$(site_samples "$1" "$2")" -v reference="$(site_samples "$1" "${sides[0]}")" 'BEGIN {
+    split(reference, divisor)
+    for (i = split(own, amount); i > 0; i--) if (divisor[i] > 0) print amount[i] / divisor[i] }' | sort -g
+}
+
+site_shown_ratio() { # RATIO... : in ascending order. It prints one ratio only if several agree within 10 %.
+  if (($# == 1)); then
+    printf '%.2fx in one pair' "$1"
+  elif at_most "$(quotient "${!#}" "$1")" 1.1; then
+    printf '%.2fx (%.2f to %.2f)' "$(median "$@")" "$1" "${!#}"
+  else
+    printf '%.2fx to %.2fx' "$1" "${!#}"
+  fi
+}
+
+site_goal() { # FIGURE SIDE : prints the goal of its ratio to the first side, if it has one
+  case "${sides[0]} $2 $workload $1" in
+    'peer postgresql list efficiency') echo '>= 0.83' ;;
+    'peer embedded list+standbys efficiency') echo '>= 1' ;;
+    'peer postgresql personal-list cpu_us') echo '<= 1.31' ;;
+    'peer postgresql,DOTNET_GCDGen0GrowthPercent=f list private') echo '<= 1' ;;
+    "embedded,SITE=$APPLICATION_BASELINE embedded price start") echo '<= 0.55' ;;
+  esac
+}
+
+# In WHAT, {FIGURE} stands for the median of another figure. Every pair must meet a goal.
+site_record() { # FIGURE WHAT UNIT
+  local side what shown relation goal
+  local -a ratios
+  for side in "${sides[@]}"; do
+    [[ -n $(site_samples "$1" "$side") ]] || continue
+    what=$2 shown=$(site_shown "$1" "$side" "$3") ratios=()
+    while [[ $what =~ \{([a-z0-9_-]+)\} ]]; do what=${what/"${BASH_REMATCH[0]}"/$(site_rounded "$(site_median "${BASH_REMATCH[1]}" "$side")")}; done
+
+    # A ratio of crashes would mostly show the peer's luck.
+    [[ $side == "${sides[0]}" || $1 == crash ]] || ratios=($(site_ratios "$1" "$side"))
+    ((${#ratios[@]} == 0)) || shown+=", $(site_shown_ratio "${ratios[@]}")"
+    read -r relation goal <<<"$(site_goal "$1" "$side")"
+    if [[ -z $goal ]] || ((${#ratios[@]} == 0)); then
       record_without_goal application "$side, $what" "$shown" 0
-    elif [[ $4 == '>=' ]]; then
-      record application "$side, $what" "$shown" "$4 ${goal}x" "$(verdict "$goal" "$ratio" 0)"
+    elif [[ $relation == '>=' ]]; then
+      record application "$side, $what" "$shown" "$relation ${goal}x" "$(verdict "$goal" "${ratios[0]}" 0)"
     else
-      record application "$side, $what" "$shown" "$4 ${goal}x" "$(verdict "$ratio" "$goal" 0)"
+      record application "$side, $what" "$shown" "$relation ${goal}x" "$(verdict "${ratios[-1]}" "$goal" 0)"
     fi
   done
 }
 
 site_record_load() {
-  local rate_goals='' median_goals=''
-  [[ $workload != price && $workload != list ]] || rate_goals='embedded=0.9 postgresql=0.9 own-embedded=1.5 own-postgresql=1.5'
-  [[ $workload != list || -n $APPLICATION_RATE || -z $(site_samples rate peer) ]] || median_goals='embedded=1.5 postgresql=1.3'
-  site_record rate "$workload: highest rate that has held 99 % within $APPLICATION_P99_MS ms, median {rate-p50} ms" bids/s '>=' $rate_goals
-  site_record light-p50 "$workload: median at $APPLICATION_LIGHT_RATE a second, 99 % within {light-p99} ms" ms
-  site_record p50 "$workload: median at {load} a second, 99 % within {p99} ms, {bids} bids a run" ms '<=' $median_goals
-  site_record cpu "$workload: CPU per bid, {database-cpu} in PostgreSQL, {compiler} in the JIT compiler" us
-  site_record work-items "$workload: work items per bid, {messages} messages to pages" ''
-  site_record allocated "$workload: allocated per bid" KB
-  site_record sends "$workload: sends between instances per bid, {sent} bytes" ''
-  site_record commits "$workload: commits per bid, {log} bytes of WAL" ''
+  site_record efficiency "$workload: bids per CPU-second, $APPLICATION_IN_FLIGHT in flight, without {compiling} % for the JIT compiler" ''
+  site_record rate "$workload: bids per second, $APPLICATION_IN_FLIGHT in flight" ''
+  site_record p50_ms "$workload: median at $APPLICATION_RATE a second, 99 % within {p99_ms} ms" ms
+  site_record cpu_us "$workload: CPU per bid, {database_us} in PostgreSQL, without {compiler_us} for the JIT compiler" us
+  site_record private "$workload: private memory per instance" MB
+  site_record work_items "$workload: work items per bid, {messages_each} messages to pages" ''
+  site_record allocated "$workload: allocated per bid" bytes
+  site_record sent_bytes "$workload: sent between instances per bid, in {sends} sends" bytes
+  site_record commits "$workload: commits per bid, {log_bytes} bytes of WAL" ''
   site_record syncs "$workload: syncs per bid on all replicas" ''
-  site_record pause "$workload: longest GC pause of a run, {collections} GCs per 1,000 bids" ms
-}
-
-site_record_crash() { # without a ratio, which would mostly show the peer's luck
-  local site_reference=none
+  site_record pause "$workload: longest GC pause of a turn that has one, {collections} GCs per 1,000 bids" ms
   site_record crash "$workload: from kill -9 until all pages are live, slowest bid {crash-bid} ms" s
 }
 
 site_record_baseline_start() {
-  local site_reference=embedded,SITE=$APPLICATION_BASELINE
-  [[ -n $(site_samples start "$site_reference") && " $APPLICATION_SIDES " == *' embedded '* ]] || return 0
-  APPLICATION_SIDES=embedded site_record start "the same against the baseline's $(site_shown start "$site_reference" s)" s '<=' embedded=0.55
+  local -a sides=("embedded,SITE=$APPLICATION_BASELINE" embedded)
+  [[ -z $APPLICATION_BASELINE ]] || site_record start 'the same, against the baseline' s
 }
 
 site_record_weight() {

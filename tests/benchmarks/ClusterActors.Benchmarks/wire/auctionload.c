@@ -10,6 +10,7 @@
  * It prints a line when each page shows its price. Then it answers each line of its input with one of key=value:
  *   run RATE SECONDS   random pages click at random times, RATE times a second
  *   crash RATE PID     the same, but it kills PID after two seconds, and clicks until a newer bid has reached every page
+ *   keep BIDS SECONDS  a random page clicks whenever fewer than BIDS wait for their reply
  *
  * Each bid raises the price by 1, so its reply names it. A latency lasts from the time at which a click was due until a page shows that price or a
  * higher one. A run ends when each bid has a price of its own and each page shows the last one. Anything else is an error, with exit status 2.
@@ -32,7 +33,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { MAX_SERVERS = 16, BUFFER = 16384, MAX_REQUEST = 512, IDLE_TICK_MS = 100, SEPARATOR = 0x1e, NONE = -1 };
+enum { MAX_SERVERS = 16, BUFFER = 16384, MAX_REQUEST = 512, IDLE_TICK_MS = 100, SEPARATOR = 0x1e, NONE = -1, MAX_RATE = 100000 };
 
 /* In seconds. The loop sleeps between ticks, so that no server pays for waking it. */
 static const double TICK = 0.001, TIMER_INTERVAL = 0.01, PING_INTERVAL = 15, MAX_BACKLOG = 0.5, KILL_AFTER = 2, TIMEOUT = 90;
@@ -452,6 +453,26 @@ static void run(double rate, double seconds, pid_t victim)
     report(next, planned);
 }
 
+/* A closed loop. Its time includes the last deliveries, so a server gains nothing by replying before it serves its pages. */
+static void keep(int in_flight, double seconds)
+{
+    int planned = plan(MAX_RATE, seconds), next = 0;
+    messages = failures = 0;
+    killed_at = INFINITY;
+    read_clock();
+    double begun = now;
+    for (; now < begun + seconds; tick()) {
+        for (; waiting < in_flight; next++) {
+            if (next == planned) die("the servers take more than %d bids a second: raise MAX_RATE", MAX_RATE);
+            clicks[next].at = 0;
+            click(next, now);
+        }
+    }
+    settle();
+    printf("seconds=%.3f ", now - begun);
+    report(next, next);
+}
+
 static void open_pages(void)
 {
     auctions = allocate((size_t)auction_count, sizeof *auctions);
@@ -497,7 +518,8 @@ int main(int argc, char **argv)
         if (sscanf(line, "%15s %lf %lf", command, &rate, &argument) != 3) die("expected a command and two numbers, but got %s", line);
         if (strcmp(command, "run") == 0 && rate > 0 && rate * argument >= 1) run(rate, argument, 0);
         else if (strcmp(command, "crash") == 0 && rate >= 1 && argument > 1) run(rate, TIMEOUT, (pid_t)argument);
-        else die("expected \"run RATE SECONDS\" or \"crash RATE PID\", but got \"%s %g %g\"", command, rate, argument);
+        else if (strcmp(command, "keep") == 0 && rate >= 1 && argument > 0) keep((int)rate, argument);
+        else die("expected \"run RATE SECONDS\", \"keep BIDS SECONDS\" or \"crash RATE PID\", but got \"%s %g %g\"", command, rate, argument);
     }
     return 0;
 }
