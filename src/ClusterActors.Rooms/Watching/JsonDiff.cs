@@ -127,8 +127,18 @@ internal sealed class JsonDiff
     }
 
     /// <summary>Adds the operations for two values that differ.</summary>
+    /// <remarks>Each value has its own byte budget, so its operations do not depend on the rest of the patch. <see cref="DiffCache"/> needs that.</remarks>
     private void Change(string path, JsonSlice before, JsonSlice after)
     {
+        // Views that are equal as a whole already share their patch (TopicVersion).
+        var cache = path.Length > 0 && after.Bytes.Length >= DiffCache.MinBytes ? DiffCache.Current : null;
+        if (cache?.Find(path, before, after) is { } operations)
+        {
+            foreach (var operation in operations)
+                _patch.Add(operation);
+            return;
+        }
+
         var replacement = new PatchOperation("replace", path, after);
         var count = _patch.Count;
         var outerMaxBytes = _maxBytes;
@@ -140,6 +150,7 @@ internal sealed class JsonDiff
         }
 
         _maxBytes = outerMaxBytes;
+        cache?.Store(path, before, after, _patch.CopyAfter(count));
     }
 
     private bool TryChangeInside(string path, JsonSlice before, JsonSlice after)

@@ -66,6 +66,9 @@ internal sealed class JsonPatch
         Bytes += operation.Bytes;
     }
 
+    /// <summary>Returns all but the first operations.</summary>
+    public List<PatchOperation> CopyAfter(int count) => _operations[count..];
+
     /// <summary>Keeps only the first operations.</summary>
     public void Truncate(int count)
     {

@@ -38,8 +38,12 @@ internal sealed class WakeUpPass(RoomClock clock) : IThreadPoolWorkItem
     {
         lock (_lock)
             (_running, _changed) = (_changed, _running);
-        foreach (var topic in _running)
-            topic.ResumeWatchers();
+        using (_running.Count > 1 ? DiffCache.Begin() : null)
+        {
+            foreach (var topic in _running)
+                topic.ResumeWatchers();
+        }
+
         _running.Clear();
         lock (_lock)
             _isQueued = false;

@@ -73,6 +73,51 @@ public class JsonDiffSpecs
         }
     }
 
+    [Fact]
+    public void The_cache_of_a_pass_changes_no_patch()
+    {
+        var random = new Random(90);
+        var hits = 0;
+        for (var round = 0; round < 200; round++)
+        {
+            // The viewers draw from few values, so that changes often agree in only two of path, old value and new value.
+            var first = new JsonArray([.. Enumerable.Range(0, random.Next(20, 80)).Select(_ => Create(random, depth: 2))]);
+            var second = first.DeepClone();
+            second[random.Next(first.Count)] = "secret 1";
+            var edited = second.ToJsonString();
+            string[] parts =
+                [first.ToJsonString(), edited, edited.Replace("secret 1", "secret 2", StringComparison.Ordinal), Mutate(random, first)?.ToJsonString() ?? "0"];
+            var views = Enumerable.Range(0, 12).Select(_ => (Before: ViewOf(parts), After: ViewOf(parts))).ToList();
+            var expected = views.ConvertAll(view => Between(view.Before, view.After));
+
+            using var cache = DiffCache.Begin();
+
+            Assert.Equal(expected, views.ConvertAll(view => Between(view.Before, view.After)));
+            hits += cache.Hits;
+        }
+
+        Assert.InRange(hits, 100, int.MaxValue);
+
+        // The personal members use up a varying share of the budget of their list.
+        string ViewOf(string[] parts) => $$"""{"a":[{{Own()}},{{parts[random.Next(4)]}},{{Own()}}],"b":{{parts[random.Next(4)]}},"w":{{Long}}}""";
+
+        string Own() => string.Join(',', Enumerable.Range(0, 3).Select(_ => random.Next(2)));
+    }
+
+    [Fact]
+    public void Each_large_common_part_is_compared_once_also_beside_a_large_personal_one()
+    {
+        var text = new string('x', DiffCache.MinBytes);
+        using var cache = DiffCache.Begin();
+
+        foreach (var user in new[] { "ann", "bob", "eve" })
+            Between(ViewOf(user, 1), ViewOf(user, 2));
+
+        Assert.Equal(4, cache.Hits);
+
+        string ViewOf(string user, int count) => $$"""{"a":["{{text}}",{{count}}],"b":[{{count}},"{{text}}"],"own":["{{text}}","{{user}}{{count}}"]}""";
+    }
+
     [Theory]
     [InlineData(4)]
     [InlineData(1_000_000)]

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Types;
 using ClusterActors.Rooms.Watching;
 using ClusterActors.TestSupport;
@@ -206,6 +207,53 @@ public sealed class PushSpecs : IAsyncLifetime
             blocks.SetResult();
             unblocked.Wait(2 * Eventually.Limit);
         }
+    }
+
+    [Fact]
+    public async Task The_patches_of_different_viewers_share_the_work_for_a_large_common_part()
+    {
+        _host.Script.OnView = (room, viewer) =>
+            new Tally { Count = viewer!.Length * room.State.Count, Text = new string('x', DiffCache.MinBytes + room.State.Count) };
+        using var timeout = new CancellationTokenSource(Eventually.Limit);
+        await using var ann = Watch("ann");
+        await using var carl = Watch("carl");
+        await Task.WhenAll(NextHitsAsync(ann), NextHitsAsync(carl));
+
+        // The pass of the first views may still be running, and serve only one of the readers.
+        var hits = 0;
+        for (var change = 0; change < 10 && hits == 0; change++)
+        {
+            var next = Task.WhenAll(NextHitsAsync(ann), NextHitsAsync(carl));
+            await _host.Room.CallAsync(new Increment());
+            hits = (await next).Max();
+        }
+
+        Assert.Equal(1, hits);
+
+        IAsyncEnumerator<RoomChange> Watch(string viewer)
+        {
+            var stream = _rooms.Room.WatchChangesAsync(viewer);
+            ((IRoomStream)stream).ResumeInline();
+            return stream.GetAsyncEnumerator(timeout.Token);
+        }
+
+        static async Task<int> NextHitsAsync(IAsyncEnumerator<RoomChange> changes)
+        {
+            Assert.True(await changes.MoveNextAsync().ConfigureAwait(false));
+            return DiffCache.Current?.Hits ?? 0;
+        }
+    }
+
+    [Fact]
+    public void A_pass_leaves_no_cache_on_its_thread()
+    {
+        var pass = new WakeUpPass(RoomClock.System);
+        pass.Add(new WatchedTopic(1, "ann"));
+        pass.Add(new WatchedTopic(2, "carl"));
+
+        ((IThreadPoolWorkItem)pass).Execute();
+
+        Assert.Null(DiffCache.Current);
     }
 
     [Theory]
