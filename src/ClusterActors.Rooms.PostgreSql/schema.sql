@@ -3,13 +3,14 @@
 --   GRANT SELECT, INSERT, UPDATE, DELETE ON clusteractors_rooms, clusteractors_room_alarms TO shop;
 --   GRANT EXECUTE ON PROCEDURE clusteractors_rooms_save TO shop;
 
+-- The free space lets a save stay in its page, so that it adds no index entry. An existing table keeps its fillfactor.
 CREATE TABLE IF NOT EXISTS clusteractors_rooms (
     type text COLLATE "C" NOT NULL,
     id text COLLATE "C" NOT NULL,
     version bigint NOT NULL,
     record json NOT NULL,
     expires_at timestamptz,
-    PRIMARY KEY (type, id));
+    PRIMARY KEY (type, id)) WITH (fillfactor = 70);
 
 CREATE TABLE IF NOT EXISTS clusteractors_room_alarms (
     shard integer NOT NULL,

@@ -13,6 +13,7 @@ namespace ClusterActors.Rooms.Tests;
 public sealed class SchemaMigrationSpecs(IncidentDatabase database) : IClassFixture<IncidentDatabase>, IAsyncLifetime
 {
     private const string Revision = "SELECT coalesce(obj_description('clusteractors_store_write'::regproc), 'none')";
+    private const string OfRooms = "FROM pg_class WHERE oid = 'clusteractors_rooms'::regclass";
 
     private string _schema = "";
 
@@ -170,6 +171,30 @@ public sealed class SchemaMigrationSpecs(IncidentDatabase database) : IClassFixt
 
         await second;
         Assert.Equal("revision 3", await ExecuteAsync(_schema, Revision));
+    }
+
+    [Fact]
+    public async Task A_new_table_of_rooms_has_a_fillfactor_that_an_earlier_script_keeps()
+    {
+        await OpenAsync();
+        await ExecuteAsync(_schema, ScriptOf("0.9"));
+
+        Assert.Equal("{fillfactor=70}", await ExecuteAsync(_schema, $"SELECT reloptions::text {OfRooms}"));
+    }
+
+    [Theory]
+    [InlineData("RESET (fillfactor)")]
+    [InlineData("SET (fillfactor = 50)")]
+    public async Task An_existing_table_of_rooms_keeps_its_file_and_the_fillfactor_that_was_set_beside_a_writer(string change)
+    {
+        const string Storage = $"SELECT concat(relfilenode, reloptions) {OfRooms}";
+        await ExecuteAsync(_schema, ScriptOf("0.9"));
+        await using var writer = await OpenTransaction.BeginAsync(_schema, "INSERT INTO clusteractors_rooms VALUES ('t', 'a', 1, '1')");
+        var before = await ExecuteAsync(_schema, $"ALTER TABLE clusteractors_rooms {change}; {Storage}");
+
+        await OpenAsync();
+
+        Assert.Equal(before, await ExecuteAsync(_schema, Storage));
     }
 
     [Fact]
