@@ -5,8 +5,8 @@ using Npgsql;
 namespace ClusterActors.Rooms.PostgreSql;
 
 /// <summary>
-/// Up to <paramref name="size"/> connections to the primary. If the server refuses a new one, as after a change of the password, the callers
-/// share those that are open. Npgsql's pool would fail the callers, and closes all its connections when one ends. Thread-safe.
+/// Up to <paramref name="size"/> connections to the primary. If the server refuses a new one, as at its limit or after a change of the
+/// password, the callers share those that are open. Npgsql's pool would fail the callers, and closes all its connections when one ends. Thread-safe.
 /// </summary>
 internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposable
 {
@@ -32,6 +32,9 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
     private int _open;
     private int _opening;
 
+    // The last connection, while it is being replaced. A server at its limit could give its slot to another client.
+    private Session? _retired;
+
     // Timestamps.
     private long? _refusedAt;
     private long? _deniedAt;
@@ -56,7 +59,7 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
     /// <summary>Another pool of the same hosts. Set it before the first use.</summary>
     public ConnectionPool? Sibling { get; set; }
 
-    /// <summary>The sibling, while it has a connection and this pool has none because the server denies the login; otherwise null.</summary>
+    /// <summary>The sibling, while it has a connection and this pool has none because the server refuses new ones; otherwise null.</summary>
     public ConnectionPool? Substitute => IsLockedOut && Sibling is { HasConnection: true } other ? other : null;
 
     private bool HasConnection
@@ -64,7 +67,7 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
         get
         {
             lock (_lock)
-                return _open > 0;
+                return _open > 0 || _retired is not null;
         }
     }
 
@@ -73,7 +76,7 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
         get
         {
             lock (_lock)
-                return _open == 0 && IsRecent(_deniedAt, RefusalPause);
+                return _open == 0 && _retired is null && IsRecent(_deniedAt, RefusalPause);
         }
     }
 
@@ -125,16 +128,9 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
                 session = returned;
             }
 
-            var isCurrent = ReferenceEquals(session.Server, hosts.Current);
-            if (isCurrent && ObjectTo?.Invoke(session.Server.StartedAt) is { } objection)
-            {
-                Return(session);
-                throw new NpgsqlException(objection);
-            }
-
-            if (isCurrent && !(Stopwatch.GetElapsedTime(session.OpenedAt) > hosts.Lifetime))
+            if (ReferenceEquals(session.Server, hosts.Current) && !(Stopwatch.GetElapsedTime(session.OpenedAt) > hosts.Lifetime))
                 return session;
-            Discard(session, Task.CompletedTask);
+            Retire(session);
         }
     }
 
@@ -164,15 +160,24 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
     public void Dispose()
     {
         Session[] idle;
+        Session? retired;
         lock (_lock)
         {
             _isDisposed = true;
             idle = [.. _idle];
             _idle.Clear();
+            (retired, _retired) = (_retired, null);
         }
 
         foreach (var session in idle)
             Discard(session, Task.CompletedTask);
+        Close(retired);
+    }
+
+    private static void Close(Session? session)
+    {
+        if (session is not null)
+            _ = DatabaseHosts.CloseAfterAsync(Task.CompletedTask, session.Connection);
     }
 
     private static bool IsRecent(long? timestamp, TimeSpan period) => timestamp is { } at && Stopwatch.GetElapsedTime(at) < period;
@@ -203,6 +208,21 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
         }
     }
 
+    /// <summary>Frees the place of a connection that is old or suspect. The last one stays open until the next attempt to open one has ended.</summary>
+    private void Retire(Session session)
+    {
+        lock (_lock)
+        {
+            if (--_open == 0 && _retired is null && !_isDisposed)
+            {
+                _retired = session;
+                return;
+            }
+        }
+
+        Close(session);
+    }
+
     private bool TryReserve()
     {
         lock (_lock)
@@ -219,6 +239,7 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
     {
         var server = hosts.Current;
         Session session;
+        Session? retired;
         try
         {
             session = await hosts.OpenAsync().ConfigureAwait(false);
@@ -233,24 +254,38 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
         {
             _opening--;
             _open++;
+            (retired, _retired) = (_retired, null);
         }
 
+        Close(retired);
         Return(session);
         return null;
     }
 
     private void NoteRefusal(Exception failure, bool isSameServer)
     {
+        Session? retired;
         lock (_lock)
         {
             _opening--;
+            var isAtLimit = failure is PostgresException { SqlState: PostgresErrorCodes.TooManyConnections };
+            if (isAtLimit && hosts.Current is { } current && _retired?.Server == current)
+            {
+                _open++;
+                Offer(new Session(_retired.Connection, current, Stopwatch.GetTimestamp()));
+                _retired = null;
+            }
+
             if (_open > 0 && isSameServer)
                 _refusedAt = Stopwatch.GetTimestamp();
 
             // PgBouncer reports a wrong password as a violation of the protocol.
-            if (failure is PostgresException { SqlState: ['2', '8', ..] or PostgresErrorCodes.ProtocolViolation })
+            if (isAtLimit || failure is PostgresException { SqlState: ['2', '8', ..] or PostgresErrorCodes.ProtocolViolation })
                 _deniedAt = Stopwatch.GetTimestamp();
+            (retired, _retired) = (_retired, null);
         }
+
+        Close(retired);
     }
 
     /// <summary>Waits in line for a connection. Returns null after a moment, or when the caller's own attempt has ended.</summary>

@@ -27,6 +27,9 @@ internal sealed class DatabaseHosts : IDisposable
 
     private const string Identify = $"SELECT CASE current_setting('transaction_read_only') WHEN 'off' THEN {StartTime} END";
 
+    private const string LimitRemedy =
+        "raise max_connections or the CONNECTION LIMIT of the role or database, lower postgreSql.maxConnections, or use PgBouncer";
+
     public static readonly TimeSpan SlowAfter = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(500);
@@ -45,7 +48,7 @@ internal sealed class DatabaseHosts : IDisposable
     private volatile Primary? _current;
     private volatile int _generation;
     private Lazy<Task<Primary>>? _search;
-    private bool _hasFailed;
+    private volatile bool _hasFailed;
     private long _foundAt;
 
     /// <summary>Connects to the hosts of a connection string from <see cref="ConnectionDefaults.Parse"/>.</summary>
@@ -84,6 +87,9 @@ internal sealed class DatabaseHosts : IDisposable
 
     /// <summary>How long a pool keeps connections that it does not need.</summary>
     public TimeSpan SpareLifetime { get; }
+
+    /// <summary>Receives the reason and the remedy whenever a server refuses a connection because of a limit.</summary>
+    public Action<string>? OnLimit { get; set; }
 
     /// <summary>Closes a connection as soon as its abandoned operation has ended.</summary>
     public static async Task CloseAfterAsync(Task operation, NpgsqlConnection connection)
@@ -135,9 +141,10 @@ internal sealed class DatabaseHosts : IDisposable
         var server = _current ?? await SearchAsync().ConfigureAwait(false);
         try
         {
-            // A restart, or a name that leads elsewhere now, must not leave the connections on two servers.
+            // A restart, or a name that leads elsewhere now, must not leave the connections on two servers. A failure must change the
+            // generation even if the search after it was refused.
             var session = await OpenAsync(server.Source, server).ConfigureAwait(false);
-            var current = session.Server != server && ReferenceEquals(server, _current) ? Adopt(session.Server) : _current!;
+            var current = (session.Server != server || _hasFailed) && ReferenceEquals(server, _current) ? Adopt(session.Server) : _current!;
             return session.Server == current ? session with { Server = current } : session;
         }
         catch
@@ -152,6 +159,11 @@ internal sealed class DatabaseHosts : IDisposable
         foreach (var source in _borrowed is null ? _sources : [])
             source.Dispose();
     }
+
+    // An application's data source with several hosts wraps the failure of each.
+    private static PostgresException? LimitIn(Exception failure) =>
+        ((failure.InnerException as AggregateException)?.InnerExceptions.AsEnumerable() ?? [failure])
+            .OfType<PostgresException>().FirstOrDefault(error => error.SqlState == PostgresErrorCodes.TooManyConnections);
 
     private static Activity StartUnsampled()
     {
@@ -202,7 +214,11 @@ internal sealed class DatabaseHosts : IDisposable
             _ = CloseAfterAsync(opening, connection);
             if (failure is OperationCanceledException)
                 throw new NpgsqlException("The server or the password provider does not answer", failure);
-            throw;
+            if (LimitIn(failure) is not { } refusal)
+                throw;
+            var explained = $"{refusal.MessageText}; {LimitRemedy}";
+            OnLimit?.Invoke(explained);
+            throw new PostgresException(explained, refusal.Severity, refusal.InvariantSeverity, refusal.SqlState);
         }
     }
 

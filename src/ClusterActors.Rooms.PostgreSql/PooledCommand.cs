@@ -54,6 +54,8 @@ internal sealed class PooledCommand : IAsyncDisposable
     /// <param name="cancellation">Stops waiting.</param>
     public async Task ConnectAsync(bool checks, CancellationToken cancellation = default)
     {
+        // The objection is that of the statement's own pool, whichever pool lends the connection.
+        var objectTo = _pool.ObjectTo;
         try
         {
             _session = await (_pool = _pool.Substitute ?? _pool).RentAsync(cancellation).ConfigureAwait(false);
@@ -61,6 +63,12 @@ internal sealed class PooledCommand : IAsyncDisposable
         catch (PostgresException) when (_pool.Substitute is { } substitute)
         {
             _session = await (_pool = substitute).RentAsync(cancellation).ConfigureAwait(false);
+        }
+
+        if (objectTo?.Invoke(_session.Server.StartedAt) is { } objection)
+        {
+            await DisposeAsync().ConfigureAwait(false);
+            throw new NpgsqlException(objection);
         }
 
         _session.Connection.Notice += OnNotice;

@@ -55,11 +55,14 @@ internal sealed class DatabaseStoreFeature : INodeFeature
     private static void Open(NodeContext node, FleetDatabase database)
     {
         using var logs = new NodeLoggerProvider(node.System, typeof(DatabaseRoomStore));
-        var store = new DatabaseStore(
-            database, node.Get<StoreRouter>().Actor, PartLogger.Of(node.System, typeof(DatabaseStore)), logs.CreateLogger(nameof(DatabaseRoomStore)));
+        var log = PartLogger.Of(node.System, typeof(DatabaseStore));
+        var store = new DatabaseStore(database, node.Get<StoreRouter>().Actor, log, logs.CreateLogger(nameof(DatabaseRoomStore)));
         node.Add<IDatabaseStore>(node.Add(store));
         node.Add<IBuiltInRoomStore>(store.Rooms);
         node.System.RegisterOnTermination(store.Dispose);
+        var throttle = LogThrottle.Of(node.System);
+        database.Data.Hosts.OnLimit = reason =>
+            throttle.Log(log, LogLevel.WarningLevel, "database connections", "PostgreSQL refuses further connections: {Reason}", reason);
 
         // A later outage does not count, because it affects all instances, and their clients can stay.
         var readiness = Readiness.Of(node.System);
