@@ -58,6 +58,7 @@ internal sealed class DatabaseHosts : IDisposable
         _openLimit = TimeSpan.FromSeconds(Math.Max(settings.Timeout, MinOpenLimit.TotalSeconds));
         Lifetime = settings.ConnectionLifetime > 0 ? TimeSpan.FromSeconds(settings.ConnectionLifetime) : null;
         SpareLifetime = TimeSpan.FromSeconds(settings.ConnectionIdleLifetime);
+        PreparesStatements = new NpgsqlConnectionStringBuilder(_sources[0].ConnectionString).MaxAutoPrepare > 0;
     }
 
     /// <summary>Borrows connections from the application's data source, which it does not dispose of.</summary>
@@ -71,6 +72,7 @@ internal sealed class DatabaseHosts : IDisposable
         _unsampled = StartUnsampled();
         _borrowed = source;
         SpareLifetime = SlowAfter;
+        PreparesStatements = settings.MaxAutoPrepare > 0;
     }
 
     /// <summary>The primary that was found last; null before the first.</summary>
@@ -87,6 +89,9 @@ internal sealed class DatabaseHosts : IDisposable
 
     /// <summary>How long a pool keeps connections that it does not need.</summary>
     public TimeSpan SpareLifetime { get; }
+
+    /// <summary>Whether the connections have <c>Max Auto Prepare</c>.</summary>
+    public bool PreparesStatements { get; }
 
     /// <summary>Receives the reason and the remedy whenever a server refuses a connection because of a limit.</summary>
     public Action<string>? OnLimit { get; set; }

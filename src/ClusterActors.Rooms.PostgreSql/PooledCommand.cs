@@ -13,18 +13,26 @@ internal sealed class PooledCommand : IAsyncDisposable
     // log a warning without BEGIN.
     public const string ReadCommitted = "SET transaction_isolation = 'read committed'";
 
+    // The server keeps the plan of a prepared statement while a small table grows. The penalty for a scan must not make it compile the plan.
+    private const string UseIndexes =
+        "SELECT set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true), set_config('jit', 'off', true)";
+
     private readonly NpgsqlBatch _batch = new();
+    private readonly bool _setsPlanner;
     private ConnectionPool _pool;
     private Session? _session;
     private Task _operation = Task.CompletedTask;
     private bool _hasFailed;
     private bool _isUnconfirmed;
 
-    public PooledCommand(ConnectionPool pool, string sql, bool setsIsolation = true)
+    public PooledCommand(ConnectionPool pool, string sql, bool setsIsolation = true, bool setsPlanner = true)
     {
         _pool = pool;
         if (setsIsolation)
             Add(ReadCommitted);
+        _setsPlanner = setsPlanner && pool.Hosts.PreparesStatements;
+        if (_setsPlanner)
+            Add(UseIndexes);
         Parameters = Add(sql);
     }
 
@@ -83,7 +91,7 @@ internal sealed class PooledCommand : IAsyncDisposable
             await ConnectAsync(checks: false, cancellation).ConfigureAwait(false);
         (_batch.Connection, _batch.Timeout) = (_session!.Connection, CommandTimeout ?? _session.Connection.CommandTimeout);
         _pool.Hosts.LeaveTraces();
-        var reading = _batch.ExecuteReaderAsync(cancellation);
+        var reading = _setsPlanner ? ReadAfterSettingsAsync(cancellation) : _batch.ExecuteReaderAsync(cancellation);
         await WaitAsync(reading, cancellation).ConfigureAwait(false);
         return await reading.ConfigureAwait(false);
     }
@@ -124,6 +132,21 @@ internal sealed class PooledCommand : IAsyncDisposable
         return _isUnconfirmed
             ? ValueTask.FromException(new NpgsqlException("The wait for the synchronous standby was cancelled, so a failover can lose the write"))
             : default;
+    }
+
+    private async Task<NpgsqlDataReader> ReadAfterSettingsAsync(CancellationToken cancellation)
+    {
+        var reader = await _batch.ExecuteReaderAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            await reader.NextResultAsync(cancellation).ConfigureAwait(false);
+            return reader;
+        }
+        catch
+        {
+            await reader.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
     }
 
     private async Task CheckAsync(NpgsqlConnection connection)

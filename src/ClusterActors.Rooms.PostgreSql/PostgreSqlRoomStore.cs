@@ -238,8 +238,9 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
     {
         try
         {
+            // The parameter is unused. Without one, the server would keep the plan of a prepared statement, whatever plan_cache_mode says.
             while (await _slow.ExecuteAsync(
-                new Statement(tables.RemoveExpired, () => [], _ => Changed), CancellationToken.None).ConfigureAwait(false) is not [])
+                new Statement(tables.RemoveExpired, () => [Value(0)], _ => Changed), CancellationToken.None).ConfigureAwait(false) is not [])
             {
                 // Short statements hold few locks.
             }

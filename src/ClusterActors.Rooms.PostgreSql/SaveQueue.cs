@@ -126,7 +126,9 @@ internal sealed class SaveQueue(ConnectionPool pool, Beat beat, ILogger log)
         Exception? failure = null;
         try
         {
-            await using var command = calls ? new PooledCommand(pool, tables.CallSave, setsIsolation: false) : pool.CreateCommand(StatementQueue.BeginWrites);
+            await using var command = calls
+                ? new PooledCommand(pool, tables.CallSave, setsIsolation: false, setsPlanner: false)
+                : pool.CreateCommand(StatementQueue.BeginWrites);
             written = await (calls ? CallAsync(command, group) : UpdateAsync(command, group)).ConfigureAwait(false);
         }
         catch (PostgresException rollback) when (calls ? SaveProcedure.ConcernsOneSave(rollback) : StatementQueue.ConcernsOneStatement(rollback))

@@ -23,10 +23,11 @@ internal sealed class StatementQueue : IDisposable
     // The settings last for one transaction, so they leave nothing behind in a connection that PgBouncer shares. A standby has old rows.
     public const string BeginReads = "SELECT current_setting('transaction_read_only')::boolean, set_config('lock_timeout', '5ms', true)";
 
-    // An update of many rooms must look up each row, even if the statistics say that the table is small.
+    // An update of many rooms must look up each row, even if the statistics say that the table is small. A kept plan may not do that.
     // If this machine vanishes in the middle of a batch, the server frees its rows after 8 s. Other systems log these options as unsupported.
     public const string BeginWrites = $"""
-        {BeginReads}, set_config('enable_hashjoin', 'off', true), set_config('enable_mergejoin', 'off', true), CASE WHEN version() LIKE '%linux%' THEN
+        {BeginReads}, set_config('enable_hashjoin', 'off', true), set_config('enable_mergejoin', 'off', true),
+        set_config('plan_cache_mode', 'force_custom_plan', true), CASE WHEN version() LIKE '%linux%' THEN
             set_config('tcp_keepalives_idle', '3', true) || set_config('tcp_keepalives_interval', '1', true) || set_config('tcp_user_timeout', '8000', true)
         END
         """;

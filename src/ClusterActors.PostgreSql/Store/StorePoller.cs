@@ -72,19 +72,20 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     private readonly ConcurrentQueue<long> _unconfirmed = new();
 
     // The search for garbage starts at $2, behind the removed rows that a long transaction keeps (P6). Batches remove old changes, so these
-    // need a sweep only when they are twice as old.
+    // need a sweep only when they are twice as old. With min(), a plan that was made for a small table can read its whole index.
     private readonly string _poll = $"""
         SELECT latest, watched_until > now() + {RenewalLead},
             coalesce(expiry <= micros OR aging < micros - {Retention}, false) OR (latest > clock.version AND watched_until > now() + {LeadOfVersion08}),
-            ARRAY(SELECT coalesce((SELECT min(due) FROM {database.Schema}.clusteractors_room_alarms WHERE shard = number), {long.MaxValue})
+            ARRAY(SELECT coalesce((SELECT due FROM {database.Schema}.clusteractors_room_alarms WHERE shard = number ORDER BY due LIMIT 1), {long.MaxValue})
                 FROM generate_series(0, {AlarmIndex.Shards - 1}) AS number),
             current_setting('transaction_read_only')::boolean, changes.*, (SELECT count(*) FROM {database.Schema}.clusteractors_nodes), backed_up_at,
             least(expiry, aging, micros), current_setting('default_transaction_isolation') = 'read committed', {DatabaseHosts.StartTime}
         FROM {database.Schema}.clusteractors_store_clock AS clock,
             LATERAL (SELECT {LastVersion(database.Schema)} AS latest, (extract(epoch FROM now()) * 1000000)::bigint AS micros,
-                (SELECT (extract(epoch FROM min(expires_at)) * 1000000)::bigint FROM {database.Schema}.clusteractors_store
-                    WHERE expires_at >= to_timestamp($2 / 1e6)) AS expiry,
-                (SELECT min(version) + {Retention} FROM {database.Schema}.clusteractors_store_changes WHERE version >= $2 - {Retention}) AS aging
+                (SELECT (extract(epoch FROM expires_at) * 1000000)::bigint FROM {database.Schema}.clusteractors_store
+                    WHERE expires_at >= to_timestamp($2 / 1e6) ORDER BY expires_at LIMIT 1) AS expiry,
+                (SELECT version + {Retention} FROM {database.Schema}.clusteractors_store_changes
+                    WHERE version >= $2 - {Retention} ORDER BY version LIMIT 1) AS aging
                 OFFSET 0) AS store,
             (SELECT array_agg(version), array_agg(previous), array_agg(key), array_agg(bytes) FROM
                 (SELECT version, previous, key, coalesce(length(value), 0) AS bytes FROM {database.Schema}.clusteractors_store_changes
