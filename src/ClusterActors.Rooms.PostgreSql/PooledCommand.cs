@@ -42,6 +42,9 @@ internal sealed class PooledCommand : IAsyncDisposable
     /// <summary>How many seconds the server may be silent; null for <c>Command Timeout</c>.</summary>
     public int? CommandTimeout { get; set; }
 
+    // A statement gets its type when the server has completed it.
+    private bool IsIncomplete => _batch.Connection is not null && _batch.BatchCommands[^1].StatementType == Npgsql.StatementType.Unknown;
+
     /// <summary>
     /// Whether a failure proves that the server has rolled the transaction back. A pooler's own errors name no routine of the server, and can
     /// follow a commit.
@@ -120,8 +123,11 @@ internal sealed class PooledCommand : IAsyncDisposable
         session.Connection.Notice -= OnNotice;
         if (_hasFailed || session.Connection.State != ConnectionState.Open)
         {
-            _pool.Discard(session, _operation);
-            _pool.Hosts.Suspect(session.Server, hasFailed: true);
+            GiveUp(session);
+        }
+        else if (_pool.Hosts.PreparesStatements && IsIncomplete)
+        {
+            _ = Task.Run(() => ReturnUnprepared(session));
         }
         else
         {
@@ -132,6 +138,30 @@ internal sealed class PooledCommand : IAsyncDisposable
         return _isUnconfirmed
             ? ValueTask.FromException(new NpgsqlException("The wait for the synchronous standby was cancelled, so a failover can lose the write"))
             : default;
+    }
+
+    private void GiveUp(Session session)
+    {
+        _pool.Discard(session, _operation);
+        _pool.Hosts.Suspect(session.Server, hasFailed: true);
+    }
+
+    /// <summary>
+    /// If a statement fails in the run that prepares it, Npgsql 10 can record it as one without rows. Later runs would then break the
+    /// connection, or shift the results of a batch. This blocks for a round trip, because Npgsql has no asynchronous way.
+    /// </summary>
+    private void ReturnUnprepared(Session session)
+    {
+        try
+        {
+            _batch.Dispose();
+            session.Connection.UnprepareAll();
+            _pool.Return(session);
+        }
+        catch (Exception)
+        {
+            GiveUp(session);
+        }
     }
 
     private async Task<NpgsqlDataReader> ReadAfterSettingsAsync(CancellationToken cancellation)

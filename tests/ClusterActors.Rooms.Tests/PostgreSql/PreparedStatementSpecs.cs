@@ -3,6 +3,7 @@ using ClusterActors.PostgreSql;
 using ClusterActors.Rooms.PostgreSql;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.Logging.Abstractions;
+using Npgsql;
 using static ClusterActors.Rooms.Tests.PostgreSqlServer;
 
 namespace ClusterActors.Rooms.Tests;
@@ -85,6 +86,22 @@ public sealed partial class PreparedStatementSpecs(IncidentDatabase database) : 
         Assert.All(Tables, table => Assert.Contains(plans, plan => plan.Contains($" on {table} ", StringComparison.Ordinal)));
         var costly = plans.Where(plan => ManyRows().IsMatch(plan)).DistinctBy(plan => plan.Split('\n')[0]).ToList();
         Assert.True(costly is [], string.Join('\n', costly));
+    }
+
+    [Fact]
+    public async Task A_statement_that_has_failed_while_it_was_being_prepared_works_afterwards()
+    {
+        var settings = ConnectionDefaults.Parse($"{await database.Server.CreateSchemaAsync()};{Patient};{Keyword}")!;
+        var pool = new ConnectionPool(new DatabaseHosts(settings), size: 1);
+        using var rooms = new PostgreSqlRoomStore(pool, ownsPool: true, schema: null, NullLogger.Instance);
+        var room = new RoomKey("test", "a");
+        for (var use = 0; use < settings.AutoPrepareMinUsages; use++)
+            await Assert.ThrowsAsync<PostgresException>(() => rooms.TryWriteAsync(room, "no JSON"u8.ToArray(), null, null, default));
+
+        var version = await rooms.TryWriteAsync(room, Empty, null, null, default);
+
+        Assert.Equal(version, (await rooms.ReadAsync(room, default))!.Version);
+        Assert.Equal(0, pool.Hosts.Generation);
     }
 
     private static async Task<long> CountPreparedAsync(ConnectionPool pool, string pattern)
