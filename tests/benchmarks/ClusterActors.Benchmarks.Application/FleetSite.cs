@@ -79,7 +79,7 @@ internal sealed class LotRoomHub(IRooms rooms) : Hub
     public IAsyncEnumerable<RoomChange> Watch(string lot, CancellationToken cancel) => RoomOf(lot).WatchChangesAsync(cancellation: cancel);
 
     /// <summary>Names one viewer for all users, as the manual advises when they see the same.</summary>
-    public IAsyncEnumerable<RoomChange> WatchAsOne(string lot, CancellationToken cancel) => RoomOf(lot).WatchChangesAsync("all", cancel);
+    public IAsyncEnumerable<RoomChange> WatchAsOne(string lot, CancellationToken cancel) => RoomOf(lot).WatchChangesAsync("", cancel);
 
     public Task<decimal> Bid(string lot, decimal amount, string key) => RoomOf(lot).CallOnceAsync(new Bid(amount), key);
 
