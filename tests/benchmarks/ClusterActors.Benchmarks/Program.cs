@@ -1,6 +1,7 @@
 using ClusterActors.Benchmarks.Authority;
 using ClusterActors.Benchmarks.Commands;
 using ClusterActors.Benchmarks.Failover;
+using ClusterActors.Benchmarks.Growth;
 using ClusterActors.Benchmarks.Jobs;
 using ClusterActors.Benchmarks.Kestrel;
 using ClusterActors.Benchmarks.Links;
@@ -23,6 +24,8 @@ return args switch
     ["authority", .. var options] when AuthorityOptions.TryParse(options, out var authority) => await AuthorityScenario.RunAsync(authority),
     ["failover", .. var options] when FailoverOptions.Parse(options) is { Events.Count: > 0 } failover => await FailoverScenario.RunAsync(failover),
     ["failover-instance", .. var options] => await ProbingApplication.RunAsync(options),
+    ["growth", var kind, var seconds, .. var sizes] => await GrowthScenario.RunAsync(kind, int.Parse(seconds), [.. sizes.Select(int.Parse)]),
+    [NodeProcess.Command] => NodeProcess.Run(),
     ["waiting-jobs", var jobs, var seconds] => await WaitingJobsScenario.RunAsync(int.Parse(jobs), int.Parse(seconds), database: null),
     ["waiting-jobs", var jobs, var seconds, var database] => await WaitingJobsScenario.RunAsync(int.Parse(jobs), int.Parse(seconds), database),
     [WaitingJobsApplication.Command, .. var options] => await WaitingJobsApplication.RunAsync(options),
@@ -49,6 +52,7 @@ static int Usage()
                ClusterActors.Benchmarks threads --port N [--rounds N] [--seconds N] [--clients N]
                ClusterActors.Benchmarks authority [EVENT...] [--rounds N] [--pause N] [--load N] -- NODE run [OPTION...]
                ClusterActors.Benchmarks failover EVENT... [--postgresql CONNECTION_STRING] [--lease SECONDS] [--seconds N] [--timeline] [-- OPTION...]
+               ClusterActors.Benchmarks growth console|embedded|CONNECTION_STRING IDLE_SECONDS SIZE...
                ClusterActors.Benchmarks waiting-jobs JOBS SECONDS [CONNECTION_STRING]
                ClusterActors.Benchmarks once CONNECTION_STRING [--size N] [--rounds N] [--seconds N]
                ClusterActors.Benchmarks rollout CLIENTS -- NODE

@@ -2,7 +2,7 @@
 # Measures whole servers and compares them with the goals; tests/benchmarks/README.md tells what and why.
 # usage: run.sh [reports] [echo-loop] [echo-threads] [async] [websocket] [uwebsockets] [wss] [idle] [scrape] [groups] [links] [secure-links]
 #               [commands] [threads] [authority] [failover] [rollout] [store-local] [store-one] [store-slow] [store-memory] [store-restore] [store-move]
-#               [fleet-store] [rooms] [postgresql] [hubs] [application] [weight] [ready] [baseline]      (none named: all)
+#               [fleet-store] [rooms] [postgresql] [hubs] [application] [weight] [growth] [ready] [baseline]      (none named: all)
 # Exit status: 0 every goal was met, 1 one was missed, 2 something could not be measured.
 
 set -u -o pipefail
@@ -54,6 +54,7 @@ source "$here/rooms.sh"
 source "$here/hubs.sh"
 source "$here/application/parts.sh"
 source "$here/weight.sh"
+source "$here/growth.sh"
 source "$here/baseline.sh"
 
 # ------------------------------------------------------------ figures
@@ -436,7 +437,7 @@ print_table() {
 main() {
   local scenario
   local -a all=(reports echo-loop echo-threads async websocket uwebsockets wss idle scrape groups links secure-links commands threads authority failover rollout store-local store-one store-slow store-memory store-restore store-move
-    fleet-store rooms postgresql hubs application weight ready baseline) chosen=("$@")
+    fleet-store rooms postgresql hubs application weight growth ready baseline) chosen=("$@")
   ((${#chosen[@]})) || chosen=("${all[@]}")
   for scenario in "${chosen[@]}"; do
     [[ " ${all[*]} " == *" $scenario "* ]] && continue
