@@ -102,7 +102,7 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
             bytes, request, Settings.MaxHandshakeBytes, out var response, out var consumed, out var reason);
         if (status == ReadStatus.NeedMore)
             return 0;
-        Handshake = HandshakeOutcome.Understood;
+        Handshake = status == ReadStatus.Violation && request.IsCshBBrain ? HandshakeOutcome.NotCshBBrain : HandshakeOutcome.Understood;
         if (status == ReadStatus.Violation)
             Refused(reason!);
         else

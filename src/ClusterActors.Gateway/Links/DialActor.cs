@@ -219,7 +219,7 @@ internal enum HandshakeOutcome
     Unanswered,
 
     /// <summary>
-    /// The CshBBrain handshake succeeded, but the echo shows that the manager is not a CshBBrain server (PROTOCOL.md section
+    /// The CshBBrain handshake was refused, or the echo shows that the manager is not a CshBBrain server (PROTOCOL.md section
     /// 1.2).
     /// </summary>
     NotCshBBrain,

@@ -56,6 +56,8 @@ internal abstract class RequestActor : AcceptedActor
     {
         if (peer is Peer.Raw { Request.ToNode: { } expected } && expected != Settings.Node)
             Reject(peer, HttpRefusal.BadRequest($"the link is for {Wording.Name(expected)}, but another node has this address"), ClientCount.RefusedOpening);
+        else if (peer is Peer.Raw raw && FallbackKey.IsIn(raw.Request))
+            Reject(peer, HttpRefusal.BadRequest("an earlier handshake was not answered in time; the node repeats it by itself"), ClientCount.RefusedOpening);
         else
             Accept(peer);
     }
@@ -68,12 +70,10 @@ internal abstract class RequestActor : AcceptedActor
 
     protected override void OnOpeningRefused(bool late, string reason)
     {
-        // Other servers read the refusal and reconnect. A CshBBrain server does neither.
+        // This can be the only trace of a server that is overloaded or does not reconnect.
         if (late && _context.IsClusterPort)
         {
-            const string Line =
-                "Refused a connection from {Remote} to port {Port}: {Reason}. "
-                    + "If it is an existing CshBBrain (Java) server, restart it: it does not dial again by itself";
+            const string Line = "Refused a connection from {Remote} to port {Port}: {Reason}";
             LogThrottle.Of(Context.System).Log(Log, LogLevel.InfoLevel, $"{Connection.LocalPort} late", Line, Connection.Remote, Connection.LocalPort, reason);
         }
 

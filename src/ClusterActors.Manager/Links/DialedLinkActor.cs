@@ -136,7 +136,7 @@ internal sealed class DialedLinkActor : DialedActor
             ? settings.Host
             : new HostAndPort(settings.Host, own.Port).ToString();
         return settings.WithChallenge(
-            new HandshakeRequest(host, protocol.IsCshBBrain ? HandshakeKey.CreateHex() : HandshakeKey.Create(), protocol.Name));
+            new HandshakeRequest(host, protocol.IsCshBBrain ? FallbackKey.Create() : HandshakeKey.Create(), protocol.Name));
     }
 
     private void Open(HandshakeResponse response)

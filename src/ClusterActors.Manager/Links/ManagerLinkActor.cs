@@ -131,7 +131,7 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
         base.OnDisconnected(disconnected);
         if (_server is null)
             return;
-        if (_server.Kind == PeerKind.CshBBrain && (_linkNotified || _relay is { HasReported: true }))
+        if (_isJava && (_linkNotified || _relay is { HasReported: true }))
             Log.Warning(
                 "Lost the CshBBrain server at {Remote}: {End} {Reason}; it does not dial again by itself, restart it",
                 Connection.Remote, disconnected.End, EndReason);

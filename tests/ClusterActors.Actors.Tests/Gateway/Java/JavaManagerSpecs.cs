@@ -165,6 +165,28 @@ public sealed class JavaManagerSpecs
     }
 
     [Fact]
+    public async Task A_slow_manager_refuses_the_legacy_handshake_of_a_node_which_then_returns_to_its_own()
+    {
+        using var relay = new ManagerStub();
+        await using var manager = await TestNode.StartManagerAsync();
+        await using var node = await TestNode.StartWorkerAsync([relay.Port], Patient);
+        using (var slow = await relay.AcceptAsync())
+            _ = await ManagerStub.ReadRequestAsync(slow);
+
+        using var mistaken = await relay.AcceptAsync();
+        using var link = await FramePeer.ConnectAsync(manager.ClusterPort);
+        await link.Tcp.SendAsync(Encoding.ASCII.GetBytes(await ReceiveOnceAsync(mistaken)));
+        var response = await ReceiveOnceAsync(link.Tcp);
+        Assert.StartsWith("CshBBrain\r\nError:an earlier handshake was not answered in time", response, StringComparison.Ordinal);
+        await mistaken.SendAsync(Encoding.ASCII.GetBytes(response));
+        Assert.True(await mistaken.IsEndedAsync());
+        mistaken.FinishSending();
+
+        using var next = await relay.AcceptAsync();
+        Assert.Equal("Clusters", ManagerStub.Header(await ManagerStub.ReadRequestAsync(next), "Protocol"));
+    }
+
+    [Fact]
     public async Task An_explicit_refusal_does_not_trigger_the_legacy_handshake()
     {
         using var manager = new ManagerStub();

@@ -104,13 +104,14 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_handshake_timeout_is_logged_with_advice_to_restart_a_Java_server()
+    public async Task A_handshake_timeout_is_logged_without_advice_for_Java_servers()
     {
         await using var manager = await TestNode.StartManagerAsync("connection.handshakeTimeout = 200ms");
         using var java = await FramePeer.ConnectAsync(manager.ClusterPort);
         await java.Tcp.SendAsync(Opening.AsMemory(0, 20));
 
-        await manager.HasLoggedAsync("the handshake was not complete within 0.2 s. If it is an existing CshBBrain (Java) server, restart it");
+        await manager.HasLoggedAsync("the handshake was not complete within 0.2 s");
+        Assert.DoesNotContain(manager.Log, line => line.Contains("restart it", StringComparison.Ordinal));
     }
 
     [Fact]
