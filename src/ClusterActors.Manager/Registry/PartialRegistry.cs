@@ -12,7 +12,7 @@ internal static class PartialRegistry
     // The leader's view must fit into one message on the link to it.
     private const int MaxRelayedNodes = 128;
 
-    /// <summary>Whether a view of the fleet should come from the leader. Without one, all nodes report to all managers.</summary>
+    /// <summary>Whether a view of the fleet should come from the leader.</summary>
     public static bool NeedsLeader(LeadershipGate gate) =>
         gate.Newest?.State is { Database.View: { Heartbeats.Count: < MaxRelayedNodes } view, Leader: { } leader } state
         && LinkChoice.IsPartial(view)

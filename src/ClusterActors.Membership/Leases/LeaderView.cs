@@ -10,6 +10,12 @@ internal sealed record LeaderView(long? Epoch, TimeSpan Lease)
     /// <summary>The cluster address of the newest known leader.</summary>
     public string? Address { get; init; }
 
+    /// <summary>The node id of that leader, or its address if the id is unknown.</summary>
+    public string? Node { get; init; }
+
+    /// <summary>Whether a database holds the leader's lease, so that there are no voters.</summary>
+    public bool HasDatabase { get; init; }
+
     /// <summary>If this node is a voter that has supported no leader for so long that none can act, the size of a majority; otherwise 0.</summary>
     public int LeaderlessQuorum { get; init; }
 
@@ -47,7 +53,7 @@ internal sealed record LeaderView(long? Epoch, TimeSpan Lease)
     /// <summary>Reads the current view.</summary>
     public static LeaderView Of(LeadershipGate gate)
     {
-        if (gate.Newest?.State is not { } state)
+        if (gate.Newest is not { State: var state } newest)
             return new LeaderView(null, LeaseState.MaxDuration);
         var (now, settings, standing) = (gate.Now, state.Settings, state.Database?.Standing);
 
@@ -61,6 +67,8 @@ internal sealed record LeaderView(long? Epoch, TimeSpan Lease)
             OwnLeaseFrom = leader?.RenewedAt(settings) + ((settings.Lease - lease) * LeaseState.TrustedShare),
             ExpiredEpoch = leader?.ExpiredEpoch,
             Address = state.Leader?.Node,
+            Node = state.Leader is { } known ? newest.NodeOf(known.Node) : null,
+            HasDatabase = state.Database is not null,
             IsFirst = leader?.Epoch == 1 || state.Database?.View is { Others.IsEmpty: true },
             LeaderlessQuorum = isLeaderless ? state.Voters.Majority : 0,
             CutOffFrom = standing?.CutOff?.Leader,

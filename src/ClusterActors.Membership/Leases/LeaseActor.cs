@@ -43,6 +43,7 @@ internal sealed class LeaseActor : PartActor
     private LeaseState _state;
     private Downing _downing;
     private string? _grantor;
+    private TimeSpan? _askedAllAt;
     private TimeSpan? _warnAt;
     private bool _isHeld;
     private bool _hasLapsed;
@@ -179,7 +180,7 @@ internal sealed class LeaseActor : PartActor
         else if (leader.LateLeader is not null)
             Extend(_state.Follow(leader));
         NoteLapse();
-        RequestLease(hasNewLeader: leader.Address != _grantor);
+        RequestLease(leader);
         if (leader is { Epoch: not null, MayBeOutnumbered: true })
             return;
         (_downing, var lost) = _downing.Tick(leader, _lease.Now);
@@ -197,17 +198,21 @@ internal sealed class LeaseActor : PartActor
     /// <summary>Whether leadership has gone to the other side of a partition, which may run all rooms at once.</summary>
     private bool IsElsewhere(LeaderView leader) => leader.CutOffFrom is { } other && other != _grantor;
 
-    private void RequestLease(bool hasNewLeader)
+    private void RequestLease(LeaderView leader)
     {
-        var now = _lease.Now;
+        var (now, hasNewLeader) = (_lease.Now, leader.Address != _grantor);
         if (!hasNewLeader && now < _state.GrantedAt + (_state.Duration / RenewalsPerLease))
             return;
         var suspects = _members.Values.Count(member => !_cluster.FailureDetector.IsAvailable(member.Address));
         var request = new LeaseRequest(Uid, now, suspects);
         var isOverdue = hasNewLeader || now >= _state.GrantedAt + (_state.Duration / OverdueRenewalsPerLease);
+        var asksAll = isOverdue && !(now - _askedAllAt < _state.PauseBetweenRounds(_members.Count, leader, now));
+        if (asksAll)
+            _askedAllAt = now;
         foreach (var (key, member) in _members)
         {
-            if ((isOverdue || key == _state.Leader) && member.HasRole(MemberRoles.Leases))
+            var mayLead = key == _state.Leader || (isOverdue && AkkaClusterConfig.NodeOf(member.Roles) == leader.Node);
+            if ((asksAll || mayLead) && member.HasRole(MemberRoles.Leases))
                 Context.ActorSelection(new RootActorPath(member.Address) / "user" / Name).Tell(request, Self);
         }
     }

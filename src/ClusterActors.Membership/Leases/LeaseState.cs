@@ -28,6 +28,9 @@ internal sealed record LeaseState
     /// <summary>The part of a lease that its member relies on.</summary>
     public const double TrustedShare = 0.8;
 
+    private const int SmallCluster = 5;
+    private const int RoundsPerLease = 5;
+
     /// <summary>The longest lease that this member relies on, whatever a leader grants. The other members know it from its role (M5).</summary>
     public TimeSpan MaxLease { get; init; } = MaxDuration;
 
@@ -69,6 +72,14 @@ internal sealed record LeaseState
 
     /// <summary>Returns the length of a member's lease for an <c>authority.lease</c>.</summary>
     public static TimeSpan DurationFor(TimeSpan lease) => lease < MaxDuration ? lease : MaxDuration;
+
+    /// <summary>
+    /// Returns the pause between two requests to all members. Their cost grows with the square of the cluster, and they are due when it is
+    /// overloaded. There is no pause while voters can extend the lease, because they do so only shortly before its end (M2).
+    /// </summary>
+    public TimeSpan PauseBetweenRounds(int members, LeaderView leader, TimeSpan now) => members <= SmallCluster || (!leader.HasDatabase && now < Until)
+        ? TimeSpan.Zero
+        : (Duration > TimeSpan.Zero ? Duration : leader.Lease) / RoundsPerLease;
 
     /// <summary>Records a host that has joined.</summary>
     public LeaseState HostJoined(string host) => this with { Witnesses = Witnesses?.Add(host) };

@@ -19,6 +19,19 @@ public class LeaseStateSpecs
         Assert.Equal((14, "leader"), (Until, _state.Leader));
     }
 
+    [Theory]
+    [InlineData(20, true, 12, 1)]
+    [InlineData(20, false, 15, 1)]
+    [InlineData(20, false, 12, 0)]
+    [InlineData(5, true, 12, 0)]
+    public void A_member_of_a_large_cluster_rarely_asks_all_unless_voters_can_extend_its_lease(int members, bool hasDatabase, int now, int pause)
+    {
+        Reply("leader", 10, LeaseReplyKind.Granted);
+        var leader = new LeaderView(null, TimeSpan.FromSeconds(5)) { HasDatabase = hasDatabase };
+
+        Assert.Equal(TimeSpan.FromSeconds(pause), _state.PauseBetweenRounds(members, leader, TimeSpan.FromSeconds(now)));
+    }
+
     [Fact]
     public void A_late_grant_does_not_shorten_the_lease()
     {

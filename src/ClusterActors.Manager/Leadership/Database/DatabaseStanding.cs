@@ -32,6 +32,9 @@ internal sealed record DatabaseStanding
     /// <summary>The number of nodes that this one is in contact with, including itself.</summary>
     public int Side { get; private init; }
 
+    /// <summary>The number of nodes that write to the database, but send this one no status.</summary>
+    public int Silent { get; private init; }
+
     /// <summary>Since when more nodes have been silent on the links, while they write to the database, than are on this node's side.</summary>
     private TimeSpan? OutnumberedSince { get; init; }
 
@@ -110,6 +113,7 @@ internal sealed record DatabaseStanding
             WorkedAt = view.StoreProblem is null ? now : WorkedAt,
             IsWorking = view.StoreProblem is null,
             Side = peers.Length + 1,
+            Silent = silent,
             OutnumberedSince = !followsLeader && silent > heard.Count + 1 ? OutnumberedSince ?? now : null,
             CutOff = leader is null || peers.Any(peer => peer.Status.Address == leader) ? null : (leader, CutOff?.Since ?? now),
         };

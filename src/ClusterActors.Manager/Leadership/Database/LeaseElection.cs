@@ -20,6 +20,9 @@ internal class LeaseElection : ILeaderElection
     private const int SmallFleet = 5;
     private const int LeasesUntilUnlisted = 2;
 
+    // Two candidates see the last renewal up to one heartbeat apart.
+    private const int HeartbeatsOfHeadStart = 2;
+
     /// <summary>Creates the initial state of a node. Its fence stays unknown until the database has replied (D6).</summary>
     public LeadershipStep Start(ListedNode self, bool isWorker, TimeSpan lease, TimeSpan now) => RunDue(
         LeadershipStep.Of(new LeadershipState
@@ -102,6 +105,9 @@ internal class LeaseElection : ILeaderElection
     private static LeadershipStep HandleFailure(LeadershipStep step, string reason, TimeSpan now)
     {
         var (state, database) = (step.State, step.State.Database!);
+
+        // A single timeout can be a stall of this node, which more links would make worse (D11).
+        var mayBeStall = database.Failure is null && now - database.Pending?.At > state.Settings.Validity && database.Standing.Candidate is null;
         var next = database with
         {
             Pending = null,
@@ -109,7 +115,7 @@ internal class LeaseElection : ILeaderElection
             ReachableSince = null,
             NextAt = now + state.Settings.RenewEvery,
             Standing = database.Standing.Failed(),
-            Links = database.Links.Failed(now),
+            Links = mayBeStall ? database.Links : database.Links.Failed(now),
         };
         return step.With(state with { Database = next }).Log(new LeadershipNotice.DatabaseLost(reason));
     }
@@ -165,6 +171,10 @@ internal class LeaseElection : ILeaderElection
         if (view.Lease is not { } lease)
             return isManager ? since + (state.HighestSeen == 0 ? TimeSpan.Zero : longest) : null;
         var isOwn = lease.Holder == state.Self || (lease.Holder is null && lease.Successor == state.Self.Node);
+
+        // A candidate that all nodes are linked to goes first, because a member's lease ends when it has no link to a new leader (D9, D11).
+        if (!isOwn && state.Database.Standing.Silent > 0 && LinkChoice.IsPartial(view))
+            since += state.Settings.RenewEvery * RenewalsPerHeartbeat * HeartbeatsOfHeadStart;
         return lease switch
         {
             _ when !isManager && !isOwn => null,

@@ -3,13 +3,13 @@ using ClusterActors.Manager.Leadership.Rules;
 
 namespace ClusterActors.Manager.Leadership.Database;
 
-/// <summary>Chooses the nodes that this one dials: a few while it follows a working leader, and otherwise all (D11). Pure.</summary>
+/// <summary>Chooses the nodes that this one dials: a few, with or without a leader, and all in the cases of D11. Pure.</summary>
 internal sealed record LinkChoice
 {
     /// <summary>How many of the oldest managers every node dials. A fleet with one more node is still a full mesh.</summary>
     public const int OldestManagers = 4;
 
-    // The links outlast their reason, so that a leader that is late now and then does not have them opened again each time.
+    // The links outlast their reason, so that a fault that recurs does not have them opened again each time.
     private const int LeasesUntilReleased = 2;
 
     public static readonly LinkChoice None = new();
@@ -26,6 +26,12 @@ internal sealed record LinkChoice
     /// <summary>The node to which the lease has been released, if any.</summary>
     private string? Successor { get; init; }
 
+    /// <summary>The oldest manager that still writes. It can take over if all older ones are lost together.</summary>
+    private string? OldestWriter { get; init; }
+
+    /// <summary>The leader as of the newest change of the lease, and when its last status had arrived by then, if it was in contact.</summary>
+    private (string? Leader, TimeSpan? HeardAt) LastRenewal { get; init; }
+
     /// <summary>When this node last had a reason to dial all managers; null if that was long ago.</summary>
     private TimeSpan? AllNeededAt { get; init; }
 
@@ -37,7 +43,9 @@ internal sealed record LinkChoice
     /// <param name="announced">The nodes that have just been announced as the current or next leader.</param>
     public HashSet<string> Wanted(ICollection<string> announced)
     {
-        var wanted = Managers.Where((name, age) => DialsAll || age < OldestManagers || name == Successor || announced.Contains(name)).ToHashSet();
+        var wanted = Managers
+            .Where((name, age) => DialsAll || age < OldestManagers || name == OldestWriter || name == Successor || announced.Contains(name))
+            .ToHashSet();
         if (Leader is not null)
             wanted.Add(Leader);
         return wanted;
@@ -55,23 +63,27 @@ internal sealed record LinkChoice
     {
         var view = database.View!;
         var writers = database.Standing.Writers;
-        var listed = view.Others.Where(other => other.IsManager && writers.ContainsKey(other.Run.Run)).Select(other => other.Run.Node);
-        var needsAll = !FollowsWorkingLeader(database, peers, settings, now) || database.Standing.Candidate is not null || IsMixed(database, peers);
+        var runs = view.Others.Where(other => other.IsManager && writers.ContainsKey(other.Run.Run)).Select(other => other.Run).ToList();
+        var listed = runs.Select(run => run.Node);
+        var leader = view.Lease?.Holder is { } holder && holder.Node != database.Self.Run.Node && writers.ContainsKey(holder.Run) ? holder.Node : null;
+        var heardAt = peers.FirstOrDefault(peer => peer.Status.Address == leader)?.At;
+        var isRenewed = database.UnchangedSince == now;
+
+        // One renewal proves nothing: the leader may have died since, or have won just now.
+        var isCutOff = isRenewed && leader is not null && LastRenewal == (leader, heardAt) && !(now - heardAt < settings.Validity);
+        var leads = (view.Lease?.Holder?.Node ?? view.Lease?.Successor) == database.Self.Run.Node;
+        var needsAll = leads || isCutOff || database.Standing.Candidate is not null || IsMixed(database, peers);
         return this with
         {
             // A copy of the database may list none of the nodes that can object to it (D8).
             Managers = [.. database.Standing.Candidate is null ? listed : Managers.Union(listed)],
-            Leader = view.Lease?.Holder is { } holder && holder.Node != database.Self.Run.Node && writers.ContainsKey(holder.Run) ? holder.Node : null,
+            OldestWriter = runs.Where(run => now - writers[run.Run] < settings.ProvenLateAfter).Select(run => run.Node).FirstOrDefault(),
+            Leader = leader,
+            LastRenewal = isRenewed ? (leader, heardAt) : LastRenewal,
             Successor = view.Lease?.Successor,
             AllNeededAt = needsAll ? now : now - AllNeededAt < settings.Lease * LeasesUntilReleased ? AllNeededAt : null,
         };
     }
-
-    /// <summary>Both limits are well below a lease, so the links are open before a candidate may take over (D3) or a side is counted (D9).</summary>
-    private static bool FollowsWorkingLeader(DatabaseState database, ImmutableArray<KnownServer> peers, LeadershipSettings settings, TimeSpan now) =>
-        (database.View!.Lease?.Holder?.Node ?? database.View.Lease?.Successor) is { } leader
-        && now - database.UnchangedSince < settings.ProvenLateAfter
-        && peers.Any(peer => peer.Status.Address == leader && now - peer.At < settings.Validity);
 
     /// <summary>Whether the nodes have different leases (D10), or one is older than version 0.10 and expects the reports of all.</summary>
     private static bool IsMixed(DatabaseState database, ImmutableArray<KnownServer> peers) =>

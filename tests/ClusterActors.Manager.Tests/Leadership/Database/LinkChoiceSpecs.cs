@@ -47,10 +47,57 @@ public static class LinkChoiceSpecs
         var (fleet, nodes) = Settled(10, seed);
 
         nodes[0].CutUntil = TimeSpan.MaxValue;
-        fleet.Run(Lease * 2, until: () => nodes.Skip(1).All(node => node.Dialed.Count >= 8));
-        var linkedFor = fleet.Run(Lease * 2, until: () => fleet.Leader is { } leader && leader != nodes[0]);
 
-        Assert.InRange(linkedFor, Lease / 10, Lease);
+        AssertQuietTakeover(fleet, nodes[1..], maxLinks: 4);
+    }
+
+    [Theory]
+    [InlineData(1, 1, 4)]
+    [InlineData(2, 1, 4)]
+    [InlineData(3, 3, 4)]
+    [InlineData(4, 4, 5)]
+    [InlineData(5, 9, 5)]
+    public static void When_the_oldest_nodes_die_the_others_dial_few_and_one_of_those_takes_over(int seed, int lost, int maxLinks)
+    {
+        var (fleet, nodes) = Settled(20, seed);
+
+        nodes[..lost].ForEach(node => node.IsRunning = false);
+
+        AssertQuietTakeover(fleet, nodes[lost..], maxLinks);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public static void When_the_leader_dies_in_a_partition_the_larger_side_leads_before_a_member_can_be_downed(int seed)
+    {
+        var (fleet, nodes) = Settled(12, seed);
+        nodes[0].IsRunning = false;
+        nodes[5..].ForEach(node => node.Side = 1);
+
+        fleet.Run(Lease * 1.8, until: () => fleet.Leader is not null);
+        fleet.Run(Lease, until: () => fleet.Leader?.Side == 1);
+
+        Assert.Equal(1, fleet.Leader?.Side);
+    }
+
+    [Theory]
+    [InlineData(1, 4)]
+    [InlineData(2, 7)]
+    public static void A_node_dials_all_only_after_the_second_timeout(int timeouts, int links)
+    {
+        var (fleet, nodes) = Settled(8);
+        var (state, now) = (nodes[7].State, nodes[7].Clock(fleet.Now));
+
+        for (var count = 0; count < timeouts; count++)
+        {
+            state = LeadershipDecisions.Step(state, LeadershipInput.Tick.Instance, now += Lease / 4).State;
+            state = LeadershipDecisions.Step(state, new LeadershipInput.DatabaseFailed("timeout"), now += Lease).State;
+        }
+
+        Assert.Equal(links, state.Database!.Links.Wanted([]).Count);
     }
 
     [Theory]
@@ -150,6 +197,19 @@ public static class LinkChoiceSpecs
         }
 
         Assert.False(PartialRegistry.AwaitsReports(manager.State, gate));
+    }
+
+    private static void AssertQuietTakeover(LeaseSimulation fleet, List<Node> survivors, int maxLinks)
+    {
+        var took = fleet.Run(Lease * 2, until: () => DialTooMany() || survivors.Contains(fleet.Leader!));
+        Assert.False(DialTooMany());
+        Assert.InRange(took, TimeSpan.Zero, Lease * 1.3);
+        Assert.All(survivors.Where(node => node != fleet.Leader), node => Assert.Contains(fleet.Leader!.Name, node.Dialed));
+
+        fleet.Run(Lease * 2, until: DialTooMany);
+        Assert.False(DialTooMany());
+
+        bool DialTooMany() => survivors.Any(node => node.State.LeaderState is null && node.Dialed.Count > maxLinks);
     }
 
     private static HashSet<string> NamesOf(IEnumerable<Node> nodes) => [.. nodes.Select(node => node.Name)];
