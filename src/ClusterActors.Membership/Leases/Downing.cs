@@ -39,8 +39,8 @@ internal sealed record Downing(string Self)
     /// <summary>The epoch at which this node leads, and since when; null if it does not lead.</summary>
     private (long Epoch, TimeSpan Since)? Leading { get; init; }
 
-    /// <summary>When a lease was last revoked.</summary>
-    private TimeSpan? RevokedAt { get; init; }
+    /// <summary>When a lease was last revoked, or a member was downed without that.</summary>
+    private TimeSpan? ActedAt { get; init; }
 
     /// <summary>The other leader that last granted this node a lease, and when this node last gave it a reason to extend its own.</summary>
     private (string Member, long Epoch, TimeSpan Lease, TimeSpan ConfirmedAt)? Predecessor { get; init; }
@@ -97,7 +97,10 @@ internal sealed record Downing(string Self)
         // Without a reachable host the rooms have nowhere to go. It is then more likely that this node is the one cut off.
         var hasHost = Members.Any(member =>
             member.Value.IsHost && !lost.Contains(member.Key) && (member.Key == Self || HasRecentGrant(member.Value, lease, now)));
-        return hasHost ? (this with { Members = Members.RemoveRange(lost) }, lost) : (this, []);
+
+        // The lost members may have marked healthy ones as unreachable, and those marks need a moment to disappear.
+        var actedAt = lost.All(member => Members[member].IsRevoked) ? ActedAt : now;
+        return hasHost ? (this with { Members = Members.RemoveRange(lost), ActedAt = actedAt }, lost) : (this, []);
 
         // A member that never asks for a lease runs an older version. It gets the same time from when it became unreachable.
         bool IsLost(WatchedMember member) =>
@@ -122,7 +125,7 @@ internal sealed record Downing(string Self)
     private Downing RevokeOne(TimeSpan lease, TimeSpan now)
     {
         var limit = lease * LeasesUntilRevoked;
-        if (now - RevokedAt < limit || !Members.Values.Any(member => now - member.UnreachableSince >= limit))
+        if (now - ActedAt < limit || !Members.Values.Any(member => now - member.UnreachableSince >= limit))
             return this;
         var involved = Members
             .Where(member => member.Key != Self && HasRecentGrant(member.Value, lease, now)
@@ -130,7 +133,7 @@ internal sealed record Downing(string Self)
             .OrderByDescending(member => member.Value.Suspects)
             .ThenByDescending(member => member.Value.Order)
             .Select(member => member.Key);
-        return involved.FirstOrDefault() is { } worst ? Change(worst, known => known with { IsRevoked = true }) with { RevokedAt = now } : this;
+        return involved.FirstOrDefault() is { } worst ? Change(worst, known => known with { IsRevoked = true }) with { ActedAt = now } : this;
     }
 
     private Downing Change(string member, Func<WatchedMember, WatchedMember> change) =>

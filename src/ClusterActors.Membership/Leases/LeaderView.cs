@@ -74,7 +74,7 @@ internal sealed record LeaderView(long? Epoch, TimeSpan Lease)
             CutOffFrom = standing?.CutOff?.Leader,
             MayBeOutnumbered = standing?.MayBeOutnumbered(settings.Lease, now) == true,
             IsAstray = standing?.Witness is not null,
-            IsLeftBehind = now - standing?.CutOff?.Since > settings.Lease * 2,
+            IsLeftBehind = state.Database?.AskedAt - standing?.CutOff?.Since > settings.Lease * 2,
         };
     }
 }

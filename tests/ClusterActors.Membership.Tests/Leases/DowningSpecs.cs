@@ -101,6 +101,20 @@ public class DowningSpecs
         Assert.Equal([victim], Pass(1));
     }
 
+    [Fact]
+    public void A_member_that_a_lost_one_has_marked_as_unreachable_gets_time_to_recover()
+    {
+        _epoch = null;
+        Lose("a");
+        _state = _state.Mark("b", isReachable: false, TimeSpan.Zero);
+        Pass(20);
+        _epoch = 2;
+
+        Assert.Equal(["a"], Pass(10));
+        Assert.False(_state.Members["b"].IsRevoked);
+        Assert.Equal(["b"], Pass(15));
+    }
+
     private void Lose(string member)
     {
         _requesting.Remove(member);

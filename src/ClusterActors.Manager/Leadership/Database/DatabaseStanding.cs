@@ -107,6 +107,9 @@ internal sealed record DatabaseStanding
 
         // A node that follows a leader is linked to few others (D11), so their silence means nothing.
         var followsLeader = peers.Any(peer => peer.Status.Address == leader && heard.Contains(peer.Status.Run));
+
+        // A node that has stalled could not have received a status meanwhile.
+        var cutOffSince = IsWorking && now - WorkedAt > lease ? now : CutOff?.Since ?? now;
         return this with
         {
             Writers = writers,
@@ -115,7 +118,7 @@ internal sealed record DatabaseStanding
             Side = peers.Length + 1,
             Silent = silent,
             OutnumberedSince = !followsLeader && silent > heard.Count + 1 ? OutnumberedSince ?? now : null,
-            CutOff = leader is null || peers.Any(peer => peer.Status.Address == leader) ? null : (leader, CutOff?.Since ?? now),
+            CutOff = leader is null || peers.Any(peer => peer.Status.Address == leader) ? null : (leader, cutOffSince),
         };
     }
 

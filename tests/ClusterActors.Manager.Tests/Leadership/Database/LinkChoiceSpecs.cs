@@ -130,6 +130,19 @@ public static class LinkChoiceSpecs
     }
 
     [Fact]
+    public static void A_stall_does_not_count_as_time_without_contact_to_the_leader()
+    {
+        var (fleet, nodes) = Settled(3);
+        nodes[2].Side = 1;
+        fleet.Run(Lease, until: () => nodes[2].State.Database!.Standing.CutOff is not null);
+
+        nodes[2].FrozenUntil = fleet.Now + (Lease * 2);
+        fleet.Run(Lease * 2.2);
+
+        Assert.InRange(nodes[2].Clock(fleet.Now) - nodes[2].State.Database!.Standing.CutOff!.Value.Since, TimeSpan.Zero, Lease / 2);
+    }
+
+    [Fact]
     public static void A_node_dials_all_while_it_lacks_the_database_and_few_again_afterwards()
     {
         var (fleet, nodes) = Settled(8);
