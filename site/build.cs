@@ -74,7 +74,7 @@ static IEnumerable<string> PackageAssemblies(string project)
 // Gives a file or folder of the repository a place in the site, and returns that place. The site therefore needs no address of the repository.
 string Stage(string path)
 {
-    var isImage = path.EndsWith(".png");
+    var isImage = Path.GetExtension(path) is ".png" or ".svg";
     var place = path == "docs/README.md" ? "docs/index.md"
         : isImage || path.EndsWith(".md") ? path
         : $"files/{path.TrimStart('.')}.md";
