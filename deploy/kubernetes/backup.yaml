@@ -19,7 +19,7 @@ spec:
             seccompProfile: { type: RuntimeDefault }
           containers:
             - name: export
-              image: registry.example.com/clusteractors:0.13
+              image: registry.example.com/clusteractors:0.14
               command:
                 - sh
                 - -c
