@@ -22,6 +22,11 @@ internal interface IRoomRouter
     /// <summary>Returns whether a worker has the room type of a witness without its projection. This worker may have neither.</summary>
     bool HasOutsiders(IndexEntry.Witness witness) => false;
 
+    /// <summary>Returns whether something has happened that can have lost an attempt or its reply. A router that cannot tell returns true.</summary>
+    /// <param name="room">The attempt's room.</param>
+    /// <param name="sentAt">The value of <see cref="Time.RoomClock.Uptime"/> when it was sent.</param>
+    bool MayHaveLost(RoomKey room, long sentAt) => true;
+
     /// <summary>
     /// Delivers a request at most once, and each reply at most once. Either may be lost, because the caller sends the request
     /// again. Called on any thread, also on event loops. Must not block or throw.

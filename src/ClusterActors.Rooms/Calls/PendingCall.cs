@@ -28,12 +28,18 @@ internal readonly struct NoReply;
 /// It counts the attempts that are unaccounted for. While there is one, the call may have happened, and further attempts are
 /// marked as resends, whose outcome the room always stores. A reply is final if it is stored, or if it accounts for the last
 /// attempt. No other attempt can then contradict it. A denial is never stored, so it is accepted after a while, as one that may have happened.
+/// <para>
+/// A resend therefore costs a write even if the call only reads, and resending slow calls would sustain an overload. An attempt is repeated when
+/// a reply asks for it, when the router may have lost it, or as the last resort of the <see cref="RoomCaller"/>.
+/// </para>
 /// </remarks>
 internal abstract class PendingCall : IRoomReplyTarget
 {
     private const int Ended = -1;
     private const int FirstResendMilliseconds = 400;
     private const int FirstRetryMilliseconds = 10;
+    private const int LastResortMilliseconds = 10_000;
+    private const long NotWaiting = long.MaxValue;
 
     // With a heap limit, the server GC of .NET can fail the allocation of a large object during a collection, however much memory is free.
     // These attempts span more than half a second, and so outlast that.
@@ -60,6 +66,9 @@ internal abstract class PendingCall : IRoomReplyTarget
     private volatile bool _hasNestedEffects;
     private CancellationTokenRegistration _cancellation;
     private long _nextAttempt = long.MaxValue;
+
+    // When the last attempt was sent, while the next one needs evidence of a loss.
+    private long _waitingSince = NotWaiting;
     private long _forgottenAt;
     private int _unaccounted;
     private int _attempts;
@@ -86,10 +95,25 @@ internal abstract class PendingCall : IRoomReplyTarget
     /// <summary>The first attempt; <see langword="null"/> until the call has begun.</summary>
     public RoomRequest? Request => _request;
 
-    /// <summary>Whether this is a poll that its room is holding, so that <see cref="OnTick"/> may be a second late.</summary>
-    public bool IsHeld => _isHeld;
+    /// <summary>Whether this is a poll that its room is probably holding, so that <see cref="OnTick"/> may be a second late.</summary>
+    public bool IsHeld => _isHeld || (_body is WatchRequest && IsWaitingForEvidence);
+
+    /// <summary>Whether any reply has arrived since the last attempt.</summary>
+    public bool HasReply { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <summary>The <see cref="RoomClock.Uptime"/> from which the call may be resent without evidence. That leaves it most of a short timeout.</summary>
+    public long LastResortAt
+    {
+        get
+        {
+            var since = Volatile.Read(ref _waitingSince);
+            return since == NotWaiting ? NotWaiting : Math.Max(since + Math.Min(_timeout / 3, LastResortMilliseconds), Volatile.Read(ref _nextAttempt));
+        }
+    }
 
     protected RoomCaller Owner { get; }
+
+    private bool IsWaitingForEvidence => Owner.Clock.Uptime is var now && now >= Volatile.Read(ref _nextAttempt) && !HasReasonToRepeat(now);
 
     public void Begin(RoomCallId id, in OutgoingCall call, CancellationToken cancellation)
     {
@@ -109,12 +133,27 @@ internal abstract class PendingCall : IRoomReplyTarget
     public void OnTick(long now)
     {
         var late = now - _started - _timeout;
+        if (late >= 0)
+            Volatile.Write(ref _waitingSince, NotWaiting);
         if (late >= (_body is OneWayRequest ? OneWayLinger : 0))
             Fail(
                 RoomError.Timeout,
                 FormattableString.Invariant($"There was no result within {Math.Max(_timeout, 0) / 1000.0:0.###} s. {_lastProblem}").TrimEnd());
-        else if (late < 0 && now >= Volatile.Read(ref _nextAttempt))
+        else if (late < 0 && now >= Volatile.Read(ref _nextAttempt) && HasReasonToRepeat(now))
             Attempt(now);
+    }
+
+    /// <summary>Sends the call, unless it has ended.</summary>
+    public void Attempt(long now)
+    {
+        var earlier = Count(+1);
+        if (earlier == Ended)
+            return;
+        Volatile.Write(ref _waitingSince, now);
+        Volatile.Write(ref _nextAttempt, now + (FirstResendMilliseconds << Math.Min(Math.Min(earlier, _attempts), 2)));
+        _attempts++;
+        _isHeld = HasReply = false;
+        Owner.Send(earlier == 0 ? _request! : _request! with { IsResend = true });
     }
 
     /// <summary>Makes the next attempt due, and starts the pauses between attempts anew.</summary>
@@ -122,12 +161,13 @@ internal abstract class PendingCall : IRoomReplyTarget
     {
         _attempts = 0;
         if (Volatile.Read(ref _nextAttempt) != long.MaxValue)
-            Volatile.Write(ref _nextAttempt, 0);
+            RepeatAt(0);
     }
 
     /// <inheritdoc/>
     public void OnReply(RoomReply reply)
     {
+        HasReply = true;
         if (reply is { Status: RoomStatus.InProgress, Json: [_, ..] push })
             (_body as WatchRequest)?.OnPush?.Invoke(push);
         if (reply.MayHaveEffects)
@@ -198,15 +238,17 @@ internal abstract class PendingCall : IRoomReplyTarget
         return now - Volatile.Read(ref _forgottenAt) < LateReplyMilliseconds;
     }
 
-    private void Attempt(long now)
+    private bool HasReasonToRepeat(long now)
     {
-        var earlier = Count(+1);
-        if (earlier == Ended)
-            return;
-        Volatile.Write(ref _nextAttempt, now + (FirstResendMilliseconds << Math.Min(Math.Min(earlier, _attempts), 2)));
-        _attempts++;
-        _isHeld = false;
-        Owner.Send(earlier == 0 ? _request! : _request! with { IsResend = true });
+        var since = Volatile.Read(ref _waitingSince);
+        return since == NotWaiting || (_body is WatchRequest && now - since >= HeldPollMilliseconds) || Owner.Router?.MayHaveLost(Room, since) != false;
+    }
+
+    /// <summary>Sets the time of an attempt that needs no evidence of a loss.</summary>
+    private void RepeatAt(long time)
+    {
+        Volatile.Write(ref _nextAttempt, time);
+        Volatile.Write(ref _waitingSince, NotWaiting);
     }
 
     private void KeepTrying(RoomReply reply)
@@ -215,11 +257,11 @@ internal abstract class PendingCall : IRoomReplyTarget
             Count(-1);
         _isHeld = reply.Status == RoomStatus.InProgress && _body is WatchRequest;
         if (_isHeld)
-            Volatile.Write(ref _nextAttempt, Owner.Clock.Uptime + HeldPollMilliseconds);
+            RepeatAt(Owner.Clock.Uptime + HeldPollMilliseconds);
         if (reply.Status == RoomStatus.InProgress)
             return;
         _lastProblem = reply.Error;
-        Volatile.Write(ref _nextAttempt, Owner.Clock.Uptime + (FirstRetryMilliseconds << Math.Min(_attempts, 5)));
+        RepeatAt(Owner.Clock.Uptime + (FirstRetryMilliseconds << Math.Min(_attempts, 5)));
         Owner.ScheduleSweep();
     }
 

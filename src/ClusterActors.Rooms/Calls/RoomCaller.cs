@@ -22,6 +22,7 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     private const int Slots = 1 << 17;
     private const int BlockSlots = 64;
     private const int MaxProbes = 20_000;
+    private const int LastResortPauseMilliseconds = 1000;
 
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(50);
 
@@ -38,6 +39,8 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     private readonly StartNode? _startNode;
     private readonly ITimer _timer;
     private readonly ITimer _heldTimer;
+    private PendingCall? _lastResort;
+    private long _lastResortSentAt;
     private long _sequence;
     private int _isSweepDue;
     private volatile bool _isStopped;
@@ -133,6 +136,10 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
         if (_types.FindLive(request.Room) is not { } room)
             return false;
         room.Actor.Tell(request, ActorRefs.NoSender);
+
+        // Akka can lose a message without a dead letter if its actor stops at the same moment.
+        if (room.HasStopped)
+            request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Interrupted, "The room has stopped."));
         return true;
     }
 
@@ -214,6 +221,7 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
         var now = Clock.Uptime;
         var found = false;
         var isUrgent = false;
+        PendingCall? overdue = null;
         for (var block = 0; block < _usedBlocks.Length; block++)
         {
             // The mark is cleared first, so a call that this sweep misses sets it again.
@@ -226,12 +234,28 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
                 _usedBlocks[block] = found = true;
                 call.OnTick(now);
                 isUrgent |= !call.IsHeld;
+                if (call.LastResortAt < Math.Min(now, overdue?.LastResortAt ?? now))
+                    overdue = call;
             }
         }
 
+        ResendAsLastResort(overdue, now);
         if (isUrgent)
             ScheduleSweep();
         else if (found)
             _heldTimer.Change(HeldSweepInterval, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>
+    /// Covers the losses that leave no evidence. It resends one call at a time, and waits up to a second for a reply. An overloaded fleet, in which
+    /// all calls are overdue, therefore gets only one resend a second from this worker.
+    /// </summary>
+    private void ResendAsLastResort(PendingCall? overdue, long now)
+    {
+        if (_lastResort is { HasReply: false } && now - _lastResortSentAt < LastResortPauseMilliseconds)
+            return;
+        _lastResort = overdue;
+        _lastResortSentAt = now;
+        overdue?.Attempt(now);
     }
 }

@@ -48,7 +48,8 @@ internal sealed class CycleCheck(RoomClock clock)
             .Min();
         if (now < due)
         {
-            NextDue = Math.Min(NextDue, due);
+            // The turn may still make such a call later.
+            NextDue = Math.Min(NextDue, Math.Min(due, now + MaxGrace));
             return false;
         }
 

@@ -19,6 +19,8 @@ internal sealed class LocalRoomsActor(RoomFeatures features) : UntypedActor
     /// <summary>Sends requests to the actor.</summary>
     public sealed class Router(IActorRef actor) : IRoomRouter
     {
+        public bool MayHaveLost(RoomKey room, long sentAt) => false;
+
         public void Send(RoomRequest request) => actor.Tell(request, ActorRefs.NoSender);
     }
 
@@ -45,12 +47,19 @@ internal sealed class LocalRoomsActor(RoomFeatures features) : UntypedActor
     /// <summary>A room's actor fails only through a bug. Its callers retry, which starts a new one.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new DutyStrategy(Directive.Stop);
 
+    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(DeadLetter));
+
+    protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
+
     protected override void OnReceive(object message)
     {
         switch (message)
         {
             case RoomRequest request:
                 Deliver(request);
+                break;
+            case DeadLetter { Message: RoomRequest dropped }:
+                dropped.ReplyTo?.OnReply(RoomReply.Of(dropped, RoomStatus.Retry, "The room has stopped."));
                 break;
             case PassivateMe when _keys.TryGetValue(Sender, out var key):
                 Stop(key);

@@ -152,6 +152,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     {
         const string Problem = "The room has stopped.";
         _state = State.Stopped;
+        _live?.HasStopped = true;
         _mailbox.Close(RoomStatus.Retry, Problem);
         _dispatcher?.Interrupt(Problem);
         Dispose();

@@ -3,6 +3,7 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
+using Akka.Remote;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
 using ClusterActors.Rooms.Calls;
@@ -23,6 +24,7 @@ namespace ClusterActors.Rooms.Sharding;
 /// Items gather in the <see cref="LinkOutbox"/> while other work is ready to run, and for a <see cref="Beat"/> while the CPU is short. Batches
 /// therefore grow with the load, and a lone call is not delayed.
 /// </para>
+/// <para>It also collects the <see cref="LossEvidence"/>, all from local events, so that it needs nothing from workers of earlier versions.</para>
 /// <para>It has no children and one behavior. A supervisor may resume it, because callers resend what was lost.</para>
 /// </remarks>
 internal sealed class RoomLinkActor : UntypedActor
@@ -63,30 +65,35 @@ internal sealed class RoomLinkActor : UntypedActor
     private readonly LinkOutbox _outbox;
     private readonly IRoomReplyTarget _replies;
     private readonly Func<RoomRequest, bool> _tryDeliver;
+    private readonly LossEvidence _losses;
     private readonly Action _onWorkerLost;
     private IActorRef? _region;
     private bool _isLeaving;
 
-    public RoomLinkActor(LinkOutbox outbox, IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, Action onWorkerLost)
+    public RoomLinkActor(LinkOutbox outbox, IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, LossEvidence losses, Action onWorkerLost)
     {
         _outbox = outbox;
         _replies = replies;
         _tryDeliver = tryDeliver;
+        _losses = losses;
         _onWorkerLost = onWorkerLost;
     }
 
     /// <param name="outbox">Has what this worker sends. The actor disposes of it.</param>
     /// <param name="replies">Receives the replies to this worker's calls.</param>
     /// <param name="tryDeliver">Passes a request to its room if that is running on this worker.</param>
+    /// <param name="losses">Learns of the events that can lose this worker's calls.</param>
     /// <param name="onWorkerLost">Called when another worker has been removed without a hand-off.</param>
-    public static Props Props(LinkOutbox outbox, IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, Action onWorkerLost) =>
-        Akka.Actor.Props.Create(() => new RoomLinkActor(outbox, replies, tryDeliver, onWorkerLost));
+    public static Props Props(LinkOutbox outbox, IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, LossEvidence losses, Action onWorkerLost) =>
+        Akka.Actor.Props.Create(() => new RoomLinkActor(outbox, replies, tryDeliver, losses, onWorkerLost));
 
     protected override void PreStart()
     {
         _outbox.Attach(Self);
         _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.ReachabilityEvent));
         Context.System.EventStream.Subscribe(Self, typeof(AllDeadLetters));
+        Context.System.EventStream.Subscribe(Self, typeof(AssociationEvent));
+        Context.System.EventStream.Subscribe(Self, typeof(ShardMoved));
     }
 
     protected override void PostStop()
@@ -109,7 +116,16 @@ internal sealed class RoomLinkActor : UntypedActor
             case AllDeadLetters dropped:
                 Bounce(WrappedMessage.Unwrap(dropped.Message));
                 break;
+            case AssociationEvent connection:
+                if (_peers.ContainsKey(connection.RemoteAddress))
+                    _losses.NoteForAll();
+                break;
+            case ShardMoved moved:
+                _losses.NoteForShard(moved.Shard);
+                break;
             case ClusterEvent.IMemberEvent changed:
+                if (CanLoseCalls(changed.Member))
+                    _losses.NoteForAll();
                 Change(changed.Member, peer => peer.IsUp = changed.Member.Status == MemberStatus.Up);
                 if (changed is ClusterEvent.MemberRemoved removed && _peers.Remove(removed.Member.Address, out var gone)
                     && (!gone.IsReachable || removed.PreviousStatus == MemberStatus.Down))
@@ -131,6 +147,10 @@ internal sealed class RoomLinkActor : UntypedActor
     }
 
     private static void Refuse(RoomRequest request, RoomStatus status, string reason) => request.ReplyTo?.OnReply(RoomReply.Of(request, status, reason));
+
+    /// <summary>A worker that leaves takes calls with it. The others drop their replies to this one until they know that it has joined.</summary>
+    private bool CanLoseCalls(Member changed) => changed.Address.Equals(_cluster.SelfAddress)
+        || (changed.HasRole(ShardedRooms.Role) && changed.Status is not (MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up));
 
     private void Flush()
     {
@@ -211,9 +231,13 @@ internal sealed class RoomLinkActor : UntypedActor
         }
     }
 
-    /// <summary>Sharding drops requests during a hand-off and when its buffer is full. Their callers need not wait to resend them.</summary>
+    /// <summary>Sharding drops requests during a hand-off and when its buffer is full, and Akka.Remote while it has no connection.</summary>
     private void Bounce(object message)
     {
+        if (message is LinkBatch)
+            _losses.NoteForAll();
+        if (message is GuestEnvelope { Message: GuestMessage.Call call })
+            message = call.Request;
         if ((message is RoutedRequest routed ? RoomExtractor.Replyable(routed, _outbox) : message as RoomRequest) is { } request)
             Refuse(request, RoomStatus.Retry, "the room is moving, or its worker cannot be reached");
     }

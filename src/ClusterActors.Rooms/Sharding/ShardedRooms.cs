@@ -63,6 +63,7 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
     private static readonly TimeSpan HandOffOfUsers = TimeSpan.FromSeconds(60);
 
     private readonly RoomContext _context = features.Context;
+    private readonly LossEvidence _losses = new(features.Context.Clock);
     private Running? _running;
 
     /// <summary>What to run in each membership system.</summary>
@@ -90,6 +91,10 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
     /// <inheritdoc/>
     public bool HasOutsiders(IndexEntry.Witness witness) => Volatile.Read(ref _running) is { } running
         && ProjectionRoles.HasOutsiders(running.Cluster.State.Members.Where(member => member.HasRole(Role)), witness.ProjectedType, witness.Hash);
+
+    /// <inheritdoc/>
+    /// <remarks>Without a lease, the membership system may be gone. An attempt then stays on this worker, and gives its call the reason.</remarks>
+    public bool MayHaveLost(RoomKey room, long sentAt) => !HoldsLease || _losses.MayHaveLost(room, sentAt);
 
     /// <inheritdoc/>
     public void Send(RoomRequest request)
@@ -159,7 +164,7 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
             throw new ConfigurationException($"The shard region \"{TypeName}\" in AddFleetActors needs another name, because the node's rooms use that one.");
         var lease = MemberLease.Of(system);
         var outbox = new LinkOutbox(new Beat(), _context.Clock.Provider);
-        var link = system.ActorOf(RoomLinkActor.Props(outbox, _context.Caller, _context.Caller.TryDeliver, OnWorkerLost), RoomLinkActor.Name);
+        var link = system.ActorOf(RoomLinkActor.Props(outbox, _context.Caller, _context.Caller.TryDeliver, _losses, OnWorkerLost), RoomLinkActor.Name);
         var stopping = new StoppingHosts();
         var cluster = Akka.Cluster.Cluster.Get(system);
         var departure = system.ActorOf(RoomDepartureActor.Props(stopping), RoomDepartureActor.Name);

@@ -46,6 +46,9 @@ internal sealed class LiveRoom(IActorRef actor, RoomClock clock)
     /// <summary>Whether it is loading, or must stay in memory although no call arrives.</summary>
     public bool HasWork { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = true;
 
+    /// <summary>Whether its actor receives no more messages.</summary>
+    public bool HasStopped { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Whether it has been used since its load. Only its actor reads this.</summary>
     public bool WasUsed { get; private set; }
 

@@ -31,4 +31,31 @@ public sealed class OrderedShardingSerializerSpecs
             await system.Terminate();
         }
     }
+
+    [Theory]
+    [InlineData("BH", "BeginHandOff", 2)]
+    [InlineData("BE", "ShardHome", 1)]
+    public async Task The_messages_of_a_move_are_published_for_the_shards_of_rooms(string manifest, string type, int events)
+    {
+        var system = ActorSystem.Create("ordered", ShardedRooms.Serializers().WithFallback(ClusterSharding.DefaultConfig()));
+        try
+        {
+            using var inbox = Inbox.Create(system);
+            system.EventStream.Subscribe(inbox.Receiver, typeof(ShardMoved));
+
+            foreach (var shard in "abc 128 127".Split(' '))
+            {
+                var message = system.Serialization.Deserialize([0x0A, 3, .. shard.Select(digit => (byte)digit)], ShardingIdentifier, manifest);
+                Assert.Equal(type, message.GetType().Name);
+                system.Serialization.Serialize(message);
+            }
+
+            for (var count = 0; count < events; count++)
+                Assert.Equal(new ShardMoved(127), await inbox.ReceiveAsync(Eventually.Limit));
+        }
+        finally
+        {
+            await system.Terminate();
+        }
+    }
 }

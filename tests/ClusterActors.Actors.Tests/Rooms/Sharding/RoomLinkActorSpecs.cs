@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using Akka.Remote;
 using Akka.TestKit;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Rooms;
@@ -10,6 +11,7 @@ using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
+using ClusterActors.Rooms.Time;
 using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 using Cluster = Akka.Cluster.Cluster;
@@ -35,6 +37,9 @@ public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTar
     private readonly ActorSystem _other = ActorSystem.Create("fleet", Member.WithFallback(DefaultConfig));
     private readonly TestProbe _region;
     private readonly TestProbe _peer;
+    private readonly FakeTimeProvider _time = new();
+    private readonly RoomClock _clock;
+    private readonly LossEvidence _losses;
     private LinkOutbox _outbox;
     private IActorRef _link;
     private Akka.Cluster.Member _otherMember = null!;
@@ -43,6 +48,8 @@ public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTar
         : base(Member, "fleet")
     {
         (_region, _peer) = (CreateTestProbe(), CreateTestProbe(_other));
+        _clock = new RoomClock(_time);
+        _losses = new LossEvidence(_clock);
         StartLink(new Beat(), TimeProvider.System);
     }
 
@@ -120,11 +127,48 @@ public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTar
         Assert.Equal([2, 3, 3, 4], await NextBatchAsync());
     }
 
+    [Fact]
+    public async Task Only_events_that_can_lose_a_call_count_as_evidence()
+    {
+        var own = Cluster.Get(Sys).SelfMember;
+        await ReplyFromPeerAsync(RoomStatus.Done);
+        await IsEvidenceAsync(() => { });
+
+        Assert.False(await IsEvidenceAsync(() => _link.Tell(new Akka.Cluster.ClusterEvent.UnreachableMember(_otherMember))));
+        Assert.False(await IsEvidenceAsync(() => Sys.EventStream.Publish(new ShardMoved(RoomShards.Of(Room) ^ 1))));
+        Assert.False(await IsEvidenceAsync(() => Sys.EventStream.Publish(new AssociatedEvent(own.Address, own.Address.WithPort(1), inbound: true))));
+        Assert.True(await IsEvidenceAsync(() => Sys.EventStream.Publish(new AssociatedEvent(own.Address, _otherMember.Address, inbound: true))));
+        Assert.True(await IsEvidenceAsync(() => Sys.EventStream.Publish(new ShardMoved(RoomShards.Of(Room)))));
+        Assert.True(await IsEvidenceAsync(() => Sys.DeadLetters.Tell(new LinkBatch([]))));
+        Assert.True(await IsEvidenceAsync(() => _link.Tell(new Akka.Cluster.ClusterEvent.MemberUp(own))));
+        Assert.True(await IsEvidenceAsync(() => _link.Tell(new Akka.Cluster.ClusterEvent.MemberLeft(_otherMember.Copy(Akka.Cluster.MemberStatus.Leaving)))));
+
+        Assert.False(await IsEvidenceAsync(() => { }));
+        await _other.Terminate();
+        await Eventually.HoldsAsync(() => _losses.MayHaveLost(Room, _clock.Uptime), "the closed connection is noted");
+    }
+
+    [Fact]
+    public async Task A_call_that_cannot_be_sent_to_the_host_of_a_guest_is_refused_immediately()
+    {
+        Sys.DeadLetters.Tell(new GuestEnvelope(1, 2, new GuestMessage.Call(1, new RoutedRequest(RequestOf(1), Cluster.Get(Sys).SelfAddress))));
+
+        await ExpectMsgAsync<RoomReply>(reply => reply is { Status: RoomStatus.Retry, Id.Sequence: 1 });
+    }
+
+    private async Task<bool> IsEvidenceAsync(Action happen)
+    {
+        _time.Advance(TimeSpan.FromMinutes(1));
+        happen();
+        await _link.Ask<ActorIdentity>(new Identify(null), Eventually.Limit);
+        return _losses.MayHaveLost(Room, _clock.Uptime);
+    }
+
     [MemberNotNull(nameof(_outbox), nameof(_link))]
     private void StartLink(Beat beat, TimeProvider time)
     {
         _outbox = new LinkOutbox(beat, time);
-        _link = Sys.ActorOf(RoomLinkActor.Props(_outbox, this, _ => false, () => { }));
+        _link = Sys.ActorOf(RoomLinkActor.Props(_outbox, this, _ => false, _losses, () => { }));
         _link.Tell(new RoomLinkActor.UseRegion(_region));
     }
 

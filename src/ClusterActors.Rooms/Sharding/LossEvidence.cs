@@ -1,0 +1,25 @@
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Time;
+
+namespace ClusterActors.Rooms.Sharding;
+
+/// <summary>Records the events that can lose a request or its reply, so that a caller can tell a lost call from a slow one. Thread-safe.</summary>
+/// <remarks>An overload alone must cause none of these events. A missed heartbeat or a failed save therefore is no evidence.</remarks>
+internal sealed class LossEvidence(RoomClock clock)
+{
+    /// <summary>How long losses can continue after an event. Akka.Remote drops messages for 1 s after a failure, and gossip takes time.</summary>
+    public const long AftermathMilliseconds = 2000;
+
+    // Attempts up to these values of RoomClock.Uptime may be lost.
+    private readonly long[] _untilByShard = new long[RoomShards.Count];
+    private long _untilForAll;
+
+    /// <summary>Notes an event that can affect any call. A caller does not know through which workers its requests pass.</summary>
+    public void NoteForAll() => Volatile.Write(ref _untilForAll, clock.Uptime + AftermathMilliseconds);
+
+    public void NoteForShard(int shard) => Volatile.Write(ref _untilByShard[shard], clock.Uptime + AftermathMilliseconds);
+
+    /// <inheritdoc cref="IRoomRouter.MayHaveLost"/>
+    public bool MayHaveLost(RoomKey room, long sentAt) =>
+        sentAt <= Volatile.Read(ref _untilForAll) || sentAt <= Volatile.Read(ref _untilByShard[RoomShards.Of(room)]);
+}
