@@ -4,6 +4,7 @@ using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
@@ -76,6 +77,51 @@ public sealed class StartAndStopSpecs : IDisposable
 
         var refusal = await Assert.ThrowsAsync<HttpRequestException>(() => HubClient.ConnectAsync(app.FirstHub));
         Assert.Equal(503, (int?)refusal.StatusCode);
+    }
+
+    [Theory]
+    [InlineData(false, HttpTransportType.WebSockets)]
+    [InlineData(true, HttpTransportType.WebSockets)]
+    [InlineData(true, HttpTransportType.ServerSentEvents)]
+    [InlineData(true, HttpTransportType.LongPolling)]
+    public async Task A_client_that_connects_during_a_pause_in_ApplicationStopping_is_served_and_does_not_delay_the_stop(
+        bool isBeforeMapHub, HttpTransportType transport)
+    {
+        var builder = WebFleet.CreateBuilder($"dataDirectory={Folder}");
+        builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = Timeout.InfiniteTimeSpan).AddSignalR().AddClusterActors();
+        await using var app = builder.Build();
+        using var resumed = new ManualResetEventSlim();
+        var paused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (isBeforeMapHub)
+            app.Lifetime.ApplicationStopping.Register(Pause);
+        app.MapHub<TypedHub>("/typed");
+        if (!isBeforeMapHub)
+            app.Lifetime.ApplicationStopping.Register(Pause);
+        await app.StartAsync().WaitAsync(Eventually.Limit);
+
+        // As with app.Run() and a signal, the host begins to stop while the callbacks run on another thread.
+        var stopped = Task.WhenAll(app.WaitForShutdownAsync(), Task.Run(app.Lifetime.StopApplication));
+        try
+        {
+            await paused.Task.WaitAsync(Eventually.Limit);
+            await using var client = await HubClient.ConnectAsync($"{app.Urls.Single()}/typed", configure: options => options.Transports = transport);
+            Assert.Equal("welcome", await client.ReceiveAsync());
+            Assert.Null(await client.CallAsync<string?>("User"));
+
+            resumed.Set();
+            await Task.WhenAll(stopped, client.Closed).WaitAsync(Eventually.Limit);
+        }
+        finally
+        {
+            resumed.Set();
+            await stopped.WaitAsync(Eventually.Limit);
+        }
+
+        void Pause()
+        {
+            paused.SetResult();
+            resumed.Wait();
+        }
     }
 
     [Fact]

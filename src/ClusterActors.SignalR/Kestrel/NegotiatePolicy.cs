@@ -10,7 +10,6 @@ using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Matching;
 using Microsoft.AspNetCore.SignalR;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace ClusterActors.SignalR.Kestrel;
@@ -19,7 +18,7 @@ namespace ClusterActors.SignalR.Kestrel;
 /// Wraps the endpoints of hubs, inside all middleware. A negotiate reply gets the connection id of the fleet, which names this
 /// worker. A worker that is full or draining refuses new connections with 503, so that the load balancer tries another one.
 /// </summary>
-internal sealed class NegotiatePolicy(BusinessHost host, HubSessions sessions, IOptions<KestrelHubOptions> options, IHostApplicationLifetime? lifetime = null)
+internal sealed class NegotiatePolicy(BusinessHost host, HubSessions sessions, IOptions<KestrelHubOptions> options, HubShutdown shutdown)
     : MatcherPolicy, IEndpointSelectorPolicy
 {
     public const string Full = "This server has no room for more connections (worker.maxClientCount).";
@@ -68,8 +67,7 @@ internal sealed class NegotiatePolicy(BusinessHost host, HubSessions sessions, I
 
     private Task? TryRefuse(HttpContext http)
     {
-        // SignalR closes its connections once, before Kestrel stops listening. A later one would hold up the stop until it is aborted.
-        var isDraining = sessions.IsMovingClients || lifetime?.ApplicationStopping.IsCancellationRequested == true;
+        var isDraining = sessions.IsMovingClients || shutdown.HasStopped;
         if (host.Hosted is not { } clients || (!isDraining && !clients.IsFull))
             return null;
         clients.CountRefusal(isDraining ? ClientCount.RefusedLeaving : ClientCount.RefusedFull);
