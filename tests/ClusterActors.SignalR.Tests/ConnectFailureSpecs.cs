@@ -39,6 +39,35 @@ public class ConnectFailureSpecs
         }
     }
 
+    /// <summary>Runs the steps that its client's query lists, once the test lets it begin.</summary>
+    public sealed class ScriptedHub(SemaphoreSlim begin, IHubUsers<ScriptedHub> users) : Hub
+    {
+        public override async Task OnConnectedAsync()
+        {
+            await begin.WaitAsync();
+            foreach (var step in Context.GetHttpContext()!.Request.Query["steps"].ToString().Split(','))
+            {
+                await (step switch
+                {
+                    "all" => Clients.All.SendAsync(step),
+                    "user" => Clients.User(Context.UserIdentifier!).SendAsync(step),
+                    "id" => Clients.Clients([Context.ConnectionId]).SendAsync(step),
+                    "caller" => Clients.Caller.SendAsync(step),
+                    "abort" => Task.Run(Context.Abort),
+                    "disconnect" => Task.WhenAll(
+                        users.DisconnectAsync(Context.UserIdentifier!, "Expired."), Task.Delay(Timeout.Infinite, Context.ConnectionAborted)),
+                    "refuse" => throw new HubException("Expired."),
+                    _ => throw new FormatException(),
+                });
+            }
+        }
+    }
+
+    private sealed class OneUser : IUserIdProvider
+    {
+        public string GetUserId(HubConnectionContext connection) => "ann";
+    }
+
     private readonly ConcurrentQueue<string> _calls = new();
 
     [Fact]
@@ -76,6 +105,30 @@ public class ConnectFailureSpecs
 
         using var rejected = await RawHubClient.ConnectAsync($"{app.FirstHub}?fault=rejects");
         Assert.DoesNotContain("secret", await rejected.ReadToEndAsync(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("user,all,abort", "user")]
+    [InlineData("id,all,abort", "id")]
+    [InlineData("all,user,all,refuse", "user")]
+    [InlineData("user,all,user,fail", "user,user")]
+    [InlineData("all,user,disconnect", "user")]
+    [InlineData("user,all,user,caller,refuse", "user,all,user,caller")]
+    public async Task On_Kestrel_a_rejection_drops_only_held_broadcasts_and_no_message_overtakes_another(string steps, string expected)
+    {
+        using var begin = new SemaphoreSlim(0);
+        await using var app = await new Deployment<ScriptedHub>(Hosting.Kestrel)
+        {
+            Before = services => services.AddSingleton(begin).AddSingleton<IUserIdProvider>(new OneUser()),
+        }.StartAsync();
+        using var client = await RawHubClient.ConnectAsync($"{app.FirstHub}?steps={steps}");
+
+        begin.Release();
+
+        List<string?> received = [];
+        while ((await client.ReceiveAsync()).TryGetProperty("target", out var target))
+            received.Add(target.GetString());
+        Assert.Equal(expected, string.Join(',', received));
     }
 
     private async Task CheckAsync(IHost host, string url, HubHost setup)

@@ -91,15 +91,21 @@ internal sealed class KestrelSession : HostedClient, IHubSession
 
     public void Leave()
     {
+        _early?.Reject();
         if (Interlocked.Exchange(ref _hasLeft, 1) == 0)
             _clients.Remove(this);
     }
 
     public void RequestClose() => Dismiss(new(Protocol.Frames.CloseCode.GoingAway, "this server is moving its clients"));
 
-    protected override ValueTask Write(ExchangeMessage message) => _early?.TryHold(message) == true ? default : WriteNow(message);
+    protected override ValueTask Write(ExchangeMessage message) => _early?.TryHold(message, isBroadcast: false) == true ? default : WriteNow(message);
+
+    protected override ValueTask WriteFromGroup(ExchangeMessage message, string group) =>
+        _early?.TryHold(message, isBroadcast: !IsGroupOfUser(group)) == true ? default : WriteNow(message);
 
     protected override void CloseConnection(string reason, bool mayReturn) => _ = CloseAsync(reason, mayReturn);
+
+    private bool IsGroupOfUser(string group) => Admission.User is { } user && group == Hub.Names.OfUser(user);
 
     private ValueTask WriteNow(ExchangeMessage message) =>
         _connection.WriteAsync(new SerializedHubMessage([new SerializedMessage(_connection.Protocol.Name, message.Payload)]));
@@ -107,6 +113,7 @@ internal sealed class KestrelSession : HostedClient, IHubSession
     private async Task CloseAsync(string reason, bool mayReturn)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        _early?.Reject();
 
         // It follows the messages that wait to be written. SignalR's own close message has no reason, and would not wait for them.
         var close = new CloseMessage(mayReturn ? null : reason, mayReturn);

@@ -94,7 +94,7 @@ internal abstract class HostedClient(HostedClients clients, string connectionId)
     public abstract ClientView Describe();
 
     /// <summary>Writes an encoded message. It never waits: a client that falls too far behind is closed instead.</summary>
-    public void Deliver(ExchangeMessage message)
+    public void Deliver(ExchangeMessage message, string? group = null)
     {
         if (_isGone || IsCloseRequested)
             return;
@@ -102,7 +102,7 @@ internal abstract class HostedClient(HostedClients clients, string connectionId)
         // As on the worker's own connections, one large message does not count.
         if (Volatile.Read(ref _pendingBytes) <= clients.OutputLimit + (long)Volatile.Read(ref _largest))
         {
-            _ = CountPendingAsync(Write(message), message.Payload.Length);
+            _ = CountPendingAsync(group is null ? Write(message) : WriteFromGroup(message, group), message.Payload.Length);
         }
         else if (TryBeginClose(ClientCount.ClosedSlow))
         {
@@ -133,6 +133,9 @@ internal abstract class HostedClient(HostedClients clients, string connectionId)
     /// <summary>Starts to write a message after all earlier ones. It must not block or throw.</summary>
     /// <returns>A task that completes when the server has taken the message.</returns>
     protected abstract ValueTask Write(ExchangeMessage message);
+
+    /// <summary>Like <see cref="Write"/>, for a message that was sent to a group.</summary>
+    protected virtual ValueTask WriteFromGroup(ExchangeMessage message, string group) => Write(message);
 
     /// <summary>Has the server close the connection. Called once, on any thread. It must not block or throw.</summary>
     /// <param name="reason">What the client is told, if the protocol can.</param>

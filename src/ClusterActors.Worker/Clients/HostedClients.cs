@@ -120,7 +120,7 @@ internal sealed class HostedClients(LoopGroup loops, ConnectionLimit slots, Conn
     public void Send(HostedClient client, ImmutableArray<ExchangeMessage> messages, string? group)
     {
         foreach (var message in messages)
-            Deliver(client, client.Encode(client.Encoder, message, group, isDirect: group is null));
+            Deliver(client, client.Encode(client.Encoder, message, group, isDirect: group is null), group);
     }
 
     /// <summary>Sends a message to the members of a group. It is encoded once for each encoder.</summary>
@@ -138,15 +138,15 @@ internal sealed class HostedClients(LoopGroup loops, ConnectionLimit slots, Conn
             var encoded = encoder is null ? message : first.Value.Message;
             if (encoder is not null && encoder != first.Value.Encoder && !(others ??= []).TryGetValue(encoder, out encoded))
                 others[encoder] = encoded = client.Encode(encoder, message, group, isDirect: false);
-            Deliver(client, encoded);
+            Deliver(client, encoded, group);
         }
     }
 
-    private void Deliver(HostedClient client, ExchangeMessage? encoded)
+    private void Deliver(HostedClient client, ExchangeMessage? encoded, string? group)
     {
         if (encoded is null)
             return;
         counters.Sent(1, encoded.Payload.Length);
-        client.Deliver(encoded);
+        client.Deliver(encoded, group);
     }
 }
