@@ -49,8 +49,10 @@ internal sealed class ReplaceableBody(IHttpResponseBodyFeature inner, RequestOut
     public async Task CompleteAsync()
     {
         await DrainAsync().ConfigureAwait(false);
-        if (TryPass())
-            await inner.CompleteAsync().ConfigureAwait(false);
+        if (!TryPass())
+            return;
+        await inner.CompleteAsync().ConfigureAwait(false);
+        outcome.IsCompleted = true;
     }
 
     public override void Flush()

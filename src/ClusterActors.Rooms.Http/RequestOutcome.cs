@@ -1,6 +1,8 @@
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Watching;
+using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Primitives;
 using Microsoft.Net.Http.Headers;
 
@@ -27,13 +29,16 @@ internal sealed class RequestOutcome(HttpResponse response, Func<RoomException, 
     /// <summary>Whether the refusal has interrupted a body.</summary>
     public bool IsCutShort => Refusal is not null && _hadStarted;
 
-    /// <summary>Replaces a status 500 with that of the refusal, so that request logs further out see what the client gets.</summary>
+    /// <summary>Whether the application has called <see cref="HttpResponse.CompleteAsync"/>.</summary>
+    public bool IsCompleted { get; set; }
+
+    /// <summary>Replaces the status of a failure with that of the refusal, so that request logs further out see what the client gets.</summary>
     /// <returns>Whether the application's reply is void. It stays so, because a part of its body may be gone.</returns>
     public bool TryOverrule()
     {
         if (Refusal is null)
             return _isOverruled = false;
-        if (response is { HasStarted: false, StatusCode: StatusCodes.Status500InternalServerError })
+        if (!response.HasStarted && (response.StatusCode == StatusCodes.Status500InternalServerError || IsMethodRejected()))
             (_isOverruled, response.StatusCode) = (true, statusOf(Refusal));
         return _isOverruled;
     }
@@ -76,6 +81,15 @@ internal sealed class RequestOutcome(HttpResponse response, Func<RoomException, 
         var refusal = Refusal!;
         Refusal = null;
         return refusal;
+    }
+
+    // The router replies 405 if the error page does not accept the request's method. Unlike the application's endpoints, its own has no route.
+    private bool IsMethodRejected()
+    {
+        if (response.StatusCode != StatusCodes.Status405MethodNotAllowed)
+            return false;
+        var http = response.HttpContext;
+        return (http.Features.Get<IStatusCodeReExecuteFeature>()?.Endpoint ?? http.GetEndpoint()) is not (null or RouteEndpoint);
     }
 
     private bool Wraps(Exception? failure) => failure is not null && (failure == _thrown || Wraps(failure.InnerException));

@@ -57,13 +57,13 @@ internal sealed class RoomProblems(IServiceProvider services) : IStartupFilter, 
     {
         if (RefusedBy(httpContext, exception) is not { } outcome || !HasHubs)
             return false;
-        await EndAsync(httpContext, outcome.TakeRefusal()).ConfigureAwait(false);
+        await EndAsync(httpContext, outcome).ConfigureAwait(false);
         return true;
     }
 
     public Task HandleExceptionAsync(ErrorContext errorContext, Func<ErrorContext, Task> next) =>
         RefusedBy(errorContext.HttpContext, errorContext.Exception) is { } outcome
-            ? EndAsync(errorContext.HttpContext, outcome.TakeRefusal())
+            ? EndAsync(errorContext.HttpContext, outcome)
             : next(errorContext);
 
     /// <summary>Runs the rest of the pipeline, and sends a refusal that it has thrown or mistaken for a failure.</summary>
@@ -92,11 +92,15 @@ internal sealed class RoomProblems(IServiceProvider services) : IStartupFilter, 
             http.Features.Set(original);
         }
 
-        await EndAsync(http, outcome.TakeRefusal()).ConfigureAwait(false);
+        await EndAsync(http, outcome).ConfigureAwait(false);
     }
 
     private static RequestOutcome? RefusedBy(HttpContext http, Exception failure) =>
         http.Features.Get<RequestOutcome>() is { } outcome && outcome.Note(failure) ? outcome : null;
+
+    // Such a response is either complete, or the server itself breaks it off because bytes are missing.
+    private static bool HasFixedLength(HttpContext http) => http.Response.ContentLength is not null || HttpMethods.IsHead(http.Request.Method)
+        || http.Response.StatusCode is StatusCodes.Status204NoContent or StatusCodes.Status304NotModified;
 
     private static async Task WriteAsync(HttpContext http, ProblemHttpResult problem)
     {
@@ -124,8 +128,11 @@ internal sealed class RoomProblems(IServiceProvider services) : IStartupFilter, 
         await TranslateAsync(http, next).ConfigureAwait(false);
     }
 
-    private async Task EndAsync(HttpContext http, RoomException reason)
+    private async Task EndAsync(HttpContext http, RequestOutcome outcome)
     {
+        var reason = outcome.TakeRefusal();
+        if (http.Response.HasStarted && (outcome.IsCompleted || HasFixedLength(http)))
+            return;
         if (!http.Response.HasStarted)
         {
             Dictionary<string, object?> extensions = [];

@@ -2,8 +2,10 @@ using System.Buffers;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.SignalR.Tests.Released;
+using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.Tests;
@@ -11,6 +13,18 @@ namespace ClusterActors.SignalR.Tests;
 /// <summary>What becomes of a refusal on its way through the application's middleware.</summary>
 public sealed class RefusalMiddlewareSpecs
 {
+    /// <summary>Notes an abort, which a fast client of a complete response may not notice.</summary>
+    private sealed class WatchedLifetime(IHttpRequestLifetimeFeature inner, Journal journal) : IHttpRequestLifetimeFeature
+    {
+        public CancellationToken RequestAborted { get; set; } = inner.RequestAborted;
+
+        public void Abort()
+        {
+            journal.Note("aborted");
+            inner.Abort();
+        }
+    }
+
     private const string Refusal = @"^409 application/problem\+json \[.*X-Request\] {""title"":""Conflict"",.*""code"":""funds"",""mayHaveHappened"":false}$";
 
     [Theory]
@@ -78,6 +92,68 @@ public sealed class RefusalMiddlewareSpecs
 
         Assert.Matches("^409 .*funds", await WalletSite.GetAsync($"{app.Url}/pay"));
         Assert.Equal(["responded 409"], app.Journal.Seen);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("/error")]
+    [InlineData("/status")]
+    public async Task A_refusal_replaces_the_405_of_an_error_page_for_other_methods_but_not_that_of_the_application(string? statusPage)
+    {
+        await using var app = await new Deployment<WalletHub>(Hosting.WithoutHubs)
+        {
+            Before = services => services.AddRoom<WalletRoom>(),
+            Pipeline = pipeline =>
+            {
+                pipeline.UseExceptionHandler("/error");
+                if (statusPage is not null)
+                    pipeline.UseStatusCodePagesWithReExecute(statusPage);
+                pipeline.MapGet("/error", () => Results.Text("Read-only.", statusCode: 405));
+                pipeline.Map("/status", () => "Sorry.");
+                pipeline.Map("/pay", (IRooms rooms) => WalletSite.BookAsync(rooms, -1));
+            },
+        }.StartAsync();
+        using var client = new HttpClient();
+
+        using var response = await client.DeleteAsync(new Uri($"{app.Url}/pay"));
+
+        Assert.Matches("^409 {.*funds.*}$", $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}");
+        Assert.Empty(response.Content.Headers.Allow);
+        Assert.Matches("^405 .*Read-only", await WalletSite.GetAsync($"{app.Url}/pay"));
+    }
+
+    [Theory]
+    [InlineData("nothing")]
+    [InlineData("a catch-all")]
+    public async Task A_refusal_breaks_only_a_response_that_is_incomplete(string errors)
+    {
+        await using var app = await WalletSite.StartAsync(Hosting.Kestrel, pipeline => pipeline.MapGet("/late/{body}", RefuseLateAsync));
+
+        foreach (var body in new[] { "completed", "events", "sized", "none" })
+        {
+            var response = await WalletSite.GetAsync($"{app.Url}/late/{body}?errors={errors}");
+            await Eventually.HoldsAsync(() => app.Journal.Seen.Contains("ended"), "the request has ended");
+            Assert.Equal(["ended"], Journal.Drain(app.Journal.Seen));
+            Assert.Matches(body == "none" ? "^204 " : "^200 .*] MZ$", response);
+        }
+
+        Assert.DoesNotContain(app.Journal.Log, line => line.Event == "ApplicationError");
+        foreach (var body in new[] { "open", "short" })
+            Assert.Equal("aborted", await WalletSite.GetAsync($"{app.Url}/late/{body}?errors={errors}"));
+    }
+
+    private static async Task RefuseLateAsync(string body, HttpContext http, IRooms rooms, Journal journal)
+    {
+        var response = http.Response;
+        http.Features.Set<IHttpRequestLifetimeFeature>(new WatchedLifetime(http.Features.GetRequiredFeature<IHttpRequestLifetimeFeature>(), journal));
+        response.OnCompleted(() => Task.Run(() => journal.Note("ended")));
+        response.StatusCode = body == "none" ? 204 : 200;
+        response.ContentType = body == "events" ? "text/event-stream" : "text/plain";
+        response.ContentLength = body switch { "sized" => 2, "short" => 3, _ => null };
+        await (body == "none" ? response.StartAsync() : response.WriteAsync("MZ"));
+        if (body is "completed" or "events")
+            await response.CompleteAsync();
+        await WalletSite.BookAsync(rooms, -1);
     }
 
     private static async Task ReplyAsync(HttpContext http, RequestDelegate next)
