@@ -73,8 +73,6 @@ internal sealed class HandlerHost
         var log = Logging.GetLogger(system, handler);
         if (HandlerLoadContext.ProblemOf(handler.Assembly) is { } problem)
             log.Warning("The handler's deps.json is ignored, so its dependencies are searched only beside it: {Problem}", problem);
-        if (HandlerLoadContext.MappingProblemOf(handler.Assembly) is { } refusal)
-            log.Warning("The handler cannot be kept in memory, so do not overwrite its files while the node runs: {Problem}", refusal);
         var folder = Path.GetDirectoryName(handler.Assembly.Location) is { Length: > 0 } beside ? beside : AppContext.BaseDirectory;
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings
         {

@@ -10,9 +10,6 @@ namespace ClusterActors.Actors.Hosting;
 /// <c>deps.json</c> lists, including those under <c>runtimes/</c>. It shares with the node only .NET itself and the assemblies
 /// whose types pass between the two.
 /// </summary>
-/// <remarks>
-/// The assembly and those that it references are loaded together and kept in memory, so that a new version can be copied over their files.
-/// </remarks>
 internal sealed class HandlerLoadContext : AssemblyLoadContext
 {
     // Reactive.Streams is part of the API of Akka.Streams.
@@ -27,13 +24,10 @@ internal sealed class HandlerLoadContext : AssemblyLoadContext
 
     // A node that restarts within its process keeps its handler's assemblies.
     private static readonly ConcurrentDictionary<string, HandlerLoadContext> ByFile = new(StringComparer.Ordinal);
-    private static readonly Lock Loading = new();
 
     private readonly string _folder;
     private readonly AssemblyDependencyResolver? _resolver;
     private readonly string? _problem;
-    private Assembly? _handler;
-    private string? _mappingProblem;
 
     // Akka finds loggers and serializers by name in the default context, and they may be beside the handler or the program.
     static HandlerLoadContext() => Default.Resolving += (_, name) => FindUnlisted(name);
@@ -61,24 +55,16 @@ internal sealed class HandlerLoadContext : AssemblyLoadContext
     public static Assembly LoadFile(string file)
     {
         var path = Path.GetFullPath(file);
-        lock (Loading)
-        {
-            if (ByFile.GetValueOrDefault(path)?._handler is { } loaded)
-                return loaded;
-            var name = AssemblyName.GetAssemblyName(path).Name!;
-            var context = ByFile.GetOrAdd(path, static path => new HandlerLoadContext(path));
+        var name = AssemblyName.GetAssemblyName(path).Name!;
+        var context = ByFile.GetOrAdd(path, static path => new HandlerLoadContext(path));
 
-            // A second copy of an assembly that the program has would have its own types and static fields.
-            var isOfProgram = OfProgram.ContainsKey(name) || Default.Assemblies.Any(assembly => assembly.GetName().Name == name);
-            return context._handler = isOfProgram ? Default.LoadFromAssemblyPath(path) : context.LoadWithReferences(path, [path]);
-        }
+        // A second copy of an assembly that the program has would have its own types and static fields.
+        var isOfProgram = OfProgram.ContainsKey(name) || Default.Assemblies.Any(assembly => assembly.GetName().Name == name);
+        return (isOfProgram ? Default : context).LoadFromAssemblyPath(path);
     }
 
     /// <summary>Returns why the <c>deps.json</c> of a handler's assembly cannot be read; <see langword="null"/> if it can, or if there is none.</summary>
     public static string? ProblemOf(Assembly assembly) => (GetLoadContext(assembly) as HandlerLoadContext)?._problem;
-
-    /// <summary>Returns why a handler still depends on the files of its assemblies, if the system has refused to copy one.</summary>
-    public static string? MappingProblemOf(Assembly assembly) => (GetLoadContext(assembly) as HandlerLoadContext)?._mappingProblem;
 
     /// <summary>Describes a failure to load a dependency, with the remedy. Returns <see langword="null"/> for any other exception.</summary>
     public static string? ExplainMissingAssembly(Exception failure)
@@ -102,7 +88,7 @@ internal sealed class HandlerLoadContext : AssemblyLoadContext
 
     /// <inheritdoc/>
     protected override Assembly? Load(AssemblyName assemblyName) =>
-        FindOwn(assemblyName) is { } file ? LoadDetached(file, isStarting: false) : null;
+        _resolver?.ResolveAssemblyToPath(assemblyName) is { } file && !IsShared(assemblyName) ? LoadFromAssemblyPath(file) : null;
 
     /// <inheritdoc/>
     protected override nint LoadUnmanagedDll(string unmanagedDllName) =>
@@ -121,56 +107,11 @@ internal sealed class HandlerLoadContext : AssemblyLoadContext
         foreach (var context in ByFile.Values)
         {
             if ((context._resolver?.ResolveAssemblyToPath(name) ?? FileIn(context._folder)) is { } file)
-                return context.LoadDetached(file, isStarting: false);
+                return context.LoadFromAssemblyPath(file);
         }
 
         return FileIn(AppContext.BaseDirectory) is { } beside ? LoadFile(beside) : null;
 
         string? FileIn(string folder) => Path.Combine(folder, $"{name.Name}.dll") is var file && File.Exists(file) ? file : null;
-    }
-
-    private string? FindOwn(AssemblyName name) => _resolver?.ResolveAssemblyToPath(name) is { } file && !IsShared(name) ? file : null;
-
-    // The runtime would load a reference at its first use, when the file may be that of another version.
-    private Assembly LoadWithReferences(string file, HashSet<string> loaded)
-    {
-        var assembly = LoadDetached(file, isStarting: true);
-        foreach (var reference in assembly.GetReferencedAssemblies().Select(FindOwn).OfType<string>().Where(loaded.Add))
-        {
-            try
-            {
-                LoadWithReferences(reference, loaded);
-            }
-            catch (Exception failure) when (failure is IOException or BadImageFormatException or UnauthorizedAccessException)
-            {
-                // The handler may never use it. Otherwise, that use fails with the same exception.
-            }
-        }
-
-        return assembly;
-    }
-
-    private Assembly LoadDetached(string file, bool isStarting)
-    {
-        // The program may be mapping and running its own file at this moment.
-        if (OfProgram.GetValueOrDefault(Path.GetFileNameWithoutExtension(file)) == file)
-            return LoadFromAssemblyPath(file);
-        lock (Loading)
-        {
-            var before = FileMapping.Of(file);
-            var assembly = LoadFromAssemblyPath(file);
-            try
-            {
-                // Precompiled code has writable ranges. After the start, another thread may already be running it.
-                foreach (var mapping in FileMapping.Of(file).Except(before).Where(mapping => isStarting || !mapping.IsWritable))
-                    mapping.Detach();
-            }
-            catch (Win32Exception failure)
-            {
-                _mappingProblem = $"{file}: {failure.Message}";
-            }
-
-            return assembly;
-        }
     }
 }

@@ -90,18 +90,16 @@ public sealed class HandlerLoadingSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_running_handler_keeps_its_code_and_its_location_when_its_files_are_overwritten()
+    public async Task A_dependency_is_loaded_at_its_first_use_so_that_an_earlier_scan_does_not_see_it()
     {
-        CompileHandler("""return $"{Library.Text} {typeof(Handler).Assembly.Location}";""", references: CompileLibrary("Driver.dll", "old"));
-        await using var node = Start();
-        await NodeProcess.ReadyAsync(node);
+        const string Scan = """
+            return $"{IsLoaded()} {Use()} {IsLoaded()}";
+            static bool IsLoaded() => AppDomain.CurrentDomain.GetAssemblies().Any(assembly => assembly.GetName().Name == "Driver");
+            static string Use() => Library.Text;
+            """;
+        CompileHandler(Scan, references: CompileLibrary("Driver.dll", "used"));
 
-        // A copy first truncates the file.
-        _files.Write("Shop.dll", "");
-        _files.Write("Driver.dll", "");
-
-        await using var client = await TextClient.ConnectAsync(node);
-        Assert.Equal($"old {Within("Shop.dll")}", await client.AskAsync("?"));
+        Assert.Equal("False used True", (await AskAsync()).Answer);
     }
 
     [SkippableFact]
