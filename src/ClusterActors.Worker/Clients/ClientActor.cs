@@ -122,8 +122,6 @@ internal sealed class ClientActor : AcceptedActor
     {
         if (HasPeerClosed && OwnCode is null)
             ExtendClose(CloseGrace);
-        else if (SeeksCloseFrame)
-            Connection.SetDeadline(CloseGrace);
     }
 
     /// <summary>Logs an exception of the handler and closes the connection with code 1011.</summary>
@@ -224,8 +222,7 @@ internal sealed class ClientActor : AcceptedActor
 
         // A client may close its socket right after its close frame. A failed reply must not cost it its other messages.
         Connection.OutlivesOutput = true;
-        if (_dispatcher.CanCancel)
-            Connection.OnPeerClosed = CancelWhenGone;
+        Connection.OnPeerClosed = CancelWhenGone;
 
         // Only the gatekeeper names a user, and reading is still paused when it has decided.
         if (_context.AddToUserGroup?.Invoke(_handle) is { IsCompleted: false } announced)
@@ -269,12 +266,15 @@ internal sealed class ClientActor : AcceptedActor
     protected override void OnDeadline()
     {
         if (!SeeksCloseFrame)
+        {
             base.OnDeadline();
-        else if (!_dispatcher.IsBusy)
-            Connection.SetDeadline(CloseGrace);
-        else if (Connection.DropsOutput)
+            return;
+        }
+
+        Connection.OutlivesOutput = false;
+        if (Connection.DropsOutput)
             Connection.Broken(SocketError.ConnectionReset);
-        else
+        else if (_dispatcher.IsBusy)
             _handle.Cancel();
     }
 
@@ -401,7 +401,9 @@ internal sealed class ClientActor : AcceptedActor
     // A raw client may close its side after a request and wait for the reply. A WebSocket that does so without a close frame is gone.
     private void CancelWhenGone()
     {
-        if (HasPeerClosed || !(_isWebSocket || Connection.IsBroken))
+        // If calls cannot be cancelled, only a failed send ends them.
+        var isGone = _dispatcher.CanCancel ? _isWebSocket || Connection.IsBroken : Connection.DropsOutput;
+        if (HasPeerClosed || !isGone)
             return;
         if (Connection.IsInputEnded || IsCloseRequested)
         {
@@ -410,9 +412,8 @@ internal sealed class ClientActor : AcceptedActor
         }
         else if (!_isSocketGone)
         {
-            // Until the input has been read, each call gets the time that it would get after a close frame.
+            // The deadline is never renewed, because a late OnDisconnected could overwrite what the user's next connection has saved.
             _isSocketGone = true;
-            _dispatcher.BeginClose();
             Connection.SetDeadline(CloseGrace);
         }
     }

@@ -33,13 +33,13 @@ internal sealed partial class ClientHandle
         var isFull = Connection.IsOnThisThread
             ? IsOutputHigh
             : HasBacklog || (scope.Client == this && scope.Replies is OutputBuffer replies && replies.Length > Context.OutputHighWater);
-        if (_gone || !isFull)
-            return new(!_gone);
+        if (!CanSend || !isFull)
+            return new(CanSend);
 
         scope.Flush();
         var created = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         var room = Interlocked.CompareExchange(ref _sendCapacity, created, null) ?? created;
-        if (_gone)
+        if (!CanSend)
             EndWait(false);
         else if (room == created)
             Present?.Wake();
@@ -50,7 +50,7 @@ internal sealed partial class ClientHandle
     internal void CheckSendCapacity()
     {
         if (Volatile.Read(ref _sendCapacity) is not null && !WaitForOutput())
-            EndWait(true);
+            EndWait(CanSend);
     }
 
     public ExchangeMessage? Encode(IMessageEncoder? encoder, ExchangeMessage message, string? group, bool isDirect) =>
@@ -59,7 +59,7 @@ internal sealed partial class ClientHandle
     /// <summary>Writes a message that another worker has sent to this client's id. On the event loop only.</summary>
     internal void Deliver(ExchangeMessage message, string? group)
     {
-        if (_gone || Encode(Encoder, message, group, isDirect: group is null) is not { } encoded || Connection.IsClosing)
+        if (!CanSend || Encode(Encoder, message, group, isDirect: group is null) is not { } encoded || Connection.IsClosing)
             return;
         WritePushes();
         WriteFrame(Connection.Output, ToOpcode(encoded.Kind), encoded.Payload.Span);

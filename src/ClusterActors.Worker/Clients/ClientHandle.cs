@@ -100,11 +100,14 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
     /// <summary>The token that asynchronous calls receive.</summary>
     internal CancellationToken Cancellation => _cancellation?.Token ?? default;
 
+    /// <summary>Whether output can reach the client. This ends before <see cref="IsGone"/> if its messages outlive its socket.</summary>
+    private bool CanSend => !_gone && !connection.DropsOutput;
+
     private bool MustDivert => context.Order.IsInFlight(Volatile.Read(ref _buckets)) || HasDiverted;
 
     public bool Send(MessageKind kind, ReadOnlySpan<byte> payload)
     {
-        if (_gone || connection.DropsOutput)
+        if (!CanSend)
             return false;
         var opcode = ToOpcode(kind);
         var scope = HandlerScope.OfThisThread;

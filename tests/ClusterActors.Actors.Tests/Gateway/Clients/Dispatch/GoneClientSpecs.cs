@@ -1,5 +1,8 @@
+using Akka.Dispatch;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Worker.Clients;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients.Dispatch;
 
@@ -55,6 +58,87 @@ public sealed class GoneClientSpecs
         await SendsFailAsync(script.Clients.Single());
 
         await script.HasSeenAsync("disconnected");
+    }
+
+    [Theory]
+    [MemberData(nameof(DispatchScript.AsyncModes), MemberType = typeof(DispatchScript))]
+    public async Task There_is_no_room_to_send_once_sends_fail(Mode mode)
+    {
+        var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        bool? hasRoom = null;
+        var script = new DispatchScript
+        {
+            MessageAsync = async (client, _, cancellation) =>
+            {
+                await release.Task;
+                hasRoom = await client.WaitToSendAsync(cancellation);
+            },
+        };
+        await using var node = await script.StartAsync(mode, time: new());
+
+        await SendAndLeaveAsync(node, script, 1, CloseFrame);
+        await SendsFailAsync(script.Clients.Single());
+        release.SetResult();
+
+        await script.HasSeenAsync("disconnected");
+        Assert.False(hasRoom);
+    }
+
+    [Theory]
+    [InlineData(Mode.AsyncOnLoop, "auto")]
+    [InlineData(Mode.AsyncOnLoop, "sockets")]
+    [InlineData(Mode.AsyncOnThreads, "auto")]
+    public async Task Without_a_close_frame_all_calls_share_one_grace_period(Mode mode, string engine)
+    {
+        var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var time = new FakeTimeProvider();
+        var script = new DispatchScript
+        {
+            MessageAsync = async (client, _, cancellation) =>
+            {
+                await release.Task;
+                time.Advance(TimeSpan.FromMilliseconds(100));
+                await NextRoundAsync(client);
+                cancellation.ThrowIfCancellationRequested();
+            },
+        };
+        await using var node = await script.StartAsync(mode, $"connection.engine = {engine}", time: time);
+
+        await SendAndLeaveAsync(node, script, MoreThanQueue, []);
+        await SendsFailAsync(script.Clients.Single());
+        release.SetResult();
+
+        await script.HasSeenAsync("disconnected");
+        Assert.InRange(script.Journal.Count, 20, 40);
+    }
+
+    [Fact]
+    public async Task Without_a_close_frame_the_backlog_of_a_blocking_handler_is_skipped_after_the_grace_period()
+    {
+        var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var time = new FakeTimeProvider();
+        var script = new DispatchScript { Message = (_, _) => release.Task.Wait(Eventually.Limit) };
+        await using var node = await script.StartAsync(Mode.Blocking, time: time);
+        await SendAndLeaveAsync(node, script, MoreThanQueue, []);
+        var client = script.Clients.Single();
+        await SendsFailAsync(client);
+        await NextRoundAsync(client);
+
+        time.Advance(TimeSpan.FromSeconds(3));
+
+        // The first round may have read the clock already.
+        await NextRoundAsync(client);
+        await NextRoundAsync(client);
+        release.SetResult();
+        await script.HasSeenAsync("disconnected");
+        Assert.Equal(["first", "disconnected"], script.Journal);
+    }
+
+    private static Task NextRoundAsync(IClient client)
+    {
+        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        ((ClientHandle)client).Connection.Loop.Post(new ActionRunnable(reached.SetResult));
+        return reached.Task.WaitAsync(Eventually.Limit);
     }
 
     private static async Task SendAndLeaveAsync(TestNode node, DispatchScript script, int count, byte[] end)
