@@ -10,16 +10,18 @@ namespace ClusterActors.Gateway;
 /// work now, and this class measures the time, logs, and reports the <see cref="Impairment"/>. Thread-safe.
 /// </summary>
 /// <remarks>
-/// These impairments are never local. A part does not know whether the other nodes can do its job, and a fault of all nodes must not
+/// Few of these impairments are local. A part rarely knows whether the other nodes can do its job, and a fault of all nodes must not
 /// empty the load balancer. "Impaired parts" in <c>docs/reference/errors.md</c> lists the parts.
 /// </remarks>
 internal sealed class HealthWatch : IDisposable
 {
-    private sealed class Part(Func<string?> whyUnable, TimeSpan tolerance)
+    private sealed class Part(Func<string?> whyUnable, TimeSpan tolerance, bool isLocal)
     {
         public Func<string?> WhyUnable => whyUnable;
 
         public TimeSpan Tolerance => tolerance;
+
+        public bool IsLocal => isLocal;
 
         public TimeSpan? UnableSince { get; set; }
     }
@@ -27,7 +29,8 @@ internal sealed class HealthWatch : IDisposable
     /// <summary>How long a part may be unable to work. An election or a failover takes less.</summary>
     public static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    /// <summary>How often the parts are asked.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, Part> _parts = new(StringComparer.Ordinal);
     private readonly Lock _checking = new();
@@ -49,7 +52,9 @@ internal sealed class HealthWatch : IDisposable
     /// <param name="name">A word or two, which <c>status</c> shows.</param>
     /// <param name="whyUnable">Returns why the part cannot do its job now, or <see langword="null"/>. It runs on the scheduler, and must not block.</param>
     /// <param name="tolerance">Replaces <see cref="Tolerance"/>.</param>
-    public void Add(string name, Func<string?> whyUnable, TimeSpan? tolerance = null) => _parts[name] = new Part(whyUnable, tolerance ?? Tolerance);
+    /// <param name="isLocal">Whether the fault is this node's own, and makes it unready.</param>
+    public void Add(string name, Func<string?> whyUnable, TimeSpan? tolerance = null, bool isLocal = false) =>
+        _parts[name] = new Part(whyUnable, tolerance ?? Tolerance, isLocal);
 
     /// <summary>Asks all parts.</summary>
     /// <param name="now">The scheduler's monotonic time.</param>
@@ -79,8 +84,10 @@ internal sealed class HealthWatch : IDisposable
         part.UnableSince = reason is null ? null : part.UnableSince ?? now;
         if (reason is not null && (wasImpaired || now - part.UnableSince >= part.Tolerance))
         {
-            _readiness.Report(name, new Impairment(reason, IsLocal: false));
-            if (!wasImpaired)
+            _readiness.Report(name, new Impairment(reason, part.IsLocal));
+            if (!wasImpaired && part.IsLocal)
+                _log.Error("This node is not ready ({Part}): {Reason}", name, reason);
+            else if (!wasImpaired)
                 _log.Warning("The health of this node is degraded ({Part}): {Reason}", name, reason);
         }
         else if (wasImpaired)

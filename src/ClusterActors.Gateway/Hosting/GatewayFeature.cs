@@ -73,6 +73,7 @@ internal sealed class GatewayFeature : INodeFeature
     {
         var settings = node.Add(ToGateway(node.Settings, node.Live));
         var health = HealthWatch.Of(node.System);
+        health.Add("event loop", new StuckLoops(node.Loops, node.Time).Check, TimeSpan.Zero, isLocal: true);
         health.Add("ports", static () => DescriptorReserve.IsNext() ? $"this node cannot accept connections: {DescriptorReserve.Reason}" : null);
         if (settings.ClientPortTls is { All.Count: > 0 } tls)
         {

@@ -52,6 +52,7 @@ public sealed class IoLoop
     private volatile bool _ended;
     private long _lastSweep;
     private long _rounds;
+    private long _runs;
 
     /// <summary>
     /// Creates a loop. Once started, it owns the poller, and calls <paramref name="whenEnded"/> on its thread when it exits.
@@ -85,6 +86,9 @@ public sealed class IoLoop
 
     /// <summary>The number of completed waits. Thread-safe.</summary>
     internal long Rounds => Volatile.Read(ref _rounds);
+
+    /// <summary>A number that grows while the loop is idle or working, even within a long round. Thread-safe.</summary>
+    internal long Progress => Rounds + Volatile.Read(ref _runs);
 
     internal void Start() => _thread.Start();
 
@@ -256,6 +260,7 @@ public sealed class IoLoop
 
     private void Run(LaneRun next)
     {
+        _runs++;
         if (next.Lane is { } lane && lane.LoopOf(next.Run) != this)
             lane.Execute(next.Run);
         else
