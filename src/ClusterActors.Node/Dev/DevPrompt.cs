@@ -7,6 +7,7 @@ internal sealed class DevPrompt(TextWriter terminal, Func<int> width)
 {
     private const string Label = "dev> ";
     private const string EraseLine = "\r\e[K";
+    private const char CtrlD = '\u0004';
     private const int UsualWidth = 80;
 
     private readonly Lock _lock = new();
@@ -31,19 +32,20 @@ internal sealed class DevPrompt(TextWriter terminal, Func<int> width)
         }
     }
 
-    /// <summary>Handles a key. After Enter, it returns the line and hides the prompt.</summary>
+    /// <summary>Handles a key. After Enter, it returns the line and hides the prompt. Ctrl-D on an empty line enters <c>quit</c>.</summary>
     public string? Press(ConsoleKeyInfo key)
     {
         lock (_lock)
         {
-            if (key.Key != ConsoleKey.Enter)
+            var quits = key.KeyChar == CtrlD && _line.Text.Length == 0;
+            if (key.Key != ConsoleKey.Enter && !quits)
             {
                 _line = _line.After(key);
                 Draw();
                 return null;
             }
 
-            var text = _line.Text;
+            var text = quits ? "quit" : _line.Text;
             Write($"{EraseLine}{Label}{text}{terminal.NewLine}");
             (_line, _isShown) = (_line.Entered(), false);
             return text;

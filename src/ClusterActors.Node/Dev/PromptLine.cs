@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 
 namespace ClusterActors.Node.Dev;
 
@@ -17,17 +18,22 @@ internal sealed record PromptLine
 
     private int Recalled { get; init; }
 
+    // What the user sees as one character, such as an emoji, can consist of several chars.
+    private int Previous => StringInfo.ParseCombiningCharacters(Text[..Cursor]).LastOrDefault();
+
+    private int Next => Cursor + StringInfo.GetNextTextElementLength(Text, Cursor);
+
     /// <summary>Applies any key but Enter.</summary>
     public PromptLine After(ConsoleKeyInfo key) => (key.Key, key.Modifiers) switch
     {
         (ConsoleKey.UpArrow, _) => Recall(Recalled + 1),
         (ConsoleKey.DownArrow, _) => Recall(Recalled - 1),
-        (ConsoleKey.LeftArrow, _) => this with { Cursor = Math.Max(Cursor - 1, 0) },
-        (ConsoleKey.RightArrow, _) => this with { Cursor = Math.Min(Cursor + 1, Text.Length) },
+        (ConsoleKey.LeftArrow, _) => this with { Cursor = Previous },
+        (ConsoleKey.RightArrow, _) => this with { Cursor = Next },
         (ConsoleKey.Home, _) or (ConsoleKey.A, ConsoleModifiers.Control) => this with { Cursor = 0 },
         (ConsoleKey.End, _) or (ConsoleKey.E, ConsoleModifiers.Control) => this with { Cursor = Text.Length },
-        (ConsoleKey.Backspace, _) => Remove(Math.Max(Cursor - 1, 0), Cursor),
-        (ConsoleKey.Delete, _) => Remove(Cursor, Math.Min(Cursor + 1, Text.Length)),
+        (ConsoleKey.Backspace, _) => Remove(Previous, Cursor),
+        (ConsoleKey.Delete, _) => Remove(Cursor, Next),
         (ConsoleKey.U, ConsoleModifiers.Control) => Remove(0, Cursor),
         (ConsoleKey.W, ConsoleModifiers.Control) => Remove(Text[..Cursor].TrimEnd().LastIndexOf(' ') + 1, Cursor),
         _ when char.IsControl(key.KeyChar) => this,

@@ -11,8 +11,19 @@ public sealed class DevPromptSpecs
     [InlineData("status⏎tr↑↓↓y⏎", "try")]
     [InlineData("⌫←kill worker-1⌫2→⏎", "kill worker-2")]
     [InlineData("ty←r⏎", "try")]
-    public void Keys_edit_the_line_and_recall_earlier_ones(string keys, string line) =>
-        Assert.Equal(line, Type(new DevPrompt(TextWriter.Null, () => 80), keys));
+    [InlineData("try 😀⌫x⏎", "try x")]
+    [InlineData("try 👩\u200D💻👍🏽⌫⌫x⏎", "try x")]
+    [InlineData("😀😀←←→x⏎", "😀x😀")]
+    [InlineData("a😀b←←⌦⏎", "ab")]
+    [InlineData("\u0004", "quit")]
+    [InlineData("tr\u0004y⏎", "try")]
+    public void Keys_edit_the_line_and_recall_earlier_ones(string keys, string line)
+    {
+        var entered = Type(new DevPrompt(TextWriter.Null, () => 80), keys);
+
+        // The message of a failure must not contain half of a surrogate pair.
+        Assert.Equal(Uri.EscapeDataString(line), Uri.EscapeDataString(entered ?? ""));
+    }
 
     [Fact]
     public void Output_appears_above_the_line_of_which_only_the_end_fits()
@@ -35,6 +46,7 @@ public sealed class DevPromptSpecs
     {
         '⏎' => ConsoleKey.Enter,
         '⌫' => ConsoleKey.Backspace,
+        '⌦' => ConsoleKey.Delete,
         '↑' => ConsoleKey.UpArrow,
         '↓' => ConsoleKey.DownArrow,
         '←' => ConsoleKey.LeftArrow,
