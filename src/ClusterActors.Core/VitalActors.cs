@@ -3,6 +3,9 @@ using ClusterActors.Transport;
 
 namespace ClusterActors.Core;
 
+/// <summary>Marks the node's actors directly below <c>/user</c> of an actor system as vital. It has listed them when it returns.</summary>
+internal delegate void MarkTopLevelVital(ActorSystem system);
+
 /// <summary>Names the actors that a node cannot work without, and that nothing replaces. The node ends when one of them has stopped.</summary>
 /// <remarks>The top-level actors that exist at the end of the node's start are vital without this. Without a node, it has no effect.</remarks>
 internal static class VitalActors

@@ -96,9 +96,6 @@ internal sealed class MembershipSystem : IDisposable
             if (workload is not null)
                 await workload.Start(system).ConfigureAwait(false);
             system.ActorOf(membership(lease).WithDispatcher(dispatcher), "fleet-membership");
-
-            // TestFleet needs the system to end it without a goodbye.
-            _node.EventStream.Publish(system);
             return system;
         }
         catch (Exception failure)

@@ -29,10 +29,6 @@ internal sealed class VitalWatchActor : UntypedActor
             case VitalMark marked:
                 Context.Unwatch(marked.Actor);
                 break;
-            case ActorSystem membership:
-                foreach (var actor in VitalWatchFeature.TopLevelActors(membership))
-                    Context.Watch(actor);
-                break;
 
             // An actor also stops with its parent or its actor system. A parent that is stopping does not identify itself.
             case Terminated { ActorRef: IInternalActorRef stopped }:
@@ -63,10 +59,6 @@ internal sealed class VitalWatchFeature : INodeFeature
 {
     private IActorRef _watch = ActorRefs.Nobody;
 
-    /// <summary>Returns the node's actors directly below <c>/user</c>.</summary>
-    public static IEnumerable<IActorRef> TopLevelActors(ActorSystem system) =>
-        ((ActorRefWithCell)((ExtendedActorSystem)system).Guardian).Children.Where(GuardianSupervision.IsOfNode);
-
     /// <summary>Ends the watch, so that a test can take a node apart.</summary>
     public static async Task EndAsync(ActorSystem system)
     {
@@ -84,14 +76,17 @@ internal sealed class VitalWatchFeature : INodeFeature
         {
             _watch = system.SystemActorOf(VitalWatchActor.Props(node.Startup), "vital-actors");
             system.EventStream.Subscribe(_watch, typeof(VitalMark));
-
-            // The membership publishes each actor system that it creates.
-            system.EventStream.Subscribe(_watch, typeof(ActorSystem));
+            node.Add<MarkTopLevelVital>(MarkTopLevel);
             node.Add(this);
         }
         else if (stage == StartStage.Listen)
         {
-            foreach (var actor in TopLevelActors(system))
+            MarkTopLevel(system);
+        }
+
+        void MarkTopLevel(ActorSystem owner)
+        {
+            foreach (var actor in ((ActorRefWithCell)((ExtendedActorSystem)owner).Guardian).Children.Where(GuardianSupervision.IsOfNode))
                 system.MarkVital(actor);
         }
     }

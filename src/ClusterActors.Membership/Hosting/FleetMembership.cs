@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Membership;
+using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
 using ClusterActors.Manager;
@@ -118,6 +119,11 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
                 await MembershipSystem.AbortAsync(system).ConfigureAwait(false);
                 throw MembershipSystem.Explain(failure);
             }
+
+            node.Get<MarkTopLevelVital>()(system);
+
+            // TestFleet needs the system to end it without a goodbye.
+            node.System.EventStream.Publish(system);
 
             // These phases follow the ones in which the singletons and the shard regions stop.
             var phase = HasUsersActors ? CoordinatedShutdown.PhaseClusterExitingDone : CoordinatedShutdown.PhaseClusterLeave;

@@ -12,10 +12,16 @@ public sealed class VitalActorSpecs
     {
         public TaskCompletionSource<ActorSystem> First { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+        /// <summary>The actor that watches the others. It handles no message until the test resumes it.</summary>
+        public IInternalActorRef Watch { get; private set; } = ActorRefs.Nobody;
+
         public void Start(StartStage stage, NodeContext node)
         {
-            if (stage == StartStage.Probes)
-                node.System.EventStream.Subscribe(node.System.ActorOf(Props.Create(() => new Observer(First))), typeof(ActorSystem));
+            if (stage != StartStage.Probes)
+                return;
+            node.System.EventStream.Subscribe(node.System.ActorOf(Props.Create(() => new Observer(First))), typeof(ActorSystem));
+            Watch = ((ActorRefWithCell)((ExtendedActorSystem)node.System).SystemGuardian).GetSingleChild("vital-actors");
+            Watch.Suspend();
         }
     }
 
@@ -58,6 +64,7 @@ public sealed class VitalActorSpecs
         var membership = await systems.First.Task.WaitAsync(Eventually.Limit);
 
         await StopAsync(membership, "/user/fleet-membership");
+        systems.Watch.Resume();
 
         await EndsAsync(node, "/user/fleet-membership");
         ((ExtendedActorSystem)membership).Abort();
