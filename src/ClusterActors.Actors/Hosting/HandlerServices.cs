@@ -8,6 +8,8 @@ using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Core.Worker;
 using ClusterActors.FleetStore.Routing;
+using ClusterActors.Gateway;
+using ClusterActors.Worker.Clients;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Actors.Hosting;
@@ -137,9 +139,11 @@ internal static class HandlerServices
         catch (Exception failure)
         {
             // Such a handler may not use services at all, and its assembly may have a ConfigureServices for another host.
-            Logging.GetLogger(system, type).Warning(
+            var (log, problem) = (Logging.GetLogger(system, type), Describe(failure));
+            log.Warning(
                 "The handler {Handler} runs without services: client.Services is not available and no hosted service is started. {Problem}",
-                type.FullName, Describe(failure));
+                type.FullName, problem);
+            NodeParts.Add(system, new FailedServices(problem, Readiness.Of(system), log));
             return handler;
         }
 

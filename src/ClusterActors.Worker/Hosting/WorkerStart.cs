@@ -172,6 +172,7 @@ internal sealed class WorkerStart
                 Order = _clients.Order,
                 Work = calls,
                 Scopes = _node.Scopes,
+                FailedServices = _node.Find<FailedServices>(),
             };
             var endpoint = ListenAddress.Endpoint(Settings.BusinessBindAddress, port);
             return PortActor.Props(io, endpoint, _gateway.Listen, _node.Loops, new ClientFactory(context, wantsReserved), context.Opening);

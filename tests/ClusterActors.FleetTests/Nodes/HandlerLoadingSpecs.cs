@@ -238,6 +238,38 @@ public sealed class HandlerLoadingSpecs : IDisposable
     }
 
     [Fact]
+    public async Task The_node_is_unready_once_a_call_needs_services_that_could_not_be_registered()
+    {
+        UserCode.Compile(Within("Shop.dll"), Usings + """
+            public sealed class Handler : IBusinessHandler
+            {
+                public static void ConfigureServices(IServiceCollection services) => throw new IOException("No connection string.");
+
+                public void OnMessage(IClient client, in ClientMessage message)
+                {
+                    try { client.Send(message.Text == "plain" ? "served" : $"{client.Services}"); }
+                    catch (InvalidOperationException failure) { client.Send(failure.Message); }
+                }
+            }
+            """);
+        await using var node = Start();
+        await NodeProcess.ReadyAsync(node);
+        await using var client = await TextClient.ConnectAsync(node);
+        using var http = new HttpClient();
+        var probe = new Uri($"http://{node.Host}:{node.BusinessPorts[0]}/healthz");
+        Assert.Equal("served", await client.AskAsync("plain"));
+        using var before = await http.GetAsync(probe);
+
+        var error = await client.AskAsync("services");
+
+        using var after = await http.GetAsync(probe);
+        Assert.Equal((200, 503), ((int)before.StatusCode, (int)after.StatusCode));
+        Assert.Contains("No connection string.", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("No connection string.", await after.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        await node.PrintsAsync("This node is not ready (services)");
+    }
+
+    [Fact]
     public async Task The_node_restarts_when_a_background_service_fails()
     {
         CompileHandler("""return "served";""", more: """
