@@ -183,7 +183,7 @@ internal sealed class PeerLinksActor : UntypedActor
             case ExchangeLinkCommands.Dial dial:
                 Dial(
                     dial.Address,
-                    (connection, dialer) => ExchangeLinkActor.Props(connection, settings, dial.To, owner, dialer),
+                    (connection, dialer) => ExchangeLinkActor.Props(connection, settings, dial, owner, dialer),
                     (reason, _) => owner.Tell(new ExchangeLinkEvents.Failed(dial.To, reason)),
                     MaxExchangeLinks);
                 break;

@@ -23,18 +23,18 @@ internal sealed class ExchangeLinkActor : DialedActor
     private bool _hasSentAddress;
     private int _pendingReplies;
 
-    public ExchangeLinkActor(Connection connection, GatewaySettings settings, string to, IActorRef owner, IActorRef dialer)
-        : base(connection, settings with { IdleTimeout = settings.LinkTimeout }, settings.ToPeer(NodeOf(to)), "the peer", dialer)
+    public ExchangeLinkActor(Connection connection, GatewaySettings settings, ExchangeLinkCommands.Dial dial, IActorRef owner, IActorRef dialer)
+        : base(connection, settings with { IdleTimeout = settings.LinkTimeout }, settings.ToPeer(NodeOf(dial)), "the peer", dialer)
     {
-        _to = to;
+        _to = dial.To;
         _owner = owner;
     }
 
     /// <remarks>
-    /// <paramref name="owner"/> receives <see cref="ExchangeLinkEvents"/>, with <paramref name="to"/> as the peer's name.
+    /// <paramref name="owner"/> receives <see cref="ExchangeLinkEvents"/>, with the peer's name from <paramref name="dial"/>.
     /// </remarks>
-    public static Props Props(Connection connection, GatewaySettings settings, string to, IActorRef owner, IActorRef dialer) =>
-        Akka.Actor.Props.Create(() => new ExchangeLinkActor(connection, settings, to, owner, dialer));
+    public static Props Props(Connection connection, GatewaySettings settings, ExchangeLinkCommands.Dial dial, IActorRef owner, IActorRef dialer) =>
+        Akka.Actor.Props.Create(() => new ExchangeLinkActor(connection, settings, dial, owner, dialer));
 
     // Shutdown waits for pending replies.
     protected override bool IsBusy => _pendingReplies > 0 && !_hasPeerClosed;
@@ -106,7 +106,7 @@ internal sealed class ExchangeLinkActor : DialedActor
         }
     }
 
-    private static string? NodeOf(string to) => HostAndPort.TryParse(to, out _) ? null : to;
+    private static string? NodeOf(ExchangeLinkCommands.Dial dial) => HostAndPort.TryParse(dial.To, out var named) && named == dial.Address ? null : dial.To;
 
     private static ExchangeReply ToReply(Message message)
     {

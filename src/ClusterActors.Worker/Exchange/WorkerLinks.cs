@@ -227,8 +227,18 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
 
         if (link.IsDialing || (now < link.RetryAt && !link.Queue.HasQuestions) || link.Queue.IsEmpty)
             return;
+
+        // A node id can look like an address. The leader's answer or a tick leads here again.
+        var isAddress = HostAndPort.TryParse(link.To, out var given) && link.Stream == 0;
+        if (isAddress && !options.IsAlone)
+        {
+            Discovery.Refresh(now);
+            if (Discovery.ExpectsAnswer(now))
+                return;
+        }
+
         link.IsDialing = true;
-        if (HostAndPort.TryParse(link.To, out var given))
+        if (isAddress)
             Dial(link, given);
         else if (Discovery.Directory.Find(link.To) is { } cached)
             Dial(link, cached, isCached: true);

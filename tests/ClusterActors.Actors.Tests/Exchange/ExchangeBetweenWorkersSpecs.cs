@@ -24,6 +24,20 @@ public sealed class ExchangeBetweenWorkersSpecs
     }
 
     [Fact]
+    public async Task The_first_request_reaches_a_worker_whose_id_looks_like_an_address()
+    {
+        var asking = new ScriptedHandler(false);
+        await using var manager = await TestNode.StartManagerAsync();
+        await using var first = await TestNode.StartWorkerAsync([manager.ClusterPort], "node = w-1", asking, time: new());
+        var id = $"127.0.0.1:{first.ClusterPort}";
+        await using var second = await TestNode.StartWorkerAsync([manager.ClusterPort], $"node = \"{id}\"", Answering((_, _) => "second"));
+        await Fleet.ShowsAsync(manager.ClusterPort, "w-1", "up");
+        await Fleet.ShowsAsync(manager.ClusterPort, id, "up");
+
+        Assert.Equal("second", (await asking.Host.ExchangeAsync(id, "?").WaitAsync(Eventually.Limit)).Text);
+    }
+
+    [Fact]
     public async Task A_worker_that_has_moved_since_it_was_listed_is_reached_at_the_first_attempt()
     {
         var asking = new ScriptedHandler(false);

@@ -27,7 +27,7 @@ public sealed class GroupFleetSpecs : IAsyncLifetime
 
     private async Task<TestNode> StartAsync(string name, IBusinessHandler handler)
     {
-        var node = await TestNode.StartWorkerAsync([_manager.ClusterPort], $"node = {name}, worker {{ threads = 1, readerWriters = 1 }}", handler);
+        var node = await TestNode.StartWorkerAsync([_manager.ClusterPort], $"node = \"{name}\", worker {{ threads = 1, readerWriters = 1 }}", handler);
         await Fleet.ShowsAsync(_manager.ClusterPort, name, "up");
         return node;
     }
@@ -48,6 +48,20 @@ public sealed class GroupFleetSpecs : IAsyncLifetime
             while (await handler.Host.Groups.WhoIsInAsync(group) is var members && (members.Count != count || members.Unanswered.Count > 0))
                 await Task.Delay(10);
         }
+    }
+
+    [Fact]
+    public async Task A_worker_whose_id_looks_like_an_address_gets_group_messages()
+    {
+        var handler = new RoomsHandler();
+        await using var third = await StartAsync($"127.0.0.1:{_manager.BusinessPort}", handler);
+        var (peer, client) = await ConnectAsync(third, handler, "bo");
+        using var bo = peer;
+        Assert.True(await handler.Host.Groups.AddAsync(client, "tea"));
+
+        Assert.True(_first.Host.SendToGroup("tea", "hello"));
+
+        Assert.Equal("hello", await bo.ReadTextAsync());
     }
 
     [Fact]
