@@ -99,7 +99,17 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
             return;
         }
 
-        Start();
+        try
+        {
+            Start();
+        }
+        catch (Exception failure)
+        {
+            // The supervisor would resume this actor with only some of its stores, and without the timer that finds their replicas.
+            Log.Error(failure, "The local stores cannot be started. The server is stopping");
+            StopNode($"the local stores in {_options.Directory} cannot be started: {failure.Message}");
+        }
+
         Stash.UnstashAll();
     }
 
@@ -205,7 +215,7 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
             _stores[origin] = held;
     }
 
-    /// <summary>Stops the node because a newer version wrote a replica here. The files stay untouched for that version.</summary>
+    /// <summary>Stops the node because it cannot use its files, such as a replica that a newer version wrote. They stay untouched.</summary>
     private void StopNode(string reason)
     {
         _options.Startup.Failed(reason);
