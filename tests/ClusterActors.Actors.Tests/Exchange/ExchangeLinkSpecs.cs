@@ -1,4 +1,5 @@
 using System.Text;
+using Akka.Actor;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
 using Microsoft.Extensions.Time.Testing;
@@ -29,6 +30,22 @@ public sealed class ExchangeLinkSpecs : IAsyncLifetime
         var far = new FramePeer(await _port.AcceptAsync());
         await ManagerStub.AnswerAsync(far.Tcp, await ManagerStub.ReadRequestAsync(far.Tcp), protocol);
         return far;
+    }
+
+    [Fact]
+    public async Task An_address_is_dialed_although_the_list_of_workers_does_not_arrive()
+    {
+        var questions = (IInternalActorRef)await _node!.System.ActorSelection("/user/gateway/questions").ResolveOne(Eventually.Limit);
+        questions.Suspend();
+        var reply = AskAsync("a");
+        await _node.System.ActorSelection("/user/exchange").ResolveOne(Eventually.Limit);
+
+        _time.Advance(TimeSpan.FromMilliseconds(250));
+
+        using var far = await AcceptAsync();
+        await far.SendTextAsync($"action=1000&seq={new Parameters(await far.ReadTextAsync())["seq"]}&content=b");
+        Assert.Equal("b", (await reply).Text);
+        questions.Resume();
     }
 
     [Fact]
