@@ -59,9 +59,32 @@ public class DutyProjectSpecs
     [Fact]
     public void The_internals_that_released_hub_packages_use_still_exist_and_are_visible_to_them()
     {
-        Assert.Empty(ReleasedInternals.UsedByHubs.Except(Assemblies.Product.SelectMany(ReleasedInternals.NamesIn)));
-        Assert.All(ReleasedInternals.UsedByHubs.Select(line => line.Split(' ')[0]).Distinct(), project => Assert.Contains(
+        Assert.Empty(ReleasedInternals.UsedByPackages.Except(Assemblies.Product.SelectMany(ReleasedInternals.NamesIn)));
+        Assert.All(ReleasedInternals.UsedByPackages.Select(line => line.Split(' ')[0]).Distinct(), project => Assert.Contains(
             Assembly.Load(project).GetCustomAttributes<InternalsVisibleToAttribute>(), grant => grant.AssemblyName == "ClusterActors.SignalR"));
+    }
+
+    [Theory]
+    [InlineData("ClusterActors.Core")]
+    [InlineData("ClusterActors.Rooms")]
+    public void The_internals_that_released_room_stores_use_are_visible_to_them(string project) => Assert.Contains(
+        Assembly.Load(project).GetCustomAttributes<InternalsVisibleToAttribute>(), grant => grant.AssemblyName == "ClusterActors.Rooms.PostgreSql");
+
+    [SkippableTheory]
+    [Trait("Category", "Slow")]
+    [InlineData("ClusterActors.SignalR")]
+    [InlineData("ClusterActors.Rooms.PostgreSql")]
+    public void The_internals_that_the_last_release_uses_are_listed(string package)
+    {
+        var release = Environment.GetEnvironmentVariable("CLUSTERACTORS_PREVIOUS_RELEASE");
+        Skip.If(string.IsNullOrEmpty(release), "needs CLUSTERACTORS_PREVIOUS_RELEASE");
+        using var folder = new ProgramFolder(Path.Combine(release, "src", package, "bin/Debug/net10.0"));
+
+        var used = ReleasedInternals.UsedBy(package, folder).ToList();
+
+        var missing = used.Except(ReleasedInternals.UsedByPackages).Order(StringComparer.Ordinal).ToList();
+        Assert.NotEmpty(used);
+        Assert.True(missing.Count == 0, $"Add these lines to ReleasedInternals.txt:\n{string.Join('\n', missing)}");
     }
 
     [Fact]
