@@ -99,8 +99,9 @@ internal sealed record HoconSection(ImmutableSortedDictionary<string, HoconNode>
 {
     public override string Display => "{ ... }";
 
+    // Each assignment compares the new value with the old one. The equality of records would descend through all their layers.
     public static HoconSection Empty(HoconOrigin origin) =>
-        new(ImmutableSortedDictionary.Create<string, HoconNode>(StringComparer.Ordinal), origin);
+        new(ImmutableSortedDictionary.Create<string, HoconNode>(StringComparer.Ordinal, ReferenceEqualityComparer.Instance), origin);
 
     /// <summary>Builds a section from its values.</summary>
     public static HoconSection Of(IEnumerable<HoconLeaf> leaves) =>

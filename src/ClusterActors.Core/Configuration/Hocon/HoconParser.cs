@@ -138,7 +138,7 @@ internal sealed class HoconParser
     {
         var origin = _cursor.Here;
         string? file = null;
-        if (_cursor.TryTake("include", () => (file = ParseFileName()) is not null))
+        if (_cursor.TryTake("include", () => (file = ParseFileName(depth: 0)) is not null))
         {
             return section.Under(_context.Include(file!, path, origin));
         }
@@ -179,8 +179,13 @@ internal sealed class HoconParser
     }
 
     /// <summary>Parses the file name after <c>include</c>. Returns null if "include" is only the name of a setting.</summary>
-    private string? ParseFileName()
+    private string? ParseFileName(int depth)
     {
+        if (depth > MaxDepth)
+        {
+            throw _cursor.Error($"the parentheses after include nest deeper than {MaxDepth} levels");
+        }
+
         _cursor.SkipLines();
         if (_cursor.Current == '"')
         {
@@ -190,7 +195,7 @@ internal sealed class HoconParser
         string? file = null;
         foreach (var form in (string[])["required", "file"])
         {
-            if (_cursor.TryTake(form, () => TryTakeParenthesis("(") && (file = ParseFileName()) is not null))
+            if (_cursor.TryTake(form, () => TryTakeParenthesis("(") && (file = ParseFileName(depth + 1)) is not null))
             {
                 return TryTakeParenthesis(")") ? file : throw _cursor.Error($"'{form}(' is not closed");
             }

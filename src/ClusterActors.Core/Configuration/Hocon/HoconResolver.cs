@@ -206,9 +206,17 @@ internal sealed class HoconResolver
 
     private HoconSection Merge(HoconSection below, HoconSection above)
     {
-        Expand(above.Members.Count, above.Origin);
+        Expand(SizeOf(above), above.Origin);
         return below.Under(above);
     }
+
+    // A merge copies every layer of every member, at any depth.
+    private static int SizeOf(HoconNode node) => node switch
+    {
+        HoconSection section => 1 + section.Members.Values.Sum(SizeOf),
+        HoconOver layers => layers.Values.Sum(SizeOf),
+        _ => 1,
+    };
 
     private void Descend(HoconOrigin origin)
     {

@@ -187,6 +187,26 @@ public class HoconParserSpecs
         [Fact]
         public void Very_deep_nesting_is_an_error_and_does_not_overflow_the_stack() =>
             Assert.Throws<HoconSyntaxException>(() => Parse(string.Concat(Enumerable.Repeat("a{", 100_000))));
+
+        [Theory]
+        [InlineData("file(")]
+        [InlineData("required(")]
+        public void A_very_deep_include_is_an_error_and_does_not_overflow_the_stack(string form) => Assert.Equal(
+            "the parentheses after include nest deeper than 32 levels",
+            Assert.Throws<HoconSyntaxException>(() => Parse("include " + string.Concat(Enumerable.Repeat(form, 1_000_000)))).Message);
+
+        [Theory]
+        [InlineData("a { b = ${a} }", 2)]
+        [InlineData("a { b = ${a} }", 1000)]
+        [InlineData("a { b { c = ${a} } }", 1000)]
+        public async Task A_section_that_contains_itself_several_times_is_refused(string line, int count)
+        {
+            var parsing = Task.Run(() => Parse(string.Join('\n', Enumerable.Repeat(line, count))));
+
+            var mistake = await Assert.ThrowsAsync<HoconSyntaxException>(() => parsing.WaitAsync(Eventually.Limit));
+
+            Assert.EndsWith("check for one that repeats itself", mistake.Message, StringComparison.Ordinal);
+        }
     }
 
     [Property(MaxTest = 500)]
