@@ -133,10 +133,21 @@ internal sealed class JsonObjectReader
         }
     }
 
-    private JsonElement? Find(string name) =>
-        _element.ValueKind == JsonValueKind.Object && _element.TryGetProperty(name, out var member) && member.ValueKind != JsonValueKind.Null
-            ? member
-            : null;
+    private JsonElement? Find(string name)
+    {
+        try
+        {
+            return _element.ValueKind == JsonValueKind.Object && _element.TryGetProperty(name, out var member) && member.ValueKind != JsonValueKind.Null
+                ? member
+                : null;
+        }
+        catch (InvalidOperationException)
+        {
+            // The search decodes the names that it compares.
+            Refuse("the name of a member has half of a surrogate pair");
+            return null;
+        }
+    }
 
     private string Check(string name, string text, Func<string, bool> isValid, string allowed)
     {

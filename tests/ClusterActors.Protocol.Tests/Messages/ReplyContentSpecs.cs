@@ -259,6 +259,8 @@ public class ReplyContentSpecs
         [InlineData("""[{"state":"up","ip":"i"}]""", "nodes[0]: node must be a string")]
         [InlineData("""[{"node":7,"state":"up","ip":"i"}]""", "nodes[0]: node must be a string")]
         [InlineData("""[{"node":"\ud800","state":"up","ip":"i"}]""", "nodes[0]: node must be a string")] // half a surrogate pair
+        [InlineData("""[{"nod\ude00e":"n","state":"up","ip":"i"}]""", "nodes[0]: the name of a member has half of a surrogate pair")]
+        [InlineData("""[{"node":"n","state":"up","ip":"i","events":[{"tex\ude00t":"x"}]}]""", "nodes[0]: events ")]
         [InlineData("""[{"node":"n","state":"UP","ip":"i"}]""", "nodes[0]: state must be up")]
         [InlineData("""[{"node":"n","state":"up","ip":"i","coreCount":-1}]""", "nodes[0]: coreCount '-1' must be a whole number")]
         [InlineData("""[{"node":"n","state":"up","ip":"i","coreCount":1.5}]""", "nodes[0]: coreCount '1.5' must be a whole number")]
