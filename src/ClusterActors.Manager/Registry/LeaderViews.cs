@@ -182,16 +182,17 @@ internal static class LiveWorkers
     {
         var origin = Rendezvous.Hash(request.Origin);
         var names = NamesOf(gate);
-        return new Workers(now >= SettledAfter && !PartialRegistry.AwaitsReports(state, gate), [
-            .. state.Registry.Servers
-                .Where(server => IsLiveWorker(server, state.Settings, now))
-                .OrderByDescending(server => server.Node == request.Origin)
-                .ThenByDescending(server => Rendezvous.Score(origin, server.Hash))
-                .Select(server => KeyValuePair.Create(server.Node, AddressOf(server, names)))
-                .Where(worker => worker.Value is not null)
-                .Take(MaxWorkers)!,
-        ])
+        var live = state.Registry.Servers
+            .Where(server => IsLiveWorker(server, state.Settings, now))
+            .OrderByDescending(server => server.Node == request.Origin)
+            .ThenByDescending(server => Rendezvous.Score(origin, server.Hash))
+            .Select(server => KeyValuePair.Create(server.Node, AddressOf(server, names)))
+            .Where(worker => worker.Value is not null)
+            .Take(MaxWorkers + 1)
+            .ToList();
+        return new Workers(now >= SettledAfter && !PartialRegistry.AwaitsReports(state, gate), [.. live.Take(MaxWorkers)!])
         {
+            IsCut = live.Count > MaxWorkers,
             Leaving = [.. state.Registry.Servers.Where(server => server.Report.Decommissioned == true).Select(server => server.Node)],
         };
     }

@@ -118,7 +118,7 @@ internal sealed class ManagerActor : PartActor
                 Answer(view);
                 break;
             case ListWorkers list:
-                Sender.Tell(_gate.Epoch is null ? NotAuthority.Instance : LiveWorkers.Of(_state, list, Now, _gate));
+                Answer(list);
                 break;
             case LeadershipEvents.LeaderChanged changed:
                 foreach (var notice in LeaderChangeRules.Of(_state, changed))
@@ -235,6 +235,25 @@ internal sealed class ManagerActor : PartActor
             Context.ActorOf(ViewRelayActor.Props(own, request.Events, _gateway, Sender));
         else
             Sender.Tell(own);
+    }
+
+    private void Answer(ListWorkers request)
+    {
+        if (_gate.Epoch is null)
+        {
+            Sender.Tell(NotAuthority.Instance);
+            return;
+        }
+
+        var workers = LiveWorkers.Of(_state, request, Now, _gate);
+        if (workers.IsCut)
+        {
+            const string Template = "The fleet has more than {Limit} workers, and each worker learns of only that many. "
+                + "Messages to groups or to all workers can miss the others. If you send such messages, run fewer workers";
+            _throttle.Log(Log, LogLevel.WarningLevel, "worker list cut", Template, LiveWorkers.MaxWorkers);
+        }
+
+        Sender.Tell(workers);
     }
 
     private void Answer(Allocate request)

@@ -126,6 +126,9 @@ public static class ManagerQueries
     {
         /// <summary>The workers among them that are being decommissioned.</summary>
         internal ImmutableHashSet<string> Leaving { get; init; } = [];
+
+        /// <summary>Whether the fleet has more live workers than a reply may list.</summary>
+        internal bool IsCut { get; init; }
     }
 
     /// <summary>

@@ -63,6 +63,34 @@ public class ManagerActorSpecs
         }
     }
 
+    public class A_list_of_workers : ManagerActorKit
+    {
+        [Fact]
+        public async Task Logs_one_warning_when_it_leaves_workers_out()
+        {
+            var warnings = CreateTestProbe();
+            Sys.EventStream.Subscribe(warnings, typeof(Warning));
+            for (var link = 1; link <= LiveWorkers.MaxWorkers; link++)
+                await Report(link, AWorker($"w-{link}"));
+            await ListAsync();
+            Assert.False(warnings.HasMessages);
+
+            await Report(1000, AWorker("one-more"));
+            await ListAsync();
+            await ListAsync();
+
+            Assert.True(warnings.HasMessages);
+            Assert.Contains("more than 256 workers", (await warnings.ExpectMsgAsync<Warning>()).ToString(), StringComparison.Ordinal);
+            Assert.False(warnings.HasMessages);
+        }
+
+        private async Task ListAsync()
+        {
+            Manager.Tell(new ListWorkers("w-1"), TestActor);
+            Assert.Equal(LiveWorkers.MaxWorkers, (await ExpectMsgAsync<Workers>()).Living.Length);
+        }
+    }
+
     public class An_allocation : ManagerActorKit
     {
         [Fact]
