@@ -2,6 +2,8 @@ using ClusterActors.Client.Tests;
 using ClusterActors.Node.Operator.Rollouts;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Testing;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Operator;
 
@@ -48,6 +50,22 @@ public class RolloutRulesSpecs
         Assert.Equal(1, code);
         Assert.Contains(error, console.Errors, StringComparison.Ordinal);
         Assert.DoesNotContain("--resume", console.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_rollout_without_the_secret_reports_only_the_refusal()
+    {
+        using var folder = new ScratchFolder();
+        var secret = Path.Combine(folder.Path, "fleet.secret");
+        await File.WriteAllTextAsync(secret, "0123456789abcdef0123456789abcdef");
+        await using var fleet = await TestFleet.StartAsync(workers: 1, $"security.secretFile={secret}");
+        var console = CapturedConsole.WithRealTime();
+
+        Assert.Equal(1, await console.RunAsync("rollout", "--force", "--manager", $"127.0.0.1:{fleet.ManagerPort}", "--", "true", "{node}"));
+
+        Assert.Contains("node 1 of 2", console.Output, StringComparison.Ordinal);
+        Assert.Matches("^The rollout stopped: .*secret", console.Errors);
     }
 
     [Theory]

@@ -96,10 +96,20 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
     {
         if (!options.IsForced)
             await WaitAsync(node.Name, () => WhyNotStoppableAsync(node, cancellation), cancellation);
+        var isDrained = false;
         try
         {
             if (node.IsWorker)
-                await MoveClientsAsync(node, cancellation);
+            {
+                var noRoom = WorkerMoves.ExplainMissingCapacity(await client.ViewAsync(cancellation), node.Name);
+                var drain = await client.CommandAsync(node.Name, new ServerCommand.Drain(true) { IsPaced = true }, by: console.By, cancellation: cancellation);
+                isDrained = true;
+                if (noRoom is null)
+                    await MoveClientsAsync(node, drain.Clients ?? 0, cancellation);
+                else
+                    Show(node.Name, "moving", $"not moving clients: {noRoom}");
+            }
+
             Show(node.Name, "restarting", $"restarting: {string.Join(' ', options.Restart.For(node))}");
             var start = console.Time.GetTimestamp();
             HasRestarted = true;
@@ -120,25 +130,19 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
         }
         catch (Exception failure) when (node.IsWorker && failure is RolloutException or FleetException or OperationCanceledException or OutputClosedException)
         {
-            await UndrainAsync(node);
+            // A drain that failed for any other reason may have taken effect.
+            if (isDrained || failure is not RequestRefusedException { Code: FailureCode.NotAuthorized })
+                await UndrainAsync(node);
             throw;
         }
     }
 
-    private async Task MoveClientsAsync(RolloutNode node, CancellationToken cancellation)
+    private async Task MoveClientsAsync(RolloutNode node, int clients, CancellationToken cancellation)
     {
-        var noRoom = WorkerMoves.ExplainMissingCapacity(await client.ViewAsync(cancellation), node.Name);
-        var drained = await client.CommandAsync(node.Name, new ServerCommand.Drain(true) { IsPaced = true }, by: console.By, cancellation: cancellation);
-        if (noRoom is not null)
-        {
-            Show(node.Name, "moving", $"not moving clients: {noRoom}");
-            return;
-        }
-
         try
         {
             var moves = new WorkerMoves(client, console, (name, text) => Show(name, "moving", text));
-            var left = await moves.EmptyAsync(node.Name, drained.Clients ?? 0, options.Pace, cancellation);
+            var left = await moves.EmptyAsync(node.Name, clients, options.Pace, cancellation);
             if (left.Ended is { } end)
                 throw new RolloutException($"{node.Name} {end}");
             if (!left.IsEmpty)
