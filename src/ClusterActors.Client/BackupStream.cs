@@ -29,10 +29,11 @@ internal sealed class BackupStream : IAsyncDisposable
         ServerAddress worker, BackupStreamRequest request, ClientSettings settings, TimeProvider time, CancellationToken cancellation) =>
         WithinAsync(worker, settings.Timeout, time, async limited =>
         {
-            var connection = await new LinkDialer(settings, BackupMessage.MaxBytes, time, settings.Key).DialAsync(worker, settings.Timeout, cancellation);
+            var connection = await new LinkDialer(settings, BackupMessage.MaxBytes, time, settings.Key).DialAsync(worker, settings.Timeout, cancellation)
+                .ConfigureAwait(false);
             try
             {
-                var answer = await new ManagerLink(worker, connection).AskAsync(request, limited);
+                var answer = await new ManagerLink(worker, connection).AskAsync(request, limited).ConfigureAwait(false);
                 return answer.Reply.IsDone
                     ? new BackupStream(worker, connection, time) { CanPause = answer.Reply.Find("pause") == "1" }
                     : throw new LinkException($"refused ({answer.Reply.Code}): {answer.Reply.Msg?.TrimEnd('.')}")
@@ -52,7 +53,7 @@ internal sealed class BackupStream : IAsyncDisposable
         {
             var frame = new ArrayBufferWriter<byte>();
             _writer.Write(frame, message);
-            await _connection.SendFrameAsync(frame.WrittenMemory, limited);
+            await _connection.SendFrameAsync(frame.WrittenMemory, limited).ConfigureAwait(false);
             return true;
         }, cancellation);
 
@@ -64,7 +65,7 @@ internal sealed class BackupStream : IAsyncDisposable
         where T : BackupMessage =>
         WithinAsync(Worker, timeout, _time, async limited =>
         {
-            var received = await (_next?.WaitAsync(limited) ?? _connection.ReceiveAsync(limited));
+            var received = await (_next?.WaitAsync(limited) ?? _connection.ReceiveAsync(limited)).ConfigureAwait(false);
             _next = null;
             var reason = "a text message";
             if (received.IsText || _reader.Read(received.Payload.Span, out var message, out reason) != ReadStatus.Done)
@@ -81,7 +82,7 @@ internal sealed class BackupStream : IAsyncDisposable
             await receiving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await _connection.DisposeAsync();
+        await _connection.DisposeAsync().ConfigureAwait(false);
     }
 
     private static async Task<T> WithinAsync<T>(
@@ -91,7 +92,7 @@ internal sealed class BackupStream : IAsyncDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         try
         {
-            return await ask(either.Token);
+            return await ask(either.Token).ConfigureAwait(false);
         }
         catch (LinkException failure)
         {

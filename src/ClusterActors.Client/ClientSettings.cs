@@ -40,12 +40,16 @@ public sealed record ClientSettings
     /// <summary>
     /// Returns the access token for workers that require one (<c>tokens.keys</c>). Called before each connection.
     /// </summary>
+    /// <remarks>
+    /// It runs in the synchronization context in which you connect, listen or open the store. While that thread is blocked, the client cannot connect.
+    /// </remarks>
     public Func<CancellationToken, ValueTask<string>>? Token { get; init; }
 
     /// <summary>
     /// Configures TLS for a worker with a <c>wss://</c> address, for example to trust a private CA or to present a client
     /// certificate. By default, this machine must trust the worker's certificate for the host in that address.
     /// </summary>
+    /// <remarks>It runs in the same context as <see cref="Token"/>.</remarks>
     public Action<SslClientAuthenticationOptions>? ConfigureTls { get; init; }
 
     /// <summary>How long the peer may take to confirm a close before the connection is dropped. Default: 500 ms.</summary>

@@ -54,7 +54,9 @@ public sealed class DataClient : IAsyncDisposable
         CancellationToken cancellation = default)
     {
         var expires = Seconds(lifetime);
-        return Written(await AskAsync((writer, seq) => DataRequestWriter.WritePut(writer, seq, key, value.Span, condition, expires, _origin), cancellation));
+        var reply = await AskAsync((writer, seq) => DataRequestWriter.WritePut(writer, seq, key, value.Span, condition, expires, _origin), cancellation)
+            .ConfigureAwait(false);
+        return Written(reply);
     }
 
     /// <summary>Creates or replaces an entry with a text value.</summary>
@@ -73,7 +75,8 @@ public sealed class DataClient : IAsyncDisposable
     /// <exception cref="ConnectionLostException">The connection has ended.</exception>
     public async Task<StoredEntry?> GetAsync(string key, CancellationToken cancellation = default)
     {
-        var reply = await AskAsync((writer, seq) => DataRequestWriter.WriteGet(writer, seq, key, _origin), cancellation, allowedCode: DataCode.NotFound);
+        var reply = await AskAsync((writer, seq) => DataRequestWriter.WriteGet(writer, seq, key, _origin), cancellation, allowedCode: DataCode.NotFound)
+            .ConfigureAwait(false);
         return reply.IsOk ? new StoredEntry(reply.Value, VersionOf(reply)) : null;
     }
 
@@ -88,7 +91,8 @@ public sealed class DataClient : IAsyncDisposable
     {
         var condition = version is { } wanted ? EntryCondition.Of(wanted) : EntryCondition.Any;
         var reply = await AskAsync(
-            (writer, seq) => DataRequestWriter.WriteRemove(writer, seq, key, condition, _origin), cancellation, allowedCode: DataCode.NotFound);
+            (writer, seq) => DataRequestWriter.WriteRemove(writer, seq, key, condition, _origin), cancellation, allowedCode: DataCode.NotFound)
+                .ConfigureAwait(false);
         return reply.IsOk ? Written(reply) : null;
     }
 
@@ -102,7 +106,8 @@ public sealed class DataClient : IAsyncDisposable
     public async Task<KeyPage> ListAsync(
         string prefix = "", string after = "", int limit = DataLimits.DefaultListed, CancellationToken cancellation = default)
     {
-        var reply = await AskAsync((writer, seq) => DataRequestWriter.WriteList(writer, seq, prefix, after, limit, _origin), cancellation);
+        var reply = await AskAsync((writer, seq) => DataRequestWriter.WriteList(writer, seq, prefix, after, limit, _origin), cancellation)
+            .ConfigureAwait(false);
         return new KeyPage(reply.Keys, reply.More);
     }
 
@@ -144,7 +149,7 @@ public sealed class DataClient : IAsyncDisposable
     private async Task<DataReply> AskAsync(
         Action<IBufferWriter<byte>, string> write, CancellationToken cancellation, string? allowedCode = null)
     {
-        var reply = await _pipeline.AskAsync(write, cancellation);
+        var reply = await _pipeline.AskAsync(write, cancellation).ConfigureAwait(false);
         return reply.IsOk || (allowedCode is not null && reply.Code == allowedCode)
             ? reply
             : throw new DataRefusedException(_worker, reply.Code ?? "internal", reply.Msg ?? "no reason was given", reply.Version);

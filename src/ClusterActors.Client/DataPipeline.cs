@@ -49,11 +49,11 @@ internal sealed class DataPipeline : IAsyncDisposable
     /// <exception cref="ConnectionLostException">The connection has ended: the request may have been executed.</exception>
     public async Task<DataReply> AskAsync(Action<IBufferWriter<byte>, string> write, CancellationToken cancellation, Action? sending = null)
     {
-        await _slots.WaitAsync(cancellation);
+        await _slots.WaitAsync(cancellation).ConfigureAwait(false);
         PendingRequest pending;
         try
         {
-            pending = await SendAsync(write, sending, cancellation);
+            pending = await SendAsync(write, sending, cancellation).ConfigureAwait(false);
         }
         catch
         {
@@ -61,20 +61,20 @@ internal sealed class DataPipeline : IAsyncDisposable
             throw;
         }
 
-        return await pending.Reply.Task.WaitAsync(cancellation);
+        return await pending.Reply.Task.WaitAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Closes the connection and fails the requests in flight.</summary>
     public async ValueTask DisposeAsync()
     {
         // The receive loop closes the connection, because closing also receives.
-        await _end.CancelAsync();
-        await Closed;
+        await _end.CancelAsync().ConfigureAwait(false);
+        await Closed.ConfigureAwait(false);
     }
 
     private async Task<PendingRequest> SendAsync(Action<IBufferWriter<byte>, string> write, Action? sending, CancellationToken cancellation)
     {
-        await _sending.WaitAsync(cancellation);
+        await _sending.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
             if (_lost is { } earlier)
@@ -91,7 +91,7 @@ internal sealed class DataPipeline : IAsyncDisposable
                 throw lost;
 
             // Not cancelable, because a partial request would corrupt the connection.
-            await _connection.SendAsync(payload.WrittenMemory, CancellationToken.None);
+            await _connection.SendAsync(payload.WrittenMemory, CancellationToken.None).ConfigureAwait(false);
             return pending;
         }
         finally
@@ -105,7 +105,7 @@ internal sealed class DataPipeline : IAsyncDisposable
         try
         {
             while (true)
-                Dispatch(await _connection.ReceiveAsync(_end.Token));
+                Dispatch(await _connection.ReceiveAsync(_end.Token).ConfigureAwait(false));
         }
         catch (ConnectionLostException failure)
         {
@@ -116,7 +116,7 @@ internal sealed class DataPipeline : IAsyncDisposable
             Lose(Broken("was disconnected by this client"));
         }
 
-        await _connection.DisposeAsync();
+        await _connection.DisposeAsync().ConfigureAwait(false);
     }
 
     private void Dispatch(WorkerMessage message)

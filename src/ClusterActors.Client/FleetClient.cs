@@ -39,7 +39,8 @@ public sealed class FleetClient
     /// <param name="key">Clients with the same key get the same worker while it is up. 1-256 characters.</param>
     /// <param name="origin">As in <see cref="ConnectAsync"/>.</param>
     /// <remarks>Do not share the session's <see cref="ManagerClient"/>, which handles one request at a time.</remarks>
-    public FleetSession Open(string? key = null, string? origin = null) => new(cancellation => ConnectAsync(key, origin, cancellation), _time);
+    public FleetSession Open(string? key = null, string? origin = null) =>
+        new((caller, cancellation) => ConnectForAsync(key, origin, caller, cancellation), _time);
 
     /// <summary>Creates a client of the fleet store. It connects in the background, and reconnects until you dispose of it.</summary>
     /// <param name="timeout">How long a call may take, including reconnects and a failover. Default: 30 s.</param>
@@ -47,7 +48,8 @@ public sealed class FleetClient
     public FleetStoreClient OpenStore(TimeSpan? timeout = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout ?? StoreTimeout, TimeSpan.Zero, nameof(timeout));
-        return new FleetStoreClient(cancellation => ConnectAsync(key: null, origin: null, cancellation), timeout ?? StoreTimeout, _time);
+        var caller = CallerContext.Capture();
+        return new FleetStoreClient(cancellation => ConnectForAsync(key: null, origin: null, caller, cancellation), timeout ?? StoreTimeout, _time);
     }
 
     /// <summary>Requests a worker and connects to it with the lease in the handshake (PROTOCOL.md sections 1 and 4).</summary>
@@ -62,12 +64,15 @@ public sealed class FleetClient
     /// <exception cref="ManagerUnreachableException">No manager replied.</exception>
     /// <exception cref="RequestRefusedException">A manager refused.</exception>
     /// <exception cref="WorkerUnreachableException">The allocated worker is unreachable or refused the client.</exception>
-    public async Task<WorkerConnection> ConnectAsync(string? key = null, string? origin = null, CancellationToken cancellation = default)
+    public Task<WorkerConnection> ConnectAsync(string? key = null, string? origin = null, CancellationToken cancellation = default) =>
+        ConnectForAsync(key, origin, CallerContext.Capture(), cancellation);
+
+    private async Task<WorkerConnection> ConnectForAsync(string? key, string? origin, CallerContext caller, CancellationToken cancellation)
     {
-        var allocation = await _managers.AllocateAnotherAsync(key, origin, _unreachable.At(_time.GetUtcNow()), cancellation);
+        var allocation = await _managers.AllocateAnotherAsync(key, origin, _unreachable.At(_time.GetUtcNow()), cancellation).ConfigureAwait(false);
         try
         {
-            var connection = await _dialer.DialWorkerAsync(allocation, allocation.Lease, _settings.Timeout, cancellation);
+            var connection = await _dialer.DialWorkerAsync(allocation, allocation.Lease, _settings.Timeout, caller, cancellation).ConfigureAwait(false);
             _unreachable = _unreachable.Without(allocation.Node);
             return new WorkerConnection(connection, allocation, new SilenceWatch(connection, end => IsAliveAsync(allocation, end), _time));
         }
@@ -84,7 +89,8 @@ public sealed class FleetClient
     {
         try
         {
-            await using var connection = await _probeDialer.DialWorkerAsync(worker, lease: null, ProbeTimeout, cancellation);
+            var connection = await _probeDialer.DialWorkerAsync(worker, lease: null, ProbeTimeout, caller: default, cancellation).ConfigureAwait(false);
+            await connection.DisposeAsync().ConfigureAwait(false);
             return true;
         }
         catch (LinkException failure)

@@ -18,12 +18,12 @@ public sealed class FleetSession
     // A connection that lasted this long resets the count of failures.
     private static readonly TimeSpan StableAfter = TimeSpan.FromSeconds(5);
 
-    private readonly Func<CancellationToken, Task<WorkerConnection>> _connect;
+    private readonly Func<CallerContext, CancellationToken, Task<WorkerConnection>> _connect;
     private readonly TimeProvider _time;
     private WorkerConnection? _connection;
     private TimeSpan _spread;
 
-    internal FleetSession(Func<CancellationToken, Task<WorkerConnection>> connect, TimeProvider time)
+    internal FleetSession(Func<CallerContext, CancellationToken, Task<WorkerConnection>> connect, TimeProvider time)
     {
         _connect = connect;
         _time = time;
@@ -42,14 +42,14 @@ public sealed class FleetSession
     {
         if (_connection is not null)
             throw new InvalidOperationException("This session already has a listener.");
-        var (failures, since) = (0, _time.GetTimestamp());
+        var (failures, since, caller) = (0, _time.GetTimestamp(), CallerContext.Capture());
         try
         {
             while (true)
             {
                 var connection = _connection;
                 var wasConnected = connection is not null;
-                var happened = wasConnected ? await ReceiveAsync(cancellation) : await ConnectAsync(cancellation);
+                var happened = await (wasConnected ? ReceiveAsync(cancellation) : ConnectAsync(caller, cancellation)).ConfigureAwait(false);
                 if (happened is SessionEvent.Connected)
                     since = _time.GetTimestamp();
                 if (happened is not SessionEvent.Lost lost)
@@ -62,12 +62,13 @@ public sealed class FleetSession
                 failures = within is not null || (wasConnected && _time.GetElapsedTime(since) >= StableAfter) ? 0 : failures + 1;
                 var pause = (within * Random.Shared.NextDouble()) ?? ReconnectPause.Of(failures, _spread, Random.Shared.NextDouble());
                 yield return lost with { Pause = pause };
-                await Task.Delay(pause, _time, cancellation);
+                caller = CallerContext.Capture();
+                await Task.Delay(pause, _time, cancellation).ConfigureAwait(false);
             }
         }
         finally
         {
-            await CloseAsync();
+            await CloseAsync().ConfigureAwait(false);
         }
     }
 
@@ -87,7 +88,7 @@ public sealed class FleetSession
             return false;
         try
         {
-            await send(connection);
+            await send(connection).ConfigureAwait(false);
             return true;
         }
         catch (ConnectionLostException)
@@ -97,11 +98,11 @@ public sealed class FleetSession
         }
     }
 
-    private async Task<SessionEvent> ConnectAsync(CancellationToken cancellation)
+    private async Task<SessionEvent> ConnectAsync(CallerContext caller, CancellationToken cancellation)
     {
         try
         {
-            var connection = await _connect(cancellation);
+            var connection = await _connect(caller, cancellation).ConfigureAwait(false);
             Volatile.Write(ref _connection, connection);
             return new SessionEvent.Connected(connection.Allocation);
         }
@@ -115,12 +116,12 @@ public sealed class FleetSession
     {
         try
         {
-            return new SessionEvent.Received(await _connection!.ReceiveAsync(cancellation));
+            return new SessionEvent.Received(await _connection!.ReceiveAsync(cancellation).ConfigureAwait(false));
         }
         catch (ConnectionLostException lost)
         {
             _spread = _connection!.ReturnSpread;
-            await CloseAsync();
+            await CloseAsync().ConfigureAwait(false);
             return new SessionEvent.Lost(lost, default);
         }
     }
@@ -128,7 +129,7 @@ public sealed class FleetSession
     private async Task CloseAsync()
     {
         if (Interlocked.Exchange(ref _connection, null) is { } connection)
-            await connection.DisposeAsync();
+            await connection.DisposeAsync().ConfigureAwait(false);
     }
 }
 
@@ -184,8 +185,8 @@ internal sealed class SilenceWatch : IAsyncDisposable
         if (_isDisposed)
             return;
         _isDisposed = true;
-        await _timer.DisposeAsync();
-        await _end.CancelAsync();
+        await _timer.DisposeAsync().ConfigureAwait(false);
+        await _end.CancelAsync().ConfigureAwait(false);
         _end.Dispose();
     }
 
@@ -196,10 +197,10 @@ internal sealed class SilenceWatch : IAsyncDisposable
         {
             // CshBBrain servers cannot handle a ping (section 5).
             if (silent == ChecksBeforePing && !_connection.IsCshBBrain)
-                await _connection.SendAsync(Opcode.Ping, [], _end.Token);
+                await _connection.SendAsync(Opcode.Ping, [], _end.Token).ConfigureAwait(false);
             if (silent != ChecksBeforeProbe)
                 return;
-            var isAlive = await _probe(_end.Token);
+            var isAlive = await _probe(_end.Token).ConfigureAwait(false);
             if (isAlive)
                 _connection.SilentChecks = 0;
             else if (_connection.SilentChecks >= ChecksBeforeProbe)

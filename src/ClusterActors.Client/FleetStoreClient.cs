@@ -34,14 +34,16 @@ public sealed class FleetStoreClient : IAsyncDisposable
     /// <returns>The entry, or <see langword="null"/> if the key does not exist or has expired.</returns>
     public async Task<StoredEntry?> GetAsync(string key, CancellationToken cancellation = default)
     {
-        var reply = await _connector.AskAsync((writer, seq) => DataRequestWriter.WriteGet(writer, seq, key), isWrite: false, cancellation);
+        var reply = await _connector.AskAsync((writer, seq) => DataRequestWriter.WriteGet(writer, seq, key), isWrite: false, cancellation)
+            .ConfigureAwait(false);
         return reply.Code == DataCode.NotFound ? null : new StoredEntry(Succeeded(reply).Value, VersionOf(reply));
     }
 
     /// <summary>Reads a JSON value, with <see cref="JsonSerializerOptions.Web"/>.</summary>
     /// <returns>The value, or the default of <typeparamref name="T"/> if the key does not exist or has expired.</returns>
     /// <exception cref="JsonException">The stored value is not a <typeparamref name="T"/>. The message names the key.</exception>
-    public async Task<T?> GetJsonAsync<T>(string key, CancellationToken cancellation = default) => Parse<T>(key, await GetAsync(key, cancellation));
+    public async Task<T?> GetJsonAsync<T>(string key, CancellationToken cancellation = default) =>
+        Parse<T>(key, await GetAsync(key, cancellation).ConfigureAwait(false));
 
     /// <summary>Creates or replaces an entry.</summary>
     /// <param name="key">1-1,024 bytes of UTF-8.</param>
@@ -50,7 +52,7 @@ public sealed class FleetStoreClient : IAsyncDisposable
     /// <param name="cancellation">Stops waiting.</param>
     /// <returns>The new version, once the write is durable.</returns>
     public async Task<DataWritten> PutAsync(string key, ReadOnlyMemory<byte> value, TimeSpan? lifetime = null, CancellationToken cancellation = default) =>
-        Written(await WriteAsync(key, value, EntryCondition.Any, lifetime, cancellation));
+        Written(await WriteAsync(key, value, EntryCondition.Any, lifetime, cancellation).ConfigureAwait(false));
 
     /// <inheritdoc cref="PutAsync(string, ReadOnlyMemory{byte}, TimeSpan?, CancellationToken)"/>
     public Task<DataWritten> PutAsync(string key, string value, TimeSpan? lifetime = null, CancellationToken cancellation = default) =>
@@ -71,7 +73,8 @@ public sealed class FleetStoreClient : IAsyncDisposable
     public async Task<DataWritten?> TryPutAsync(
         string key, ReadOnlyMemory<byte> value, EntryVersion? expected, TimeSpan? lifetime = null, CancellationToken cancellation = default)
     {
-        var reply = await WriteAsync(key, value, expected is { } version ? EntryCondition.Of(version) : EntryCondition.Absent, lifetime, cancellation);
+        var reply = await WriteAsync(key, value, expected is { } version ? EntryCondition.Of(version) : EntryCondition.Absent, lifetime, cancellation)
+            .ConfigureAwait(false);
         return reply.Code == DataCode.Conflict ? null : Written(reply);
     }
 
@@ -96,20 +99,12 @@ public sealed class FleetStoreClient : IAsyncDisposable
     /// <param name="lifetime">The new time to live. By default the entry no longer expires.</param>
     /// <param name="cancellation">Stops waiting.</param>
     /// <returns>The entry that was written.</returns>
+    /// <remarks><paramref name="update"/> runs in the caller's synchronization context, so a UI thread must await this call.</remarks>
     public async Task<StoredEntry> UpdateAsync(
         string key, Func<StoredEntry?, ReadOnlyMemory<byte>> update, TimeSpan? lifetime = null, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(update);
-        for (var backoff = 1; ; backoff = Math.Min(2 * backoff, MaxBackoffMilliseconds))
-        {
-            var entry = await GetAsync(key, cancellation);
-            var value = update(entry);
-            if (await TryPutAsync(key, value, entry?.Version, lifetime, cancellation) is { } written)
-                return new StoredEntry(value, written.Version);
-
-            // Without a random pause, the client that is closest to the primary would always win.
-            await Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(backoff)), _time, cancellation);
-        }
+        return await UpdateForAsync(key, update, lifetime, CallerContext.Capture(), cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Updates a JSON value without losing concurrent updates, as <see cref="UpdateAsync"/> does.</summary>
@@ -119,7 +114,8 @@ public sealed class FleetStoreClient : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(update);
         T value = default!;
-        await UpdateAsync(key, entry => JsonSerializer.SerializeToUtf8Bytes(value = update(Parse<T>(key, entry)), WebType<T>()), lifetime, cancellation);
+        await UpdateAsync(key, entry => JsonSerializer.SerializeToUtf8Bytes(value = update(Parse<T>(key, entry)), WebType<T>()), lifetime, cancellation)
+            .ConfigureAwait(false);
         return value;
     }
 
@@ -133,8 +129,10 @@ public sealed class FleetStoreClient : IAsyncDisposable
     public async Task<long> AddAsync(string key, long amount = 1, TimeSpan? lifetime = null, CancellationToken cancellation = default)
     {
         long sum = 0;
-        await UpdateAsync(key, entry => Encoding.UTF8.GetBytes((sum = Sum(key, entry, amount)).ToString(CultureInfo.InvariantCulture)), lifetime, cancellation);
+        await UpdateForAsync(key, Add, lifetime, caller: default, cancellation).ConfigureAwait(false);
         return sum;
+
+        ReadOnlyMemory<byte> Add(StoredEntry? entry) => Encoding.UTF8.GetBytes((sum = Sum(key, entry, amount)).ToString(CultureInfo.InvariantCulture));
     }
 
     /// <summary>Lists keys in byte order, and reads further pages as you enumerate. The list is not a snapshot.</summary>
@@ -145,7 +143,7 @@ public sealed class FleetStoreClient : IAsyncDisposable
     {
         while (true)
         {
-            var page = Succeeded(await _connector.AskAsync(WriteRequest, isWrite: false, cancellation));
+            var page = Succeeded(await _connector.AskAsync(WriteRequest, isWrite: false, cancellation).ConfigureAwait(false));
             foreach (var key in page.Keys)
                 yield return after = key;
             if (!page.More || page.Keys.Count == 0)
@@ -202,6 +200,21 @@ public sealed class FleetStoreClient : IAsyncDisposable
     private static EntryVersion VersionOf(DataReply reply) =>
         reply.Version ?? throw new StoreRequestException(DataCode.Timeout, "The worker's reply has no version. Check that it runs the handler store.");
 
+    private async Task<StoredEntry> UpdateForAsync(
+        string key, Func<StoredEntry?, ReadOnlyMemory<byte>> update, TimeSpan? lifetime, CallerContext caller, CancellationToken cancellation)
+    {
+        for (var backoff = 1; ; backoff = Math.Min(2 * backoff, MaxBackoffMilliseconds))
+        {
+            var entry = await GetAsync(key, cancellation).ConfigureAwait(false);
+            var value = await caller.RunAsync(() => update(entry), cancellation).ConfigureAwait(false);
+            if (await TryPutAsync(key, value, entry?.Version, lifetime, cancellation).ConfigureAwait(false) is { } written)
+                return new StoredEntry(value, written.Version);
+
+            // Without a random pause, the client that is closest to the primary would always win.
+            await Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(backoff)), _time, cancellation).ConfigureAwait(false);
+        }
+    }
+
     private Task<DataReply> WriteAsync(string key, ReadOnlyMemory<byte> value, EntryCondition condition, TimeSpan? lifetime, CancellationToken cancellation)
     {
         // A worker closes the connection for a message above its limit, which would fail the other calls too.
@@ -213,7 +226,8 @@ public sealed class FleetStoreClient : IAsyncDisposable
 
     private async Task<bool> RemoveAsync(string key, EntryCondition condition, CancellationToken cancellation)
     {
-        var reply = await _connector.AskAsync((writer, seq) => DataRequestWriter.WriteRemove(writer, seq, key, condition), isWrite: true, cancellation);
+        var reply = await _connector.AskAsync((writer, seq) => DataRequestWriter.WriteRemove(writer, seq, key, condition), isWrite: true, cancellation)
+            .ConfigureAwait(false);
         return reply.Code is not (DataCode.NotFound or DataCode.Conflict) && Succeeded(reply).IsOk;
     }
 }

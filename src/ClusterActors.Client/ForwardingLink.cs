@@ -29,7 +29,8 @@ internal sealed class ForwardingLink : IAsyncDisposable
         var request = new BackupStreamRequest(FleetPartitions.Origin, by, StreamUse.Forward);
 
         // The worker itself waits for a partition that fails over, so its response can take longer than a command.
-        return new ForwardingLink(await BackupStream.OpenAsync(worker, request, settings, time, cancellation), 2 * settings.CommandTimeout);
+        var stream = await BackupStream.OpenAsync(worker, request, settings, time, cancellation).ConfigureAwait(false);
+        return new ForwardingLink(stream, 2 * settings.CommandTimeout);
     }
 
     /// <summary>Sends the requests in one message, and returns when each has its response.</summary>
@@ -47,10 +48,10 @@ internal sealed class ForwardingLink : IAsyncDisposable
             StoreCodec.Write(items, request with { Id = _lastId });
         }
 
-        await SendAsync(items.WrittenMemory, cancellation);
+        await SendAsync(items.WrittenMemory, cancellation).ConfigureAwait(false);
         while (pending.Count > 0)
         {
-            var message = await _stream.ReceiveAsync<BackupMessage.Forwarded>(_timeout, cancellation);
+            var message = await _stream.ReceiveAsync<BackupMessage.Forwarded>(_timeout, cancellation).ConfigureAwait(false);
             var responses = StoreCodec.ReadResponses(message.Items) ?? throw Broken("sent malformed responses");
 
             // The id 0 marks a notification.
@@ -58,7 +59,7 @@ internal sealed class ForwardingLink : IAsyncDisposable
                 handle(pending.Remove(response.Id, out var index) ? index : throw Broken("sent a response to an unknown request"), response);
             _received += message.Items.Length;
             if (_received - _confirmed >= ConfirmBytes)
-                await SendAsync(default, cancellation);
+                await SendAsync(default, cancellation).ConfigureAwait(false);
         }
     }
 

@@ -80,7 +80,7 @@ internal sealed class FramedConnection : IAsyncDisposable
     public static async Task<FramedConnection> ConnectAsync(
         ServerAddress address, FrameRules rules, TimeSpan closeTimeout, TimeProvider time, CancellationToken cancellation)
     {
-        var socket = await AddressRace.ConnectAsync(address.Host, address.Port, cancellation);
+        var socket = await AddressRace.ConnectAsync(address.Host, address.Port, cancellation).ConfigureAwait(false);
         try
         {
             socket.NoDelay = true;
@@ -102,7 +102,7 @@ internal sealed class FramedConnection : IAsyncDisposable
     {
         var options = Options("");
         options.RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null;
-        var certificate = await EncryptAsync(options, Explain, cancellation);
+        var certificate = await EncryptAsync(options, Explain, cancellation).ConfigureAwait(false);
         Binding = Convert.ToBase64String(SHA256.HashData(certificate.GetRawCertData()));
 
         static LinkException Explain(Exception failure) => new(failure is AuthenticationException
@@ -114,11 +114,17 @@ internal sealed class FramedConnection : IAsyncDisposable
     /// Starts TLS and requires a trusted certificate for the host. <paramref name="configure"/> can override the options.
     /// </summary>
     /// <exception cref="LinkException">The peer does not use TLS, or is not trusted.</exception>
-    public Task EncryptAsync(string host, Action<SslClientAuthenticationOptions>? configure, CancellationToken cancellation)
+    public async Task EncryptAsync(string host, Action<SslClientAuthenticationOptions>? configure, CallerContext caller, CancellationToken cancellation)
     {
-        var options = Options(host);
-        configure?.Invoke(options);
-        return EncryptAsync(options, Explain, cancellation);
+        var options = configure is null ? Options(host) : await caller.RunAsync(Configured, cancellation).ConfigureAwait(false);
+        await EncryptAsync(options, Explain, cancellation).ConfigureAwait(false);
+
+        SslClientAuthenticationOptions Configured()
+        {
+            var own = Options(host);
+            configure(own);
+            return own;
+        }
 
         static LinkException Explain(Exception failure) =>
             failure is AuthenticationException ? new($"is not trusted: {failure.Message.TrimEnd('.')}") { IsAnswer = true } : new("does not speak TLS");
@@ -161,7 +167,7 @@ internal sealed class FramedConnection : IAsyncDisposable
     {
         try
         {
-            var count = await _stream.ReadAsync(_received.Room(), cancellation);
+            var count = await _stream.ReadAsync(_received.Room(), cancellation).ConfigureAwait(false);
             _received.Filled(count);
             SilentChecks = 0;
 
@@ -207,16 +213,16 @@ internal sealed class FramedConnection : IAsyncDisposable
                     return new WorkerMessage(next.Kind == FrameEventKind.Text, next.Payload);
                 case FrameEventKind.Ping:
                     _ = TakeHeartbeat(next.Payload);
-                    await SendAsync(Opcode.Pong, next.Payload, cancellation);
+                    await SendAsync(Opcode.Pong, next.Payload, cancellation).ConfigureAwait(false);
                     break;
                 case FrameEventKind.Close:
                     ReconnectWithin = ReconnectHint.Read(next.Code, next.Reason);
-                    await EndAsync(code: null);
+                    await EndAsync(code: null).ConfigureAwait(false);
                     throw new LinkException($"closed the connection{Words(next.Code, next.Reason)}");
                 case FrameEventKind.Violation:
-                    await EndAsync(next.Code);
+                    await EndAsync(next.Code).ConfigureAwait(false);
                     throw new LinkException($"violated the protocol: {next.Reason}");
-                case FrameEventKind.NeedMore when !await AwaitAsync(cancellation):
+                case FrameEventKind.NeedMore when !await AwaitAsync(cancellation).ConfigureAwait(false):
                     _ended = true;
                     throw new LinkException(
                         _received.Unread.IsEmpty && !_frames.IsInsideMessage ? "closed the connection" : "closed the connection in the middle of a message");
@@ -237,7 +243,7 @@ internal sealed class FramedConnection : IAsyncDisposable
     {
         // CshBBrain servers treat a WebSocket close frame as a message.
         if (!_ended && _givenUp is null && !(IsWebSocket && IsCshBBrain))
-            await CloseAsync();
+            await CloseAsync().ConfigureAwait(false);
         Abort();
     }
 
@@ -274,7 +280,7 @@ internal sealed class FramedConnection : IAsyncDisposable
         _stream = encrypted;
         try
         {
-            await encrypted.AuthenticateAsClientAsync(options, cancellation);
+            await encrypted.AuthenticateAsClientAsync(options, cancellation).ConfigureAwait(false);
             return encrypted.RemoteCertificate!;
         }
         catch (Exception failure) when (failure is AuthenticationException or IOException)
@@ -289,8 +295,8 @@ internal sealed class FramedConnection : IAsyncDisposable
         using var limit = new CancellationTokenSource(_closeTimeout, _time);
         try
         {
-            await SendAsync(Opcode.Close, [], limit.Token);
-            while (NextFrame().Kind is not (FrameEventKind.Close or FrameEventKind.Violation) && await FillAsync(limit.Token))
+            await SendAsync(Opcode.Close, [], limit.Token).ConfigureAwait(false);
+            while (NextFrame().Kind is not (FrameEventKind.Close or FrameEventKind.Violation) && await FillAsync(limit.Token).ConfigureAwait(false))
             {
             }
         }
@@ -306,7 +312,7 @@ internal sealed class FramedConnection : IAsyncDisposable
         using var limit = new CancellationTokenSource(_closeTimeout, _time);
         try
         {
-            await SendAsync(Opcode.Close, code is { } closeCode ? [(byte)(closeCode >> 8), (byte)closeCode] : [], limit.Token);
+            await SendAsync(Opcode.Close, code is { } closeCode ? [(byte)(closeCode >> 8), (byte)closeCode] : [], limit.Token).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is LinkException or OperationCanceledException)
         {
@@ -316,10 +322,10 @@ internal sealed class FramedConnection : IAsyncDisposable
 
     private async Task WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {
-        await _writing.WaitAsync(cancellation);
+        await _writing.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            await _stream.WriteAsync(bytes, cancellation);
+            await _stream.WriteAsync(bytes, cancellation).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is IOException or ObjectDisposedException)
         {
@@ -336,7 +342,7 @@ internal sealed class FramedConnection : IAsyncDisposable
         _isAwaited = true;
         try
         {
-            return await FillAsync(cancellation);
+            return await FillAsync(cancellation).ConfigureAwait(false);
         }
         finally
         {

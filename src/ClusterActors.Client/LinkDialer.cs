@@ -28,8 +28,8 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         WebSocket,
     }
 
-    /// <summary>The credentials that a client presents to a worker.</summary>
-    private readonly record struct Claim(string? Lease, string? Token)
+    /// <summary>The credentials that a client presents to a worker, and where its callback for TLS runs.</summary>
+    private readonly record struct Claim(string? Lease, string? Token, CallerContext Caller)
     {
         public static Claim None => default;
     }
@@ -64,14 +64,18 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
     /// Dials a client port or its proxy, and presents the lease, if any. <paramref name="limit"/> covers all steps.
     /// </summary>
     /// <exception cref="LinkException">The connection or the handshake failed.</exception>
-    public async Task<FramedConnection> DialWorkerAsync(WorkerAllocation worker, string? lease, TimeSpan limit, CancellationToken cancellation)
+    public async Task<FramedConnection> DialWorkerAsync(
+        WorkerAllocation worker, string? lease, TimeSpan limit, CallerContext caller, CancellationToken cancellation)
     {
         var address = worker.Dialed;
-        var claim = new Claim(lease, settings.Token is null ? null : await settings.Token(cancellation));
+        var token = settings.Token is { } getToken
+            ? await caller.RunAsync(() => getToken(cancellation).AsTask(), cancellation).Unwrap().ConfigureAwait(false)
+            : null;
+        var claim = new Claim(lease, token, caller);
         if (worker.Url is not null)
-            return await DialWithAsync([Form.WebSocket]);
+            return await DialWithAsync([Form.WebSocket]).ConfigureAwait(false);
         var isKnown = _webSocketsOnly.Contains(address);
-        var connection = await DialWithAsync(isKnown ? [Form.WebSocket, Form.Worker] : [Form.Worker, Form.WebSocket]);
+        var connection = await DialWithAsync(isKnown ? [Form.WebSocket, Form.Worker] : [Form.Worker, Form.WebSocket]).ConfigureAwait(false);
         if (connection.IsWebSocket != isKnown)
         {
             _ = ImmutableInterlocked.Update(
@@ -92,7 +96,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         var progress = new Progress();
         try
         {
-            return await dial(progress, end.Token);
+            return await dial(progress, end.Token).ConfigureAwait(false);
         }
         catch (SocketException failure)
         {
@@ -111,14 +115,14 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
     private async Task<FramedConnection> DialManagerAsync(ServerAddress manager, TimeSpan limit, Progress progress, CancellationToken cancellation)
     {
         Form[] forms = key is null ? [Form.Clusters, Form.CshBBrain] : [Form.Clusters];
-        var addresses = await Resolve(manager.Host, cancellation);
+        var addresses = await Resolve(manager.Host, cancellation).ConfigureAwait(false);
         var share = limit / Math.Max(1, addresses.Length);
         return await AddressRace.RunAsync(
             addresses,
             share > TimeSpan.Zero && share < ManagerAttemptDelay ? share : ManagerAttemptDelay,
             (address, stop) => DialFormsAsync(manager with { Host = address.ToString() }, url: null, Claim.None, forms, progress, stop),
             connection => connection.Abort(),
-            cancellation);
+            cancellation).ConfigureAwait(false);
     }
 
     private async Task<FramedConnection> DialFormsAsync(
@@ -129,14 +133,15 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         FramedConnection? found = null;
         try
         {
-            found = await DialInTurnAsync((form, attempt) => TryDialAsync(address, url, form, claim, attempt, end.Token), forms, progress, dials, end.Token);
+            found = await DialInTurnAsync((form, attempt) => TryDialAsync(address, url, form, claim, attempt, end.Token), forms, progress, dials, end.Token)
+                .ConfigureAwait(false);
             return found ?? throw new LinkException("accepts connections but closes them without answering the handshake (is this its port?)");
         }
         finally
         {
-            await end.CancelAsync();
+            await end.CancelAsync().ConfigureAwait(false);
             foreach (var dial in dials)
-                await DropAsync(dial, unless: found);
+                await DropAsync(dial, unless: found).ConfigureAwait(false);
         }
     }
 
@@ -148,32 +153,33 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         var first = dial(forms[0], progress);
         dials.Add(first);
         if (forms.Length == 1)
-            return await first;
-        await Task.WhenAny(first, headStart);
-        if (first.IsCompleted && await first is { } answered)
+            return await first.ConfigureAwait(false);
+        await Task.WhenAny(first, headStart).ConfigureAwait(false);
+        if (first.IsCompleted && await first.ConfigureAwait(false) is { } answered)
             return answered;
         var second = DialSecondAsync(dial, forms, first);
         dials.Add(second);
-        return await await Task.WhenAny(first, second) ?? await first ?? await second;
+        var sooner = await Task.WhenAny(first, second).ConfigureAwait(false);
+        return await sooner.ConfigureAwait(false) ?? await first.ConfigureAwait(false) ?? await second.ConfigureAwait(false);
     }
 
     private static async Task<FramedConnection?> DialSecondAsync(
         Func<Form, Progress, Task<FramedConnection?>> dial, Form[] forms, Task<FramedConnection?> first)
     {
-        var connection = await dial(forms[1], new Progress());
+        var connection = await dial(forms[1], new Progress()).ConfigureAwait(false);
         if (connection is null || connection.IsCshBBrain || forms[1] != Form.CshBBrain)
             return connection;
 
         // The peer is a slow ClusterActors manager. It treats this link as a CshBBrain server's, which may not send commands.
         connection.Abort();
-        return await first ?? await dial(forms[0], new Progress());
+        return await first.ConfigureAwait(false) ?? await dial(forms[0], new Progress()).ConfigureAwait(false);
     }
 
     private static async Task DropAsync(Task<FramedConnection?> dial, FramedConnection? unless)
     {
         try
         {
-            if (await dial is { } late && late != unless)
+            if (await dial.ConfigureAwait(false) is { } late && late != unless)
                 late.Abort();
         }
         catch (Exception failure) when (failure is LinkException or SocketException or OperationCanceledException)
@@ -191,11 +197,11 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
     {
         while (true)
         {
-            var connection = await FramedConnection.ConnectAsync(address, _rules, settings.CloseTimeout, time, cancellation);
+            var connection = await FramedConnection.ConnectAsync(address, _rules, settings.CloseTimeout, time, cancellation).ConfigureAwait(false);
             var (start, isOpen) = (time.GetTimestamp(), false);
             try
             {
-                isOpen = await OpenAsync(connection, address, url, form, claim, progress, cancellation);
+                isOpen = await OpenAsync(connection, address, url, form, claim, progress, cancellation).ConfigureAwait(false);
                 if (isOpen || key is null || !IsSlow())
                     return isOpen ? connection : null;
             }
@@ -224,21 +230,21 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         if (url is { Scheme: "wss" })
         {
             progress.Missing = "accepted the connection but did not complete the TLS handshake";
-            await connection.EncryptAsync(address.Host, settings.ConfigureTls, cancellation);
+            await connection.EncryptAsync(address.Host, settings.ConfigureTls, claim.Caller, cancellation).ConfigureAwait(false);
         }
 
         progress.Missing = "accepted the connection but did not answer the handshake";
         if (form == Form.WebSocket)
-            return await UpgradeAsync(connection, WebSocketTo(address, url, claim), cancellation);
+            return await UpgradeAsync(connection, WebSocketTo(address, url, claim), cancellation).ConfigureAwait(false);
         return key is null
-            ? await HandshakeAsync(connection, Request(connection, form, claim), cancellation) is not null
-            : await ProveAsync(connection, key, key.Ask(Request(connection, form, claim)), progress, cancellation);
+            ? await HandshakeAsync(connection, Request(connection, form, claim), cancellation).ConfigureAwait(false) is not null
+            : await ProveAsync(connection, key, key.Ask(Request(connection, form, claim)), progress, cancellation).ConfigureAwait(false);
     }
 
     private static async Task<HandshakeResponse?> HandshakeAsync(
         FramedConnection connection, HandshakeRequest request, CancellationToken cancellation)
     {
-        await connection.SendRequestAsync(request, cancellation);
+        await connection.SendRequestAsync(request, cancellation).ConfigureAwait(false);
         while (true)
         {
             var status = HandshakeResponseReader.TryRead(
@@ -255,7 +261,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
                 return null;
             if (status == ReadStatus.Violation)
                 throw new LinkException($"did not accept the handshake: {reason}") { IsAnswer = true, Status = RefusalStatus.Of(connection.Received.Unread) };
-            if (await FillAsync(connection, cancellation))
+            if (await FillAsync(connection, cancellation).ConfigureAwait(false))
                 continue;
             return connection.Received.Unread.IsEmpty ? null : throw new LinkException("closed the connection during the handshake");
         }
@@ -263,7 +269,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
 
     private static async Task<bool> UpgradeAsync(FramedConnection connection, WebSocketRequest request, CancellationToken cancellation)
     {
-        await connection.SendRequestAsync(request, cancellation);
+        await connection.SendRequestAsync(request, cancellation).ConfigureAwait(false);
         while (true)
         {
             var status = WebSocketClientHandshake.TryReadResponse(connection.Received.Unread, request, out var isCshBBrain, out var consumed, out var reason);
@@ -276,7 +282,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
 
             if (status == ReadStatus.Violation)
                 throw new LinkException($"did not accept a WebSocket: {reason}") { IsAnswer = true, Status = RefusalStatus.Of(connection.Received.Unread) };
-            if (!await FillAsync(connection, cancellation))
+            if (!await FillAsync(connection, cancellation).ConfigureAwait(false))
                 return false;
         }
     }
@@ -285,9 +291,9 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         FramedConnection connection, AccessKey key, HandshakeRequest sent, Progress progress, CancellationToken cancellation)
     {
         progress.Missing = "accepted the connection but did not complete the TLS handshake";
-        await connection.EncryptAsync(cancellation);
+        await connection.EncryptAsync(cancellation).ConfigureAwait(false);
         progress.Missing = "set up TLS but did not answer the handshake";
-        if (await HandshakeAsync(connection, sent, cancellation) is not { } response)
+        if (await HandshakeAsync(connection, sent, cancellation).ConfigureAwait(false) is not { } response)
             return false;
         if (response.Challenge is not { } challenge)
             throw new LinkException("cannot prove that it belongs to the fleet: it has no secret") { IsAnswer = true };
@@ -296,14 +302,14 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         var payload = new ArrayBufferWriter<byte>();
         MessageWriter.Write(payload, proof!);
         progress.Missing = "answered the handshake but not the authentication request";
-        await connection.SendAsync(Opcode.Text, payload.WrittenSpan, cancellation);
-        var received = await connection.ReceiveAsync(cancellation);
+        await connection.SendAsync(Opcode.Text, payload.WrittenSpan, cancellation).ConfigureAwait(false);
+        var received = await connection.ReceiveAsync(cancellation).ConfigureAwait(false);
         if (!MessageReader.TryRead(received.Payload.Span, out var message, out _) || message is not Reply { Seq: AccessKey.Seq } reply)
             throw new LinkException("did not answer the authentication request");
         if (!reply.IsDone)
             throw new LinkException($"refused ({reply.Code}): {reply.Msg?.TrimEnd('.')}") { IsAnswer = true };
         if (key.Secrets is { Count: > 1 } secrets)
-            await connection.SendAsync(Opcode.Ping, proofs.Announce(secrets), cancellation);
+            await connection.SendAsync(Opcode.Ping, proofs.Announce(secrets), cancellation).ConfigureAwait(false);
         return true;
     }
 
@@ -311,7 +317,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
     {
         try
         {
-            return await connection.FillAsync(cancellation);
+            return await connection.FillAsync(cancellation).ConfigureAwait(false);
         }
         catch (LinkException)
         {

@@ -411,7 +411,7 @@ public sealed class ManagerClient : IAsyncDisposable
             throw new InvalidOperationException("Another request is in flight. A ManagerClient handles one request at a time.");
         try
         {
-            return await _requester.AskAsync(call, read, cancellation);
+            return await _requester.AskAsync(call, read, cancellation).ConfigureAwait(false);
         }
         finally
         {

@@ -23,10 +23,11 @@ internal sealed class ManagerRequester(IReadOnlyList<ServerAddress> managers, Cl
         // After a rotation, both sides prove the current secrets on a new one.
         var secrets = settings.Key?.Secrets ?? [];
         if (call.IsFirstManagerOnly || call.IsSentOnce || !secrets.SequenceEqual(_secrets))
-            await CloseAsync();
+            await CloseAsync().ConfigureAwait(false);
         _secrets = secrets;
         var (start, sent) = (time.GetTimestamp(), false);
-        await using var dials = new ManagerDials(_dialer, settings.HandshakeTimeout, call.Timeout, time, cancellation);
+        var dials = new ManagerDials(_dialer, settings.HandshakeTimeout, call.Timeout, time, cancellation);
+        await using var ending = dials.ConfigureAwait(false);
         for (var round = 0; ; round++)
         {
             var search = Begin(call, _current?.Manager);
@@ -35,7 +36,8 @@ internal sealed class ManagerRequester(IReadOnlyList<ServerAddress> managers, Cl
                 var (isReused, limit) = (_current is not null, call.Timeout);
                 if (!isReused)
                 {
-                    (search, var dialed) = await dials.ConnectAsync(search, search.MayFindLeader && time.GetElapsedTime(start) < call.LeaderTimeout);
+                    (search, var dialed) = await dials.ConnectAsync(search, search.MayFindLeader && time.GetElapsedTime(start) < call.LeaderTimeout)
+                        .ConfigureAwait(false);
                     if (dialed is null)
                         continue;
                     _current = (dialed.Manager, new ManagerLink(dialed.Manager, dialed.Connection!));
@@ -44,11 +46,11 @@ internal sealed class ManagerRequester(IReadOnlyList<ServerAddress> managers, Cl
 
                 try
                 {
-                    var answer = await AskCurrentAsync(call, limit, cancellation);
+                    var answer = await AskCurrentAsync(call, limit, cancellation).ConfigureAwait(false);
                     if (call.IsFirstManagerOnly || !ManagerSearch.NeedsLeader(answer.Reply))
                         return read(answer);
                     search = search.Redirected(answer);
-                    await CloseAsync();
+                    await CloseAsync().ConfigureAwait(false);
                 }
                 catch (LinkException failure)
                 {
@@ -75,7 +77,7 @@ internal sealed class ManagerRequester(IReadOnlyList<ServerAddress> managers, Cl
             if (!search.MayFindLeader || left <= TimeSpan.Zero)
                 throw sent && call.Uncertain is { } uncertain ? uncertain(search.Outcome()) : search.Outcome();
             var pause = LeaderBackoff.Of(round, Random.Shared.NextDouble());
-            await Task.Delay(pause < left ? pause : left, time, cancellation);
+            await Task.Delay(pause < left ? pause : left, time, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -84,7 +86,7 @@ internal sealed class ManagerRequester(IReadOnlyList<ServerAddress> managers, Cl
         var kept = _current;
         _current = null;
         if (kept is { } link)
-            await link.Link.CloseAsync();
+            await link.Link.CloseAsync().ConfigureAwait(false);
     }
 
     private ManagerSearch Begin(ManagerCall call, ServerAddress? kept) =>
@@ -96,7 +98,7 @@ internal sealed class ManagerRequester(IReadOnlyList<ServerAddress> managers, Cl
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         try
         {
-            return await _current!.Value.Link.AskAsync(call.Request, either.Token);
+            return await _current!.Value.Link.AskAsync(call.Request, either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -125,18 +127,19 @@ internal sealed class ManagerLink(ServerAddress manager, FramedConnection connec
 
         // A CshBBrain server supports neither seq nor our parameters, and decodes escapes before it splits (section 5).
         var seq = connection.IsCshBBrain ? null : request.Seq ?? (++_lastSeq).ToString(CultureInfo.InvariantCulture);
-        await SendAsync(connection.IsCshBBrain ? new AllocateRequest() : request with { Seq = seq }, cancellation);
+        await SendAsync(connection.IsCshBBrain ? new AllocateRequest() : request with { Seq = seq }, cancellation).ConfigureAwait(false);
         while (true)
         {
-            var received = await connection.ReceiveAsync(cancellation);
+            var received = await connection.ReceiveAsync(cancellation).ConfigureAwait(false);
             if (!received.IsText)
                 throw new LinkException("sent a binary message instead of a reply");
             if (ReadCshBBrain(received.Payload.Span) is { } translated)
                 return new ManagerReply(manager, translated, IsCshBBrain: true);
             if (!MessageReader.TryRead(received.Payload.Span, out var message, out var refusal))
-                await RefuseAsync(refusal, cancellation);
+                await RefuseAsync(refusal, cancellation).ConfigureAwait(false);
             else if (message is not Reply reply)
-                await RefuseAsync(Reply.Failed(FailureCode.UnknownAction, "a client does not accept requests") with { Seq = message!.Seq }, cancellation);
+                await RefuseAsync(Reply.Failed(FailureCode.UnknownAction, "a client does not accept requests") with { Seq = message!.Seq }, cancellation)
+                    .ConfigureAwait(false);
             else if (reply.Seq == seq || reply.Seq is null)
                 return new ManagerReply(manager, reply, connection.IsCshBBrain);
         }

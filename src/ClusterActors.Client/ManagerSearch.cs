@@ -112,10 +112,10 @@ internal sealed class ManagerDials(LinkDialer dialer, TimeSpan headStart, TimeSp
             if (next is { } manager)
                 waiting.Add(To(manager), manager);
             var isLast = search.FirstUntried(waiting.Values) is null;
-            var first = await Task.WhenAny(isLast && !mayAskAgain ? waiting.Keys : waiting.Keys.Append(pause));
+            var first = await Task.WhenAny(isLast && !mayAskAgain ? waiting.Keys : waiting.Keys.Append(pause)).ConfigureAwait(false);
             if (first == pause)
             {
-                await pause;
+                await pause.ConfigureAwait(false);
                 if (isLast)
                     return (search.Later(), null);
                 continue;
@@ -123,7 +123,7 @@ internal sealed class ManagerDials(LinkDialer dialer, TimeSpan headStart, TimeSp
 
             _ = _dials.Remove(waiting[first]);
             _ = waiting.Remove(first);
-            var dialed = await (Task<Dialed>)first;
+            var dialed = await ((Task<Dialed>)first).ConfigureAwait(false);
             if (dialed.Connection is not null)
                 return (search.At(dialed.Manager), dialed);
             search = search.At(dialed.Manager).Failed(dialed.Reason!);
@@ -135,12 +135,12 @@ internal sealed class ManagerDials(LinkDialer dialer, TimeSpan headStart, TimeSp
     /// <summary>Drops the unused connections.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync();
+        await _end.CancelAsync().ConfigureAwait(false);
         foreach (var dial in _dials.Values)
         {
             try
             {
-                (await dial).Connection?.Abort();
+                (await dial.ConfigureAwait(false)).Connection?.Abort();
             }
             catch (OperationCanceledException)
             {
@@ -163,7 +163,7 @@ internal sealed class ManagerDials(LinkDialer dialer, TimeSpan headStart, TimeSp
         var start = time.GetTimestamp();
         try
         {
-            return new Dialed(manager, await dialer.DialAsync(manager, limit, _end.Token), null, time.GetElapsedTime(start));
+            return new Dialed(manager, await dialer.DialAsync(manager, limit, _end.Token).ConfigureAwait(false), null, time.GetElapsedTime(start));
         }
         catch (LinkException failure)
         {

@@ -35,7 +35,8 @@ public sealed class OriginReader : IAsyncDisposable
     {
         settings ??= new ClientSettings();
         var request = new BackupStreamRequest(origin, by, StreamUse.Read);
-        return new OriginReader(await BackupStream.OpenAsync(worker, request, settings, time ?? TimeProvider.System, cancellation), settings.Timeout);
+        var stream = await BackupStream.OpenAsync(worker, request, settings, time ?? TimeProvider.System, cancellation).ConfigureAwait(false);
+        return new OriginReader(stream, settings.Timeout);
     }
 
     /// <summary>Reads the next entries in key order.</summary>
@@ -46,8 +47,8 @@ public sealed class OriginReader : IAsyncDisposable
     /// <exception cref="WorkerUnreachableException">The connection has ended, or no reply arrived in time.</exception>
     public async Task<BackupMessage.Fetched> ReadAsync(ReadOnlyMemory<byte> after, CancellationToken cancellation = default)
     {
-        await _stream.SendAsync(new BackupMessage.FetchEntries(after, MaxPageBytes), _timeout, cancellation);
-        return await _stream.ReceiveAsync<BackupMessage.Fetched>(_timeout + ExtraPageTime, cancellation);
+        await _stream.SendAsync(new BackupMessage.FetchEntries(after, MaxPageBytes), _timeout, cancellation).ConfigureAwait(false);
+        return await _stream.ReceiveAsync<BackupMessage.Fetched>(_timeout + ExtraPageTime, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Closes the stream.</summary>
@@ -66,8 +67,8 @@ public sealed class OriginReader : IAsyncDisposable
 
     private async Task<string?> AskAsync(BackupMessage request, CancellationToken cancellation)
     {
-        await _stream.SendAsync(request, _timeout, cancellation);
-        var reply = await _stream.ReceiveAsync<BackupMessage.Paused>(_timeout, cancellation);
+        await _stream.SendAsync(request, _timeout, cancellation).ConfigureAwait(false);
+        var reply = await _stream.ReceiveAsync<BackupMessage.Paused>(_timeout, cancellation).ConfigureAwait(false);
         KeepOpen();
         return reply.Refused;
     }

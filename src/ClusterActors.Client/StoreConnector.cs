@@ -56,11 +56,11 @@ internal sealed class StoreConnector : IAsyncDisposable
         {
             for (var attempt = 0; ; attempt++)
             {
-                var link = await LinkAsync(either.Token);
+                var link = await LinkAsync(either.Token).ConfigureAwait(false);
                 try
                 {
                     // A send to a frozen worker can block, and is not cancelable.
-                    var reply = await link.Pipeline.AskAsync(write, either.Token, Sending).WaitAsync(either.Token);
+                    var reply = await link.Pipeline.AskAsync(write, either.Token, Sending).WaitAsync(either.Token).ConfigureAwait(false);
                     if (!(IsTemporary(reply) || (reply.Code == DataCode.Timeout && !isWrite)))
                         return reply;
                     reason = $"The worker at {link.Worker.Dialed} refused: {reply.Msg?.TrimEnd('.')}.";
@@ -73,7 +73,7 @@ internal sealed class StoreConnector : IAsyncDisposable
                 }
 
                 isSent = false;
-                await Task.Delay(Pause(attempt), _time, either.Token);
+                await Task.Delay(Pause(attempt), _time, either.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
@@ -88,16 +88,16 @@ internal sealed class StoreConnector : IAsyncDisposable
     /// <summary>Watches a key or a prefix on each connection in turn. Every new start is reported as a reset.</summary>
     public async IAsyncEnumerable<WatchEvent> WatchAsync(WatchTarget target, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        for (var attempt = 0; await LinkOrEndAsync(cancellation) is { } link; attempt++)
+        for (var attempt = 0; await LinkOrEndAsync(cancellation).ConfigureAwait(false) is { } link; attempt++)
         {
             var watch = new StoreWatch(target);
             try
             {
-                if (await TryStartAsync(link, watch, cancellation))
+                if (await TryStartAsync(link, watch, cancellation).ConfigureAwait(false))
                 {
                     attempt = 0;
                     yield return watch.Reset;
-                    while (await watch.ReadAsync(cancellation) is { } change)
+                    while (await watch.ReadAsync(cancellation).ConfigureAwait(false) is { } change)
                         yield return change;
                 }
             }
@@ -107,14 +107,14 @@ internal sealed class StoreConnector : IAsyncDisposable
                 _ = link.RemoveAsync(watch);
             }
 
-            await Task.Delay(Pause(attempt), _time, cancellation);
+            await Task.Delay(Pause(attempt), _time, cancellation).ConfigureAwait(false);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _disposed.CancelAsync();
-        await _running;
+        await _disposed.CancelAsync().ConfigureAwait(false);
+        await _running.ConfigureAwait(false);
     }
 
     private static bool IsTemporary(DataReply reply) => reply.Code is DataCode.Unavailable or DataCode.NotReady;
@@ -125,7 +125,7 @@ internal sealed class StoreConnector : IAsyncDisposable
     {
         try
         {
-            var reply = await link.AddAsync(watch, cancellation);
+            var reply = await link.AddAsync(watch, cancellation).ConfigureAwait(false);
             return reply.IsOk || (IsTemporary(reply) || reply.Code == DataCode.Timeout ? false : throw StoreRequestException.Of(reply));
         }
         catch (ConnectionLostException)
@@ -145,7 +145,7 @@ internal sealed class StoreConnector : IAsyncDisposable
     {
         try
         {
-            return await LinkAsync(cancellation);
+            return await LinkAsync(cancellation).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {
@@ -159,14 +159,14 @@ internal sealed class StoreConnector : IAsyncDisposable
         {
             for (var failures = 0; ; failures++)
             {
-                if (await TryConnectAsync() is { } link)
+                if (await TryConnectAsync().ConfigureAwait(false) is { } link)
                 {
                     var since = _time.GetTimestamp();
-                    await link.Pipeline.Closed.WaitAsync(_disposed.Token);
+                    await link.Pipeline.Closed.WaitAsync(_disposed.Token).ConfigureAwait(false);
                     failures = _time.GetElapsedTime(since) >= StableAfter ? 0 : failures;
                 }
 
-                await Task.Delay(Pause(failures), _time, _disposed.Token);
+                await Task.Delay(Pause(failures), _time, _disposed.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (_disposed.IsCancellationRequested)
@@ -174,7 +174,7 @@ internal sealed class StoreConnector : IAsyncDisposable
             _next.SetException(new ObjectDisposedException(nameof(FleetStoreClient)));
             _ = _next.Task.Exception;
             if (_link is { } link)
-                await link.Pipeline.DisposeAsync();
+                await link.Pipeline.DisposeAsync().ConfigureAwait(false);
         }
     }
 
@@ -182,7 +182,7 @@ internal sealed class StoreConnector : IAsyncDisposable
     {
         try
         {
-            var link = _link = new StoreLink(await _connect(_disposed.Token));
+            var link = _link = new StoreLink(await _connect(_disposed.Token).ConfigureAwait(false));
             _lastFailure = null;
             TakeWaiting().SetResult(link);
             return link;

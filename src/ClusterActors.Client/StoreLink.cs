@@ -28,11 +28,12 @@ internal sealed class StoreLink
     /// <exception cref="ConnectionLostException">The connection has ended.</exception>
     public async Task<DataReply> AddAsync(StoreWatch watch, CancellationToken cancellation)
     {
-        await _changing.WaitAsync(cancellation);
+        await _changing.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
             Volatile.Write(ref _watches, _watches.Add(watch));
-            return await Pipeline.AskAsync((writer, seq) => DataRequestWriter.WriteWatch(writer, seq, watch.Target.Name, watch.Target.IsPrefix), cancellation);
+            return await Pipeline.AskAsync((writer, seq) => DataRequestWriter.WriteWatch(writer, seq, watch.Target.Name, watch.Target.IsPrefix), cancellation)
+                .ConfigureAwait(false);
         }
         finally
         {
@@ -43,13 +44,14 @@ internal sealed class StoreLink
     /// <summary>Removes a watch. The worker has one watch per target, which ends with the last local one.</summary>
     public async Task RemoveAsync(StoreWatch watch)
     {
-        await _changing.WaitAsync();
+        await _changing.WaitAsync().ConfigureAwait(false);
         try
         {
             Volatile.Write(ref _watches, _watches.Remove(watch));
             if (_watches.All(other => other.Target != watch.Target))
                 await Pipeline.AskAsync(
-                    (writer, seq) => DataRequestWriter.WriteUnwatch(writer, seq, watch.Target.Name, watch.Target.IsPrefix), CancellationToken.None);
+                    (writer, seq) => DataRequestWriter.WriteUnwatch(writer, seq, watch.Target.Name, watch.Target.IsPrefix), CancellationToken.None)
+                        .ConfigureAwait(false);
         }
         catch (ConnectionLostException)
         {

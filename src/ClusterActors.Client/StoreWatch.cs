@@ -84,7 +84,7 @@ internal sealed class StoreWatch(WatchTarget target)
     /// <returns>The next event, or <see langword="null"/> after the last one.</returns>
     public async ValueTask<WatchEvent?> ReadAsync(CancellationToken cancellation)
     {
-        while (await _events.Reader.WaitToReadAsync(cancellation))
+        while (await _events.Reader.WaitToReadAsync(cancellation).ConfigureAwait(false))
         {
             if (!_events.Reader.TryRead(out var change))
                 continue;

@@ -47,7 +47,7 @@ public sealed class WorkerConnection : IAsyncDisposable
     {
         try
         {
-            return await _connection.ReceiveAsync(cancellation);
+            return await _connection.ReceiveAsync(cancellation).ConfigureAwait(false);
         }
         catch (LinkException failure)
         {
@@ -58,15 +58,15 @@ public sealed class WorkerConnection : IAsyncDisposable
     /// <summary>Closes the connection.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _watch.DisposeAsync();
-        await _connection.DisposeAsync();
+        await _watch.DisposeAsync().ConfigureAwait(false);
+        await _connection.DisposeAsync().ConfigureAwait(false);
     }
 
     private async Task SendAsync(Opcode opcode, ReadOnlyMemory<byte> payload, CancellationToken cancellation)
     {
         try
         {
-            await _connection.SendAsync(opcode, payload.Span, cancellation);
+            await _connection.SendAsync(opcode, payload.Span, cancellation).ConfigureAwait(false);
         }
         catch (LinkException failure)
         {
