@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Akka.Hosting;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
@@ -178,6 +179,8 @@ public static class NodeRegistration
         ArgumentNullException.ThrowIfNull(settings);
         PackageVersions.Check();
         var stores = new OriginStores(settings.Node, BootClock.Instance);
+        if (handler is null && ConfigurationSummary.OpenData(settings) is { } warning)
+            builder.WithActors((system, _) => system.Log.Warning("{Warning}", warning));
         handler = settings.RunsWorker ? handler ?? HandlerServices.Named(settings.Worker.Handler, stores) : null;
 
         // The section may name types of the handler, which is loaded by now.

@@ -31,7 +31,7 @@ public static class ConfigurationSummary
             Dials(settings),
             Http(settings.Http),
             .. Commands(settings),
-            .. Warnings(settings).Select(warning => $"Warning: {warning}"),
+            .. Warnings(settings).Append(OpenData(settings)).OfType<string>().Select(warning => $"Warning: {warning}"),
             .. Changes(settings),
         ];
     }
@@ -123,6 +123,22 @@ public static class ConfigurationSummary
             ? $"Other nodes are given the address {advertised}, but the cluster ports listen on {bound}. "
                 + $"To run several nodes on one machine, give all of them the address {bound}, and each its own ports."
             : null;
+    }
+
+    /// <summary>Returns a warning if <c>worker.handler</c> serves a store to the network without authentication; otherwise null.</summary>
+    /// <remarks>It is not one of the <see cref="Warnings"/>, because a program can replace that handler in its code.</remarks>
+    internal static string? OpenData(NodeSettings settings)
+    {
+        var servesData = settings is { RunsWorker: true, Worker.Handler: "data" or "store" };
+
+        // Without a configured port, the common TLS settings apply to the one that a command opens.
+        var needsCertificate = settings.Ports.DefaultIfEmpty().All(port => settings.Tls.Of(port)?.ClientCertificates == ClientCertificateDemand.Require);
+        if (!servesData || IPAddress.IsLoopback(settings.BusinessBindAddress) || settings.Tokens.Keys.Length > 0 || needsCertificate)
+            return null;
+        return $"With worker.handler = {settings.Worker.Handler}, anyone who reaches a client port can read, change and delete the stored data. "
+            + $"The client ports listen on {Where(settings.BusinessBindAddress)}, and clients do not need the fleet's secret. "
+            + "Require tokens (tokens.keys) or certificates (tls.clientCertificates = require), set worker.handler to your own handler, "
+            + "or restrict the ports with bind or a firewall.";
     }
 
     private static string? MissingSecret(NodeSettings settings)
@@ -257,7 +273,7 @@ public static class ConfigurationSummary
     }
 
     private static string Where(IPAddress address) =>
-        IPAddress.IsLoopback(address) ? $"loopback only ({address})" : "every address of this machine";
+        IPAddress.IsLoopback(address) ? $"loopback only ({address})" : address.Equals(IPAddress.IPv6Any) ? "every address of this machine" : $"{address} only";
 }
 
 /// <summary>A setting that differs from its default.</summary>

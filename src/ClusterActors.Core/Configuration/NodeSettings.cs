@@ -160,8 +160,13 @@ public sealed record NodeSettings
     /// The address that client ports bind to. By default it is loopback if <see cref="Host"/> is. Otherwise it is all IPv4 and
     /// IPv6 addresses, because <see cref="Host"/> may belong to a router or to the container's host.
     /// </summary>
-    public IPAddress BusinessBindAddress =>
-        Bind == BindScope.Any || (Bind == BindScope.Auto && !IsLoopbackHost) ? IPAddress.IPv6Any : Loopback;
+    public IPAddress BusinessBindAddress => Bind switch
+    {
+        BindScope.Any => IPAddress.IPv6Any,
+        BindScope.Auto when !IsLoopbackHost => IPAddress.IPv6Any,
+        BindScope.Host when IPAddress.TryParse(Host, out var address) => address,
+        _ => Loopback,
+    };
 
     /// <summary>
     /// The address that the cluster port and Akka.Remote bind to (PROTOCOL.md section 6). It is loopback unless the node
@@ -309,6 +314,9 @@ public enum BindScope
     /// All IPv4 and IPv6 addresses, regardless of the advertised one. Use it in a container with published ports.
     /// </summary>
     Any,
+
+    /// <summary>Only the advertised address, which must be an IP address of this machine.</summary>
+    Host,
 }
 
 /// <summary>Section <c>compat</c>: compatibility with CshBBrain servers and their clients (PROTOCOL.md section 5).</summary>

@@ -32,7 +32,7 @@ internal static class NodeSettingsReader
             Node = reader.Text("node", NodeFolder.Allowed, IsNodeOrEmpty),
             Host = reader.Text("host", "an IP address or DNS name that others can reach", IsReachableHost),
             PublicAddress = reader.Text("publicAddress", PublicAddress.Form, text => PublicAddress.TryParse(text, out _)),
-            Bind = reader.Choice("bind", ("auto", BindScope.Auto), ("loopback", BindScope.Loopback), ("any", BindScope.Any)),
+            Bind = reader.Choice("bind", ("auto", BindScope.Auto), ("loopback", BindScope.Loopback), ("any", BindScope.Any), ("host", BindScope.Host)),
             Ports = reader.List("port", "a list of ports from 0 to 65535", SettingParsers.Integer(0, IPEndPoint.MaxPort)),
             ClustersSwitch = reader.ZeroOrOne("clustersSwitch"),
             ClustersPort = reader.Integer("clustersPort", 0, IPEndPoint.MaxPort),

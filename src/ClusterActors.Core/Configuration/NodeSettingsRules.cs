@@ -1,3 +1,4 @@
+using System.Net;
 using ClusterActors.Actors.Configuration;
 
 namespace ClusterActors.Core.Configuration;
@@ -21,6 +22,12 @@ internal static class NodeSettingsRules
 
     private static void CheckPorts(NodeSettings settings, Refusal refuse)
     {
+        // A name can stand for several addresses, and they can change while the node runs.
+        if (settings is { Bind: BindScope.Host, IsLoopbackHost: false } && !IPAddress.TryParse(settings.Host, out _))
+        {
+            refuse("bind", $"it needs an IP address, but host is the name {settings.Host}", "auto, loopback or any, unless host is an IP address", "host");
+        }
+
         // Zero may be repeated: each one is a different free port.
         if (FirstDuplicate(settings.Ports.Where(port => port > 0)) is { } twice)
         {

@@ -50,7 +50,11 @@ internal static class HealthCommand
                 return await GetAsync(settings.Http, isLiveness ? "livez" : "readyz", limit.Token);
 
             // The cluster port is open while a restore keeps the client ports closed.
-            int[] ports = [.. settings.Ports.Take(1).Append(settings.ClustersSwitch ? settings.ClustersPort : 0).Where(port => port > 0)];
+            var address = settings.Bind == BindScope.Host ? settings.BusinessBindAddress : IPAddress.Loopback;
+            var ports = settings.Ports.Take(1).Select(port => new IPEndPoint(address, port))
+                .Append(new IPEndPoint(IPAddress.Loopback, settings.ClustersSwitch ? settings.ClustersPort : 0))
+                .Where(endpoint => endpoint.Port > 0)
+                .ToArray();
             if (!isLiveness || ports.Length == 0)
                 return "The node cannot be checked without a fixed HTTP port. Set http.enabled = on and an http.port other than 0.";
             await ConnectToAnyAsync(ports, limit.Token);
@@ -70,12 +74,12 @@ internal static class HealthCommand
         }
     }
 
-    private static async Task ConnectToAnyAsync(int[] ports, CancellationToken cancellation)
+    private static async Task ConnectToAnyAsync(IPEndPoint[] ports, CancellationToken cancellation)
     {
         try
         {
             using var client = new TcpClient();
-            await client.ConnectAsync(IPAddress.Loopback, ports[0], cancellation);
+            await client.ConnectAsync(ports[0], cancellation);
         }
         catch (SocketException) when (ports.Length > 1)
         {

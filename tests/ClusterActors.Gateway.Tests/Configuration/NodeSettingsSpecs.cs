@@ -137,5 +137,16 @@ public class NodeSettingsSpecs
         [InlineData("192.168.1.5", "loopback", "127.0.0.1")]
         public void Client_ports_follow_the_bind_setting_regardless_of_the_host(string host, string bind, string business) =>
             Assert.Equal(IPAddress.Parse(business), Loading.Sets($"host={host}", $"bind={bind}").BusinessBindAddress);
+
+        [Theory]
+        [InlineData("192.168.1.5", "192.168.1.5")]
+        [InlineData("fd00::5", "fd00::5")]
+        [InlineData("localhost", "127.0.0.1")]
+        public void Client_ports_can_listen_on_the_host_alone(string host, string business) =>
+            Assert.Equal(IPAddress.Parse(business), Loading.Sets($"host=\"{host}\"", "bind=host").BusinessBindAddress);
+
+        [Fact]
+        public void Client_ports_cannot_listen_on_a_name() => Assert.Contains(
+            "host is the name worker-1", Assert.Single(Loading.Errors(() => Loading.Sets("host=worker-1", "bind=host"))).Sentence, StringComparison.Ordinal);
     }
 }
