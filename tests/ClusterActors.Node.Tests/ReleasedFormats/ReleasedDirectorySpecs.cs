@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using ClusterActors.FormatWriter;
 using ClusterActors.FormatWriter.Contents;
 using ClusterActors.TestSupport;
@@ -16,9 +15,7 @@ public sealed class ReleasedDirectorySpecs(ITestOutputHelper output)
     [Fact]
     public void The_last_release_has_an_archive_and_all_archives_stay_small()
     {
-        var last = Regex.Match(File.ReadAllText(Path.Combine(Repository.Root, ".ci", "previous-release")), @"\w{40} # (\d+\.\d+)").Groups[1].Value;
-
-        Assert.Contains($"{last}.tar.gz", ReleasedData.Archives.Select(Path.GetFileName));
+        Assert.Contains($"{Repository.LastRelease}.tar.gz", ReleasedData.Archives.Select(Path.GetFileName));
         Assert.InRange(ReleasedData.Archives.Sum(file => new FileInfo(file).Length), 1, 3_000_000);
     }
 

@@ -1,4 +1,5 @@
 using ClusterActors.SignalR.Tests.Contract;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.SignalR.Tests.Released;
 
@@ -21,9 +22,10 @@ public static class Recordings
 
         var releases = new DirectoryInfo(Folder).GetDirectories();
         var version = typeof(HubHandler).Assembly.GetName().Version!;
+        var previous = version.Minor == 0 ? Repository.LastRelease : new Version(version.Major, version.Minor - 1);
         Assert.True(
-            version.Minor == 0 || releases.Any(release => release.Name == $"{version.Major}.{version.Minor - 1}"),
-            "The previous release has no recordings. Run tests/ClusterActors.SignalR.Tests/Released/record.");
+            releases.Any(release => release.Name == previous.ToString()),
+            $"Release {previous} has no recordings. Run tests/ClusterActors.SignalR.Tests/Released/record.");
         var differences = releases.SelectMany(release => DifferencesFrom(release, program, now)).ToList();
         Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
