@@ -1,6 +1,9 @@
+using System.Formats.Tar;
 using System.IO.Compression;
 using System.Reflection.PortableExecutable;
+using System.Text.RegularExpressions;
 using System.Xml.Linq;
+using ClusterActors.Architecture.Tests;
 using ClusterActors.Node.Tests.Manual;
 
 namespace ClusterActors.PackageTests;
@@ -15,9 +18,12 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
 
         public string Root => _folder.Path;
 
+        public string Output { get; private set; } = "";
+
         public async Task InitializeAsync()
         {
-            await Programs.DotnetAsync(Repository.Root, "pack", "-o", Within("packages"), "--artifacts-path", Within("build"), Tools.WithCompilerServer);
+            Output = await Programs.DotnetAsync(
+                Repository.Root, "pack", "-o", Within("packages"), "--artifacts-path", Within("build"), Tools.WithCompilerServer);
             await File.WriteAllTextAsync(Within("nuget.config"), """
                 <configuration>
                   <config><add key="globalPackagesFolder" value="cache" /></config>
@@ -188,6 +194,70 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
         Assert.Subset(
             manifests.Select(manifest => manifest["id"].Single().Value).ToHashSet(),
             needed.Where(id => id.StartsWith("ClusterActors.", StringComparison.Ordinal)).ToHashSet());
+    }
+
+    // Advisories and the end of support depend on the day, and not on the source.
+    [Fact]
+    public void Packing_prints_no_warning() => Assert.DoesNotMatch(@"\bwarning (?!NU190|NETSDK1138)", _packages.Output);
+
+    [Fact]
+    public void The_release_procedure_pushes_every_package_after_those_that_it_needs()
+    {
+        var loop = Regex.Match(File.ReadAllText(Repository.PathOf("CONTRIBUTING.md")), "for name in ([^;]+);").Groups[1].Value;
+        var order = Regex.Matches(loop, @"[\w.-]+").Select(name => $"ClusterActors.{name.Value}").ToList();
+
+        Assert.All(Directory.GetFiles(_packages.Within("packages"), "*.nupkg"), file =>
+        {
+            // The workflow packs the tool on Linux x64.
+            var manifest = Regex.Replace(Read(file, ".nuspec"), @"Node\.\w+-[\w-]+", "Node.linux-x64");
+            var position = order.IndexOf(Regex.Match(manifest, "<id>(.+)</id>").Groups[1].Value);
+            Assert.NotEqual(-1, position);
+            Assert.DoesNotContain(order[position..], later => manifest.Contains($"dependency id=\"{later}\"", StringComparison.Ordinal));
+        });
+    }
+
+    [Fact]
+    public void No_package_forces_our_version_of_LightningDB_on_Akka() => Assert.DoesNotContain(
+        Directory.GetFiles(_packages.Within("packages"), "*.nupkg"), file => Read(file, ".nuspec").Contains("id=\"LightningDB\"", StringComparison.Ordinal));
+
+    [Fact]
+    public async Task Every_reference_of_a_published_application_resolves()
+    {
+        var version = typeof(PackageSpecs).Assembly.GetName().Version!.ToString(3);
+        var folder = Directory.CreateDirectory(_packages.Within("everything")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), "System.Console.WriteLine();");
+        await File.WriteAllTextAsync(Path.Combine(folder, "Everything.csproj"), $"""
+            <Project Sdk="Microsoft.NET.Sdk.Web">
+              <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="ClusterActors.SignalR;ClusterActors.SignalR.Client;ClusterActors.Web" Version="{version}" />
+                <PackageReference Include="ClusterActors.PostgreSql;ClusterActors.Testing" Version="{version}" />
+              </ItemGroup>
+            </Project>
+            """);
+
+        var output = await Programs.DotnetAsync(folder, "publish", "--ucr", "-o", "app");
+
+        // A package source that lacks Akka's version of LightningDB supplies a newer one.
+        var isReplaced = Regex.IsMatch(output, "NU1603.*LightningDB");
+        using var application = new ProgramFolder(Path.Combine(folder, "app"));
+        var unresolved = application.FindUnresolved()
+            .Where(line => !(isReplaced && line.StartsWith("Akka.DistributedData.LightningDB:", StringComparison.Ordinal))).ToList();
+        Assert.NotEmpty(application.ReferencesOf("ClusterActors.SignalR"));
+        Assert.True(unresolved.Count == 0, string.Join('\n', unresolved));
+    }
+
+    [Fact]
+    public void The_package_for_npm_has_no_entry_for_a_folder()
+    {
+        using var file = File.OpenRead(Assert.Single(Directory.GetFiles(_packages.Within("packages"), "clusteractors-*.tgz")));
+        using var archive = new TarReader(new GZipStream(file, CompressionMode.Decompress));
+        var types = new HashSet<TarEntryType>();
+
+        while (archive.GetNextEntry() is { } entry)
+            types.Add(entry.EntryType);
+
+        Assert.Equal(TarEntryType.RegularFile, Assert.Single(types));
     }
 
     [Fact]

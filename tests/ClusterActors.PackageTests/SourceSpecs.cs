@@ -1,3 +1,6 @@
+using System.Text.Json.Nodes;
+using System.Xml.Linq;
+
 namespace ClusterActors.PackageTests;
 
 /// <summary>A project that has this repository in a folder of its own, as a submodule or a clone, builds with what it takes from there.</summary>
@@ -35,6 +38,37 @@ public sealed class SourceSpecs : IDisposable
         await WriteAsync("Shop/Caller.cs", "public sealed record Caller(ClusterActors.Client.FleetClient Fleet);");
 
         await BuildWithAsync("ClusterActors.Client", "-p:RunAnalyzersDuringBuild=true");
+    }
+
+    [SkippableTheory]
+    [InlineData("git@github.com:shop/fleet.git", "https://github.com/shop/fleet/blob/COMMIT/docs/README.md")]
+    [InlineData("https://ann:password@git.example.com/fleet.git", "https://git.example.com/fleet")]
+    [InlineData("/srv/git/fleet.git", null)]
+    public async Task The_packages_of_a_clone_link_to_its_remote(string remote, string? link)
+    {
+        Skip.IfNot(Tools.Has("git"), "needs git");
+        await CopyAsync(_folder.Path);
+        await GitAsync("init");
+        await GitAsync("remote", "add", "origin", remote);
+        await GitAsync("-c", "user.name=Ann", "-c", "user.email=ann@example.com", "-c", "commit.gpgSign=false", "commit", "--allow-empty", "-m", "Begin");
+        link = link?.Replace("COMMIT", await GitAsync("rev-parse", "HEAD"), StringComparison.Ordinal);
+
+        // The manifests need no compiler.
+        await Programs.DotnetAsync(
+            _folder.Path, "msbuild", "src/ClusterActors.Client", "-restore", "-t:Pack",
+            "-p:Configuration=Debug,NoBuild=true,IncludeBuildOutput=false,IncludeSymbols=false,NoPackageAnalysis=true");
+
+        var output = Path.Combine(_folder.Path, "src/ClusterActors.Client/obj/Debug");
+        var manifest = XDocument.Load(Assert.Single(Directory.GetFiles(output, "*.nuspec")));
+        Assert.Equal(link, manifest.Descendants().SingleOrDefault(element => element.Name.LocalName == "projectUrl")?.Value);
+        Assert.Equal(link, (string?)JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(output, "net10.0/npm/package/package.json")))!["homepage"]);
+
+        async Task<string> GitAsync(params string[] arguments)
+        {
+            var (exitCode, text) = await Tools.RunAsync("git", _folder.Path, arguments);
+            Assert.True(exitCode == 0, text);
+            return text.Trim();
+        }
     }
 
     private async Task BuildWithAsync(string project, params string[] options)
