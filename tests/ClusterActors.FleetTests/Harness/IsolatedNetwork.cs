@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Text.Json;
 
 namespace ClusterActors.FleetTests.Harness;
 
@@ -28,6 +29,9 @@ public sealed class IsolatedNetwork : IAsyncDisposable
     /// <summary>The address of each server.</summary>
     public IReadOnlyList<string> Hosts { get; private set; } = [];
 
+    /// <summary>The address at which the servers reach the tests' own process.</summary>
+    public string TestHost => $"{_net}.1";
+
     /// <summary>Why there can be none here; null when there can.</summary>
     public static Task<string?> WhyNotAsync() => Reason.Value;
 
@@ -49,6 +53,27 @@ public sealed class IsolatedNetwork : IAsyncDisposable
 
     /// <summary>The program that starts a server in its place.</summary>
     public IReadOnlyList<string> Within(int server) => ["ip", "netns", "exec", Space(server)];
+
+    /// <summary>Runs a command in a server's namespace, and returns its output.</summary>
+    public Task<string> RunAsync(int server, params string[] command) => IpAsync(["netns", "exec", Space(server), .. command]);
+
+    /// <summary>Limits both directions of a server's link, with a queue of 50 ms.</summary>
+    public async Task LimitAsync(int server, int kilobitsPerSecond)
+    {
+        string[] shape = ["root", "tbf", "rate", $"{kilobitsPerSecond}kbit", "burst", "32kb", "latency", "50ms"];
+        await RunAsync(server, ["tc", "qdisc", "replace", "dev", "eth0", .. shape]);
+        await IpAsync(["netns", "exec", $"{_name}-hub", "tc", "qdisc", "replace", "dev", $"to-{server}", .. shape]);
+
+        // Most Linux systems have this congestion control. Others treat a narrow link quite differently.
+        await IpAsync("-n", Space(server), "route", "replace", $"{_net}.0/24", "dev", "eth0", "congctl", "cubic");
+    }
+
+    /// <summary>Returns the bytes that the network has carried so far.</summary>
+    public async Task<long> CountBytesAsync()
+    {
+        var links = JsonElement.Parse(await IpAsync("-n", $"{_name}-hub", "-json", "-stats", "link", "show", "type", "veth"));
+        return links.EnumerateArray().Sum(link => link.GetProperty("stats64").GetProperty("rx").GetProperty("bytes").GetInt64());
+    }
 
     /// <summary>What one sends to the other vanishes.</summary>
     public async Task CutAsync(int from, int to)
@@ -97,10 +122,11 @@ public sealed class IsolatedNetwork : IAsyncDisposable
         return made == 0 && mounted == 0 ? null : $"no namespaces can be made here: {network} {mount}";
     }
 
-    private static async Task IpAsync(params string[] arguments)
+    private static async Task<string> IpAsync(params string[] arguments)
     {
         var (code, output) = await Tools.RunAsync("ip", "/", arguments);
         Assert.True(code == 0, $"ip {string.Join(' ', arguments)}: {output}");
+        return output;
     }
 
     private string Space(int server) => $"{_name}-{server}";
@@ -123,7 +149,7 @@ public sealed class IsolatedNetwork : IAsyncDisposable
 
         await IpAsync("link", "add", _name, "type", "veth", "peer", "name", "to-tests", "netns", hub);
         await IpAsync("-n", hub, "link", "set", "to-tests", "master", "bridge", "up");
-        await IpAsync("addr", "add", $"{_net}.1/24", "dev", _name);
+        await IpAsync("addr", "add", $"{TestHost}/24", "dev", _name);
         await IpAsync("link", "set", _name, "up");
         Hosts = [.. Enumerable.Range(2, servers).Select(last => IPAddress.Parse($"{_net}.{last}").ToString())];
     }

@@ -11,8 +11,7 @@ public sealed class FleetLifeSpecs(PostgreSqlServer server, ITestOutputHelper ou
 
     private readonly LifeJournal _journal = new();
 
-    public static TheoryData<int> SoakSeeds =>
-        [.. Environment.GetEnvironmentVariable("CLUSTERACTORS_LIFE_SEEDS")?.Split(',').Select(seed => int.Parse(seed, null)) ?? Enumerable.Range(1, 8)];
+    public static TheoryData<int> SoakSeeds => [.. LifePlan.SelectedSeeds(defaultCount: 8)];
 
     // The plan is spelled out, so that a change of LifePlan cannot take these episodes out of CI unnoticed.
     [SkippableTheory]
@@ -42,14 +41,14 @@ public sealed class FleetLifeSpecs(PostgreSqlServer server, ITestOutputHelper ou
         try
         {
             _journal.Step($"{plan}");
-            fleet.Launch([.. fleet.Nodes.Select(node => node.Index)], Comeback.Same);
+            fleet.LaunchAll();
             await HealsAsync();
             foreach (var episode in plan.Episodes)
             {
                 await using var players = new LifePlayers(fleet, _journal);
                 if (episode.Fault == Fault.Stop)
                     await players.JoinAsync(episode.Victims.Select(index => fleet.Nodes[index]));
-                await SufferAsync(fleet, episode);
+                await new ProcessFaults(fleet, _journal).SufferAsync(episode);
                 await HealsAsync();
                 await players.AssertSavedOnceAsync();
             }
@@ -75,45 +74,5 @@ public sealed class FleetLifeSpecs(PostgreSqlServer server, ITestOutputHelper ou
             await checks.IsHealthyAsync();
             _journal.Step("  healthy");
         }
-    }
-
-    // The delays belong to the fault. No check depends on what the fleet gets done meanwhile.
-    private async Task SufferAsync(LifeFleet fleet, Episode episode)
-    {
-        _journal.Step($"{episode} (away for {episode.Absence.TotalSeconds:0.0} s)");
-        NodeProcess[] victims = [.. episode.Victims.Select(index => fleet.Nodes[index].Process)];
-        if (episode.Fault is not (Fault.Kill or Fault.Freeze))
-            Send(Signal.Terminate, victims);
-        if (episode.Fault is Fault.KillDuringStop or Fault.FreezeDuringStop)
-            await Task.Delay(episode.Moment);
-        if (episode.Fault is Fault.Kill or Fault.KillDuringStop)
-            Send(Signal.Kill, victims);
-        if (episode.Fault is Fault.Freeze or Fault.FreezeDuringStop)
-        {
-            // The other stopping nodes must get by without the frozen one.
-            var frozen = episode.Fault == Fault.Freeze ? victims : victims[..1];
-            Send(Signal.Stop, frozen);
-            await Task.Delay(episode.Absence);
-            Send(Signal.Continue, frozen);
-        }
-
-        if (episode.Fault == Fault.Freeze)
-            return;
-        var codes = await Task.WhenAll(victims.Select(victim => victim.EndAsync()));
-        _journal.Step("  ended");
-        _journal.Require(episode.Fault is Fault.Kill or Fault.KillDuringStop || codes.All(code => code == 0), $"the exit codes are {string.Join(", ", codes)}");
-        if (episode.Fault != Fault.FreezeDuringStop)
-            await Task.Delay(episode.Absence);
-        fleet.Launch(episode.Victims, episode.Comeback);
-        if (episode.DuringJoin is not { } interruption)
-            return;
-
-        // A node begins to join when its cluster port is open.
-        foreach (var node in episode.Victims.Select(index => fleet.Nodes[index]))
-            await _journal.UntilAsync(() => node.Process.CountThreads($"accept-{node.Address.ClusterPort}") > 0 ? null : $"{node.Name} has no cluster port");
-        await Task.Delay(episode.Moment);
-        await SufferAsync(fleet, interruption);
-
-        static void Send(Signal signal, NodeProcess[] processes) => Array.ForEach(processes, process => process.SendIfRunning(signal));
     }
 }

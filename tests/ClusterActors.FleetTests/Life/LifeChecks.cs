@@ -51,7 +51,37 @@ internal sealed class LifeChecks(LifeFleet fleet, LifeJournal journal) : IDispos
         await Task.WhenAll(fleet.AbandonedAddresses.SelectMany(address => new[] { address.ClusterPort, address.AkkaPort }).Select(IsNotDialedAsync));
     }
 
+    /// <summary>Waits until there is a leader, and returns it.</summary>
+    public async Task<LifeRun> FindLeaderAsync()
+    {
+        LifeRun? leader = null;
+        await using var client = fleet.ClientOf(fleet.Managers);
+        await journal.UntilAsync(async () =>
+        {
+            try
+            {
+                var view = await client.ViewAsync();
+                leader = fleet.Nodes.FirstOrDefault(node => node.Name == view.Authority);
+                return leader is null ? "there is no leader" : null;
+            }
+            catch (FleetException failure)
+            {
+                return failure.Message;
+            }
+        });
+        return leader!;
+    }
+
+    /// <summary>Whether a load balancer would send clients to a running node.</summary>
+    public async Task<bool> IsReadyAsync(LifeRun node)
+    {
+        using var response = await _http.GetAsync(ProbeOf(node));
+        return response.IsSuccessStatusCode;
+    }
+
     public void Dispose() => _http.Dispose();
+
+    private static Uri ProbeOf(LifeRun node) => new($"http://{node.Host}:{node.HttpPort}/readyz");
 
     private async Task IsNotDialedAsync(int port)
     {
@@ -75,7 +105,7 @@ internal sealed class LifeChecks(LifeFleet fleet, LifeJournal journal) : IDispos
     {
         try
         {
-            using var response = await _http.GetAsync(new Uri($"http://127.0.0.1:{node.HttpPort}/readyz"));
+            using var response = await _http.GetAsync(ProbeOf(node));
             var text = (await response.Content.ReadAsStringAsync()).Trim();
             return text is "ok" or "Healthy" ? null : $"{node.Name} is not healthy: {text}";
         }

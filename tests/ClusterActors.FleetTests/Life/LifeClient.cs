@@ -26,7 +26,7 @@ internal sealed class LifeClient(bool isHub, CancellationToken cancel) : IAsyncD
     {
         try
         {
-            await _socket.ConnectAsync(new Uri($"ws://127.0.0.1:{node.ClientPort}/life"), cancel);
+            await _socket.ConnectAsync(new Uri($"ws://{node.Host}:{node.ClientPort}/life"), cancel);
             if (isHub)
                 await SendAsync("""{"protocol":"json","version":1}""" + Separator);
             _receiving = ReceiveAsync();

@@ -9,14 +9,14 @@ namespace ClusterActors.FleetTests.Life;
 /// <summary>The ports at which other nodes reach a node.</summary>
 internal sealed record LifeAddress(int ClusterPort, int AkkaPort)
 {
-    public ServerAddress Cluster => new("127.0.0.1", ClusterPort);
-
     public static LifeAddress Next() => new(FreePort.Next(), FreePort.Next());
 }
 
 /// <summary>One process of a node. Its ports for clients are its own, so a client always knows which process it talks to.</summary>
-internal sealed record LifeRun(int Index, NodeRole Role, string Name, LifeAddress Address, string Disk)
+internal sealed record LifeRun(int Index, NodeRole Role, string Name, string Host, LifeAddress Address, string Disk)
 {
+    public ServerAddress Cluster => new(Host, Address.ClusterPort);
+
     public int ClientPort { get; init; }
 
     public int HttpPort { get; init; }
@@ -28,12 +28,16 @@ internal sealed record LifeRun(int Index, NodeRole Role, string Name, LifeAddres
 /// <param name="plan">The plan.</param>
 /// <param name="database">The connection string, if the fleet runs on PostgreSQL.</param>
 /// <param name="journal">Receives the steps.</param>
-internal sealed class LifeFleet(LifePlan plan, string? database, LifeJournal journal) : IAsyncDisposable
+/// <param name="network">Has a server for each node. Without it, the nodes run on loopback.</param>
+internal sealed class LifeFleet(LifePlan plan, string? database, LifeJournal journal, IsolatedNetwork? network = null) : IAsyncDisposable
 {
     private readonly TemporaryFiles _folder = new();
     private readonly List<LifeRun> _runs = [];
     private readonly LifeRun[] _nodes =
-        [.. plan.Roles.Select((role, index) => new LifeRun(index, role, $"node-{index}", LifeAddress.Next(), $"disk-{index}"))];
+    [
+        .. plan.Roles.Select((role, index) =>
+            new LifeRun(index, role, $"node-{index}", network?.Hosts[index] ?? "127.0.0.1", LifeAddress.Next(), $"disk-{index}")),
+    ];
 
     /// <summary>Raised when a process has been launched.</summary>
     public event Action<LifeRun>? Launched;
@@ -63,8 +67,10 @@ internal sealed class LifeFleet(LifePlan plan, string? database, LifeJournal jou
     {
         Assert.True(SharedSecret.TryRead(SecretFile, out var secret, out var reason), reason);
         var settings = new ClientSettings { Key = plan.HasSecret ? new AccessKey(secret, AccessScope.Operator, "test") : null };
-        return new ManagerClient([.. managers.Select(manager => manager.Address.Cluster)], settings);
+        return new ManagerClient([.. managers.Select(manager => manager.Cluster)], settings);
     }
+
+    public void LaunchAll() => Launch([.. _nodes.Select(node => node.Index)], Comeback.Same);
 
     /// <summary>Launches nodes that are not running, and does not wait for them.</summary>
     public void Launch(IReadOnlyList<int> indexes, Comeback comeback)
@@ -106,9 +112,10 @@ internal sealed class LifeFleet(LifePlan plan, string? database, LifeJournal jou
         var run = node with { ClientPort = port, HttpPort = plan.HasHubs ? port : FreePort.Next() };
         string[] settings =
         [
-            $"node={run.Name}", $"clustersRole={(int)run.Role}", "host=127.0.0.1", $"clustersPort={run.Address.ClusterPort}",
+            $"node={run.Name}", $"clustersRole={(int)run.Role}", $"host={run.Host}", $"clustersPort={run.Address.ClusterPort}",
             $"akkaPort={run.Address.AkkaPort}", "links.redialMax=1s", plan.IsOnPostgreSql ? $"postgreSql.schema={Schema}" : "store.reserve=0",
             .. plan.HasSecret ? new[] { $"security.secretFile={SecretFile}" } : [],
+            .. !plan.HasSecret && network is not null ? ["security.insecure=on"] : Array.Empty<string>(),
         ];
         run = run with { Process = plan.HasHubs ? StartApplication(run, settings) : StartConsole(run, settings) };
         journal.Step($"  run {_runs.Count}: {run.Name} at {run.Address.ClusterPort} and {run.Address.AkkaPort}, with {run.Disk}");
@@ -116,23 +123,28 @@ internal sealed class LifeFleet(LifePlan plan, string? database, LifeJournal jou
         Launched?.Invoke(run);
     }
 
+    // These are arguments of env. A room that starts writes its state, so idle rooms that stop within a fault would add to the measured traffic.
+    private string[] PlaceOf(LifeRun run) => network is null ? [] : [$"{LifeHandler.DefaultIdleTimeout}=1", .. network.Within(run.Index)];
+
     private NodeProcess StartApplication(LifeRun run, string[] settings) => NodeProcess.StartTool(
-        "dotnet",
+        "env",
         _folder.Root,
         [
-            Programs.Published("ClusterActors.LifeApp"), $"--Urls=http://127.0.0.1:{run.ClientPort}", "--hostBuilder:reloadConfigOnChange=false",
+            .. PlaceOf(run), "dotnet", Programs.Published("ClusterActors.LifeApp"),
+            $"--Urls=http://{run.Host}:{run.ClientPort}", "--hostBuilder:reloadConfigOnChange=false",
             .. settings.Append($"dataDirectory={Path.Combine(_folder.Root, run.Disk)}").Select(NodeProcess.OfHost),
             database is null
-                ? NodeProcess.OfHost($"clustersServer={string.Join(',', Managers.Select(manager => manager.Address.Cluster))}")
+                ? NodeProcess.OfHost($"clustersServer={string.Join(',', Managers.Select(manager => manager.Cluster))}")
                 : $"--ConnectionStrings:Fleet={database}",
         ]);
 
-    private NodeProcess StartConsole(LifeRun run, string[] settings) => NodeProcess.Start(NodeProcess.Call(
+    private NodeProcess StartConsole(LifeRun run, string[] settings) => NodeProcess.StartWithin(["env", .. PlaceOf(run)], NodeProcess.Call(
     [
-        .. settings, $"port=[{run.ClientPort}]", $"http.port={run.HttpPort}", $"dataDirectory=\"{Path.Combine(_folder.Root, run.Disk)}\"",
+        .. settings, $"port=[{run.ClientPort}]", $"http.host={run.Host}", $"http.port={run.HttpPort}",
+        $"dataDirectory=\"{Path.Combine(_folder.Root, run.Disk)}\"",
         RoomFleet.HandlerSetting(plan.HasLocalStores ? typeof(LocalLifeHandler) : typeof(LifeHandler)),
         database is null
-            ? $"clustersServer=[{string.Join(',', Managers.Select(manager => $"\"{manager.Address.Cluster}\""))}]"
+            ? $"clustersServer=[{string.Join(',', Managers.Select(manager => $"\"{manager.Cluster}\""))}]"
             : $"postgreSql.connectionString=\"{database}\"",
     ]));
 }

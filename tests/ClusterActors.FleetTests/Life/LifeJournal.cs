@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 
 namespace ClusterActors.FleetTests.Life;
 
@@ -7,10 +8,23 @@ internal sealed class LifeJournal
 {
     private const int MaxViolations = 20;
 
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(10);
+
+    // The test's output appears only at its end, so a long run can also write to a file.
+    private readonly string? _file = Environment.GetEnvironmentVariable("CLUSTERACTORS_LIFE_LOG");
+    private readonly Lock _fileLock = new();
     private readonly ConcurrentQueue<string> _steps = new();
     private readonly ConcurrentQueue<string> _violations = new();
 
-    public void Step(string text) => _steps.Enqueue(Timed(text));
+    public void Step(string text)
+    {
+        var line = Timed(text);
+        _steps.Enqueue(line);
+        if (string.IsNullOrEmpty(_file))
+            return;
+        lock (_fileLock)
+            File.AppendAllLines(_file, [line]);
+    }
 
     /// <summary>Records a violation, which fails the next wait.</summary>
     public void Require(bool holds, string violation)
@@ -23,11 +37,18 @@ internal sealed class LifeJournal
     public Task UntilAsync(Func<Task<string?>> findProblem)
     {
         string? problem = null;
+        var silence = Stopwatch.StartNew();
         return Eventually.HoldsAsync(
             async () =>
             {
                 problem = await findProblem();
                 AssertNoViolation();
+                if (problem is not null && silence.Elapsed > ReportInterval)
+                {
+                    Step($"  waiting: {problem}");
+                    silence.Restart();
+                }
+
                 return problem is null;
             },
             () => problem!);

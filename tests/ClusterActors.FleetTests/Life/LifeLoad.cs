@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.LifeApp;
 
 namespace ClusterActors.FleetTests.Life;
 
@@ -8,8 +9,7 @@ namespace ClusterActors.FleetTests.Life;
 internal sealed class LifeLoad : IAsyncDisposable
 {
     private const int CountersPerKind = 16;
-
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private const string LateGroup = "late";
 
     private readonly LifeFleet _fleet;
     private readonly LifeJournal _journal;
@@ -32,6 +32,12 @@ internal sealed class LifeLoad : IAsyncDisposable
     /// <summary>Whether exchanges also go to the names that have left the fleet. That makes the nodes dial them.</summary>
     public bool AsksFormerNames { get; set; } = true;
 
+    /// <summary>The least time between two steps of a client.</summary>
+    public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Whether each worker has a client that joins a group for a few seconds at a time. In between, the worker has no member of that group.</summary>
+    public bool HasLatecomers { get; init; }
+
     private string[] Kinds => _fleet.Plan.HasLocalStores ? ["store", "room", "local"] : ["store", "room"];
 
     /// <summary>Waits until every feature works through every worker, and every shared counter has replied.</summary>
@@ -43,11 +49,16 @@ internal sealed class LifeLoad : IAsyncDisposable
         {
             var pairs = from peer in _fleet.Workers.Except([node]) from verb in toPeers select $"{verb} {peer.Name}";
             await WorksAsync(node, [.. Kinds, "count the members", .. pairs], now);
+            if (HasLatecomers)
+                await WorksAsync(node, ["join late"], now);
         }
 
         foreach (var counter in Enumerable.Range(0, CountersPerKind).SelectMany(key => new[] { CounterOf($"store c{key}"), CounterOf($"room c{key}") }))
             await _journal.UntilAsync(() => counter.HasServedSince(now) ? null : $"{counter.Name} does not reply");
     }
+
+    /// <summary>Whether a room call through a worker has succeeded that began after a timestamp.</summary>
+    public bool HasCalledRoomSince(LifeRun node, long timestamp) => _results.GetValueOrDefault((node.Name, "room")).WorkedAt > timestamp;
 
     /// <summary>Waits until presence no longer names a worker that does not reply.</summary>
     public async Task PresenceIsCompleteAsync()
@@ -82,6 +93,9 @@ internal sealed class LifeLoad : IAsyncDisposable
         if (!_names.Contains(node.Name))
             _names.Enqueue(node.Name);
         _clients.Add(StayConnectedAsync(node, client => ChatAsync(node, client)));
+        var random = new Random(_fleet.Plan.Seed + node.Index);
+        if (HasLatecomers)
+            _clients.Add(StayConnectedAsync(node, client => ComeLateAsync(node, client, random)));
         Repeat((client, _) => CountMembersAsync(node, client));
         if (!_fleet.Plan.HasHubs)
             Repeat((client, round) => AskAsync(node, client, round));
@@ -111,31 +125,60 @@ internal sealed class LifeLoad : IAsyncDisposable
 
     private async Task ChatAsync(LifeRun node, LifeClient client)
     {
-        var (self, heard, joinedAt) = ($"{node.Name}/{Interlocked.Increment(ref _senders)}", new Dictionary<string, long>(), long.MaxValue);
-        client.Heard += Hear;
-        if (await client.RunAsync("join") is not ["ok"])
+        var self = $"{node.Name}/{Interlocked.Increment(ref _senders)}";
+        client.Heard += (sender, number) =>
+        {
+            var said = _said[(sender, number)];
+            Note(node, $"hear {said.Node}", said.At, hasWorked: true, [sender, $"{number}"]);
+        };
+        if (!await JoinAsync(client, $"client {self}", LifeHandler.Group))
             return;
-        Volatile.Write(ref joinedAt, Stopwatch.GetTimestamp());
+        string[] groups = HasLatecomers ? [LifeHandler.Group, LateGroup] : [LifeHandler.Group];
         for (var number = 1L; ; number++)
         {
             _said[(self, number)] = (node.Name, Stopwatch.GetTimestamp());
-            if (await client.RunAsync($"say {self} {number}") is not ["ok"])
-                return;
+            foreach (var group in groups)
+            {
+                if (await client.RunAsync($"say {group} {self} {number}") is not ["ok"])
+                    return;
+            }
+
             await Task.Delay(Pause);
         }
+    }
+
+    private async Task ComeLateAsync(LifeRun node, LifeClient client, Random random)
+    {
+        client.Heard += (sender, number) => Note(node, "join late", _said[(sender, number)].At, hasWorked: true, [sender, $"{number}"]);
+        if (await JoinAsync(client, $"a latecomer of {node.Name}", LateGroup))
+            await Task.Delay(TimeSpan.FromSeconds(random.Next(1, 10)), _end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Joins a group, and from then on checks the order of each sender's messages.</summary>
+    private async Task<bool> JoinAsync(LifeClient client, string self, string group)
+    {
+        var (heard, joinedAt) = (new Dictionary<string, long>(), long.MaxValue);
+        client.Heard += Hear;
+        if (await client.RunAsync($"join {group}") is not ["ok"])
+            return false;
+        Volatile.Write(ref joinedAt, Stopwatch.GetTimestamp());
+        return true;
 
         void Hear(string sender, long number)
         {
-            if (heard.TryGetValue(sender, out var last))
-            {
-                // A member is promised only the messages that were sent after its join.
-                var isNext = number == last + 1 || (number > last && _said[(sender, number - 1)].At < Volatile.Read(ref joinedAt));
-                _journal.Require(isNext, $"client {self} received message {number} of {sender} after message {last}");
-            }
-
+            var last = heard.GetValueOrDefault(sender);
             heard[sender] = number;
-            var said = _said[(sender, number)];
-            Note(node, $"hear {said.Node}", said.At, hasWorked: true, [sender, $"{number}"]);
+
+            // The other members join while their worker starts, possibly without a leader that could list it to the senders.
+            if (number == last + 1 || (last == 0 && group != LateGroup))
+                return;
+
+            // A member is promised only the messages that were sent after its join.
+            var isBeforeJoin = number > last && _said[(sender, number - 1)].At < Volatile.Read(ref joinedAt);
+            var skip = $"{self} received message {number} of {sender} after message {last}";
+            _journal.Require(isBeforeJoin, skip);
+            if (isBeforeJoin && last > 0)
+                _journal.Step($"  {skip}; those in between were sent before its join");
         }
     }
 

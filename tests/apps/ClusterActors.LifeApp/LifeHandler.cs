@@ -1,18 +1,29 @@
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Rooms;
 using ClusterActors.TestRooms;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.LifeApp;
 
 /// <summary>Replies to each command with a text that starts with <c>ok</c>, <c>failed</c> or <c>unknown</c>. Group messages start with <c>said</c>.</summary>
-public class LifeHandler(IBusinessHost host, Counters counters) : IAsyncBusinessHandler
+public class LifeHandler(IBusinessHost host, Counters counters, Documents documents) : IAsyncBusinessHandler
 {
     public const string Group = "all";
 
+    /// <summary>The environment variable that gives rooms their default idle timeout, instead of a few seconds.</summary>
+    public const string DefaultIdleTimeout = "LIFE_DEFAULT_IDLE_TIMEOUT";
+
     public virtual bool UsesData => false;
 
-    public static void ConfigureServices(IServiceCollection services) => CounterHandler.ConfigureServices(services.AddSingleton<Counters>());
+    public static void ConfigureServices(IServiceCollection services)
+    {
+        services.AddSingleton<Counters>().AddSingleton<Documents>().AddRoom<DocumentRoom>();
+        if (Environment.GetEnvironmentVariable(DefaultIdleTimeout) is null)
+            CounterHandler.ConfigureServices(services);
+        else
+            services.AddRoom<CounterRoom>();
+    }
 
     /// <summary>Returns <c>ok</c>, the number of workers that did not reply, and the members' connections.</summary>
     public static string Describe(GroupMembers members) =>
@@ -29,10 +40,10 @@ public class LifeHandler(IBusinessHost host, Counters counters) : IAsyncBusiness
     {
         switch (words)
         {
-            case ["join"]:
-                return await host.Groups.AddAsync(client, Group) ? "ok" : "failed";
-            case ["say", var sender, var number]:
-                return await host.SendToGroupAsync(Group, $"said {sender} {number}") ? "ok" : "failed";
+            case ["join", var group]:
+                return await host.Groups.AddAsync(client, group) ? "ok" : "failed";
+            case ["say", var group, var sender, var number]:
+                return await host.SendToGroupAsync(group, $"said {sender} {number}") ? "ok" : "failed";
             case ["who"]:
                 return Describe(await host.Groups.WhoIsInAsync(Group));
             case ["ask", var node]:
@@ -43,6 +54,8 @@ public class LifeHandler(IBusinessHost host, Counters counters) : IAsyncBusiness
                 return "ok";
             case ["local", var name, var amount]:
                 return await AddLocallyAsync(name, int.Parse(amount, null));
+            case ["read" or "version", _]:
+                return await documents.RunAsync(words);
             default:
                 return await counters.RunAsync(words);
         }
@@ -62,7 +75,7 @@ public class LifeHandler(IBusinessHost host, Counters counters) : IAsyncBusiness
 }
 
 /// <summary>The same handler with a local store, which a node on PostgreSQL cannot have.</summary>
-public sealed class LocalLifeHandler(IBusinessHost host, Counters counters) : LifeHandler(host, counters)
+public sealed class LocalLifeHandler(IBusinessHost host, Counters counters, Documents documents) : LifeHandler(host, counters, documents)
 {
     public override bool UsesData => true;
 }

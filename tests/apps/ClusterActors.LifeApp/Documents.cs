@@ -1,0 +1,44 @@
+using System.Security.Cryptography;
+using ClusterActors.Rooms;
+
+namespace ClusterActors.LifeApp;
+
+public sealed record Document(string Text = "");
+
+/// <summary>Returns the text, and creates it first if there is none.</summary>
+public sealed record OpenDocument : IRoomCall<string>;
+
+[Room("document")]
+public sealed class DocumentRoom : Room<Document>
+{
+    public const int Bytes = 50_000;
+
+    public string Handle(OpenDocument call)
+    {
+        if (State.Text.Length == 0)
+            Save(new Document(RandomNumberGenerator.GetHexString(Bytes)));
+        return State.Text;
+    }
+
+    protected override Document Initial() => new();
+}
+
+/// <summary>Rooms with a large state, which the handler and the hub share.</summary>
+public sealed class Documents(IFleetStore store, IRooms rooms)
+{
+    /// <summary>Runs <c>read NAME</c>, which returns <c>ok LENGTH</c>, or <c>version NAME</c>, which returns <c>ok VERSION</c>.</summary>
+    /// <remarks>The version is that of the room's record in the embedded store. Any write changes it.</remarks>
+    public async Task<string> RunAsync(string[] words)
+    {
+        try
+        {
+            if (words[0] == "read")
+                return $"ok {(await rooms.Get<DocumentRoom>(words[1]).CallAsync(new OpenDocument())).Length}";
+            return await store.GetAsync($"$rooms/state/document/{words[1]}") is { } entry ? $"ok {entry.Version}" : "failed There is no record.";
+        }
+        catch (Exception failure) when (failure is RoomException or FleetStoreException)
+        {
+            return $"failed {failure.Message}";
+        }
+    }
+}
