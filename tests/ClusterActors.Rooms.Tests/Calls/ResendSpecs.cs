@@ -173,18 +173,21 @@ public sealed class ResendSpecs : IRoomRouter, IAsyncLifetime
     {
         var script = new Script();
         await using var rooms = new RoomHarness(script: script, services: services => script.AddTo(services.AddSingleton(Worker.Runtime.Clock)));
-        var closing = RoomHarness.Gate();
+        var (closing, closed) = (RoomHarness.Gate(), RoomHarness.Gate());
         var back = script.Step(async (room, cancel) => $"{await room.Other("a").CallAsync(new Count(), cancel)}");
         var outer = rooms.RunAsync(async (room, cancel) =>
         {
             var background = Task.Run(() => room.Other("b").CallAsync(back), CancellationToken.None);
             await closing.Task;
-            await room.Other("b").CallAsync(new Count(), cancel);
+            var awaited = room.Other("b").CallAsync(new Count(), cancel);
+            closed.SetResult();
+            await awaited;
             return (await Assert.ThrowsAsync<RoomException>(() => background)).Message;
         });
 
         await PassWithCallsAsync(3);
         closing.SetResult();
+        await closed.Task.WaitAsync(Eventually.Limit);
         await PassWithCallsAsync(4);
 
         Assert.Contains("would wait for itself", await outer.WaitAsync(Eventually.Limit), StringComparison.Ordinal);
