@@ -4,7 +4,7 @@ using ClusterActors.Rooms.Time;
 namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>Records the events that can lose a request or its reply, so that a caller can tell a lost call from a slow one. Thread-safe.</summary>
-/// <remarks>An overload alone must cause none of these events. A missed heartbeat or a failed save therefore is no evidence.</remarks>
+/// <remarks>Slowness alone must cause none of these events. A missed heartbeat or a failed save therefore is no evidence.</remarks>
 internal sealed class LossEvidence(RoomClock clock)
 {
     /// <summary>How long losses can continue after an event. Akka.Remote drops messages for 1 s after a failure, and gossip takes time.</summary>

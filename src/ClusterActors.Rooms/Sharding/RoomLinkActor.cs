@@ -24,7 +24,7 @@ namespace ClusterActors.Rooms.Sharding;
 /// Items gather in the <see cref="LinkOutbox"/> while other work is ready to run, and for a <see cref="Beat"/> while the CPU is short. Batches
 /// therefore grow with the load, and a lone call is not delayed.
 /// </para>
-/// <para>It also collects the <see cref="LossEvidence"/>, all from local events, so that it needs nothing from workers of earlier versions.</para>
+/// <para>It also collects the <see cref="LossEvidence"/>.</para>
 /// <para>It has no children and one behavior. A supervisor may resume it, because callers resend what was lost.</para>
 /// </remarks>
 internal sealed class RoomLinkActor : UntypedActor
@@ -49,6 +49,9 @@ internal sealed class RoomLinkActor : UntypedActor
         public bool IsUp { get; set; }
 
         public bool IsReachable { get; set; } = true;
+
+        /// <summary>Whether a connection with it has failed since this worker last connected to it.</summary>
+        public bool WasDisconnected { get; set; }
     }
 
     /// <summary>The actor's name, which is the same on all workers.</summary>
@@ -110,6 +113,9 @@ internal sealed class RoomLinkActor : UntypedActor
             case LinkOutbox.Flush:
                 Flush();
                 break;
+            case LinkBatch { Bytes: [] }:
+                _losses.NoteForAll();
+                break;
             case LinkBatch batch:
                 Unpack(batch);
                 break;
@@ -117,8 +123,7 @@ internal sealed class RoomLinkActor : UntypedActor
                 Bounce(WrappedMessage.Unwrap(dropped.Message));
                 break;
             case AssociationEvent connection:
-                if (_peers.ContainsKey(connection.RemoteAddress))
-                    _losses.NoteForAll();
+                NoteConnection(connection);
                 break;
             case ShardMoved moved:
                 _losses.NoteForShard(moved.Shard);
@@ -151,6 +156,28 @@ internal sealed class RoomLinkActor : UntypedActor
     /// <summary>A worker that leaves takes calls with it. The others drop their replies to this one until they know that it has joined.</summary>
     private bool CanLoseCalls(Member changed) => changed.Address.Equals(_cluster.SelfAddress)
         || (changed.HasRole(ShardedRooms.Role) && changed.Status is not (MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up));
+
+    /// <summary>Notes the event as evidence, and reports a reconnection to the other workers with an empty batch.</summary>
+    /// <remarks>
+    /// If a firewall has reset only this end, the peer's Akka.Remote replaces the connection without an event. The lost messages can also
+    /// include the forwarded requests of any other worker.
+    /// </remarks>
+    private void NoteConnection(AssociationEvent connection)
+    {
+        if (!_peers.TryGetValue(connection.RemoteAddress, out var peer))
+            return;
+        _losses.NoteForAll();
+        if (connection is not AssociatedEvent)
+        {
+            peer.WasDisconnected = true;
+        }
+        else if (!connection.IsInbound && peer.WasDisconnected)
+        {
+            peer.WasDisconnected = false;
+            foreach (var each in _peers.Values)
+                each.Link.Tell(new LinkBatch([]), Self);
+        }
+    }
 
     private void Flush()
     {

@@ -149,6 +149,20 @@ public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTar
     }
 
     [Fact]
+    public async Task A_reset_that_only_one_worker_sees_becomes_evidence_for_the_other()
+    {
+        var own = Cluster.Get(Sys).SelfAddress;
+        await ReplyFromPeerAsync(RoomStatus.Done);
+
+        Sys.EventStream.Publish(new DisassociatedEvent(own, _otherMember.Address, inbound: false));
+        Sys.EventStream.Publish(new AssociatedEvent(own, _otherMember.Address, inbound: false));
+
+        var report = await _peer.ExpectMsgAsync<LinkBatch>(Eventually.Limit);
+        Assert.Empty(RoomCodec.Read(report.Bytes, null));
+        Assert.True(await IsEvidenceAsync(() => _link.Tell(report, _peer)));
+    }
+
+    [Fact]
     public async Task A_call_that_cannot_be_sent_to_the_host_of_a_guest_is_refused_immediately()
     {
         Sys.DeadLetters.Tell(new GuestEnvelope(1, 2, new GuestMessage.Call(1, new RoutedRequest(RequestOf(1), Cluster.Get(Sys).SelfAddress))));
