@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Builder;
@@ -121,14 +122,23 @@ public class ConnectFailureSpecs
         {
             Before = services => services.AddSingleton(begin).AddSingleton<IUserIdProvider>(new OneUser()),
         }.StartAsync();
-        using var client = await RawHubClient.ConnectAsync($"{app.FirstHub}?steps={steps}");
-
-        begin.Release();
-
         List<string?> received = [];
-        while ((await client.ReceiveAsync()).TryGetProperty("target", out var target))
-            received.Add(target.GetString());
+
+        await Eventually.HoldsAsync(TryRunInTimeAsync, () => $"an attempt that receives {expected}, and not {string.Join(',', received)}");
+
         Assert.Equal(expected, string.Join(',', received));
+
+        // A broadcast is held for only one second. On a busy machine the steps can take longer, and that attempt proves nothing.
+        async Task<bool> TryRunInTimeAsync()
+        {
+            using var client = await RawHubClient.ConnectAsync($"{app.FirstHub}?steps={steps}");
+            var watch = Stopwatch.StartNew();
+            begin.Release();
+            received.Clear();
+            while ((await client.ReceiveAsync()).TryGetProperty("target", out var target))
+                received.Add(target.GetString());
+            return !received.Contains("all") || watch.Elapsed < TimeSpan.FromSeconds(0.9);
+        }
     }
 
     private async Task CheckAsync(IHost host, string url, HubHost setup)
