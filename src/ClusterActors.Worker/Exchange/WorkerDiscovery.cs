@@ -18,9 +18,6 @@ internal sealed class WorkerDiscovery(string node, IActorRef gateway, IActorRef 
     // Limits how often messages for an unknown worker cause a question.
     private static readonly TimeSpan MinAge = TimeSpan.FromMilliseconds(100);
 
-    // An exchange with an address must work while the leader is frozen.
-    private static readonly TimeSpan UsualAnswerTime = TimeSpan.FromMilliseconds(250);
-
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(0.5);
     private static readonly TimeSpan BackgroundInterval = TimeSpan.FromSeconds(30);
 
@@ -29,7 +26,6 @@ internal sealed class WorkerDiscovery(string node, IActorRef gateway, IActorRef 
     private long _lastTicket;
     private long _refreshTicket;
     private bool _isRefreshWanted;
-    private TimeSpan _refreshAskedAt;
     private TimeSpan _currentUntil = TimeSpan.MinValue;
     private TimeSpan _backgroundAt = CurrentFor;
 
@@ -49,12 +45,9 @@ internal sealed class WorkerDiscovery(string node, IActorRef gateway, IActorRef 
     {
         if (_isRefreshWanted || now < _currentUntil)
             return;
-        (_isRefreshWanted, _refreshAskedAt) = (true, now);
+        _isRefreshWanted = true;
         _refreshTicket = Ask(node);
     }
-
-    /// <summary>Whether a refresh is waiting for its answer, and a healthy leader may still need that long.</summary>
-    public bool ExpectsAnswer(TimeSpan now) => _isRefreshWanted && now - _refreshAskedAt < UsualAnswerTime;
 
     /// <summary>Makes the next <see cref="Refresh"/> ask, unless the list has only just arrived.</summary>
     public void Expire(TimeSpan now)

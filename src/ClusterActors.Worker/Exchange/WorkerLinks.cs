@@ -228,14 +228,10 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
         if (link.IsDialing || (now < link.RetryAt && !link.Queue.HasQuestions) || link.Queue.IsEmpty)
             return;
 
-        // A node id can look like an address. The leader's answer or a tick leads here again.
+        // A node id can look like an address. An address must not wait for the leader, so the refresh only helps the next attempt.
         var isAddress = HostAndPort.TryParse(link.To, out var given) && link.Stream == 0;
         if (isAddress && !options.IsAlone)
-        {
             Discovery.Refresh(now);
-            if (Discovery.ExpectsAnswer(now))
-                return;
-        }
 
         link.IsDialing = true;
         if (isAddress)

@@ -33,14 +33,12 @@ public sealed class ExchangeLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_address_is_dialed_although_the_list_of_workers_does_not_arrive()
+    public async Task An_address_is_dialed_without_waiting_for_the_list_of_workers()
     {
         var questions = (IInternalActorRef)await _node!.System.ActorSelection("/user/gateway/questions").ResolveOne(Eventually.Limit);
         questions.Suspend();
-        var reply = AskAsync("a");
-        await _node.System.ActorSelection("/user/exchange").ResolveOne(Eventually.Limit);
 
-        _time.Advance(TimeSpan.FromMilliseconds(250));
+        var reply = AskAsync("a", TimeSpan.FromMilliseconds(200));
 
         using var far = await AcceptAsync();
         await far.SendTextAsync($"action=1000&seq={new Parameters(await far.ReadTextAsync())["seq"]}&content=b");
