@@ -271,6 +271,8 @@ internal sealed class ClientActor : AcceptedActor
             return;
         }
 
+        if (!Connection.IsInputEnded)
+            LogBacklogCut();
         Connection.OutlivesOutput = false;
         if (Connection.DropsOutput)
             Connection.Broken(SocketError.ConnectionReset);
@@ -423,6 +425,15 @@ internal sealed class ClientActor : AcceptedActor
 
     private void LogTooSlow() => LogThrottle.Of(Context.System).Log(
         Log, LogLevel.InfoLevel, nameof(LogTooSlow), "Closed client {Client} from {Remote}: it is not reading its messages", _handle.Id, _handle.Remote);
+
+    // Input that was never read is not among the skipped messages that the dispatcher counts.
+    private void LogBacklogCut() => LogThrottle.Of(Context.System).Log(
+        Log,
+        LogLevel.InfoLevel,
+        nameof(LogBacklogCut),
+        "Client {Client} from {Remote} is gone, and no close frame was read in time. Its remaining messages may be skipped",
+        _handle.Id,
+        _handle.Remote);
 
     private void CountEnd()
     {

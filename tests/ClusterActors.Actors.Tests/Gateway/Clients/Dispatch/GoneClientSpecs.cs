@@ -132,6 +132,7 @@ public sealed class GoneClientSpecs
         release.SetResult();
         await script.HasSeenAsync("disconnected");
         Assert.Equal(["first", "disconnected"], script.Journal);
+        await node.HasLoggedAsync("no close frame was read in time");
     }
 
     private static Task NextRoundAsync(IClient client)
