@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.RegularExpressions;
 
 namespace ClusterActors.TestSupport;
@@ -11,6 +12,9 @@ public sealed partial class Evidence : IDisposable
     private const int MaxProblems = 1000;
     private const int MaxNameLength = 100;
     private static readonly AsyncLocal<Evidence?> Current = new();
+
+    // The default encoding of File throws on half of a surrogate pair.
+    private static readonly UTF8Encoding Lenient = new();
 
     private readonly Lock _lock = new();
     private readonly Queue<string> _problems = new();
@@ -58,8 +62,8 @@ public sealed partial class Evidence : IDisposable
             _hasFailed = true;
             var folder = Directory.CreateDirectory(Path.Combine(_folder, _test)).FullName;
             var summary = $"The test ran from {_began:HH:mm:ss} to {DateTime.UtcNow:HH:mm:ss} UTC. {_stalls}";
-            File.AppendAllLines(Path.Combine(folder, "failure.txt"), [summary, details]);
-            File.WriteAllLines(Path.Combine(folder, "warnings.txt"), _problems);
+            File.AppendAllLines(Path.Combine(folder, "failure.txt"), [summary, details], Lenient);
+            File.WriteAllLines(Path.Combine(folder, "warnings.txt"), _problems, Lenient);
             return $"{summary} The logs are in {folder}";
         }
     }
@@ -97,7 +101,7 @@ public sealed partial class Evidence : IDisposable
                 if (!exists)
                     Directory.CreateDirectory(Path.GetDirectoryName(file)!);
                 var stamped = $"{DateTime.UtcNow:HH:mm:ss.fff} {line}";
-                File.AppendAllText(file, exists ? $"{stamped}\n" : $"{heading}\n{stamped}\n");
+                File.AppendAllText(file, exists ? $"{stamped}\n" : $"{heading}\n{stamped}\n", Lenient);
                 exists = true;
 
                 // The console logger of .NET writes its message on the next line, indented.

@@ -30,6 +30,17 @@ public sealed class EvidenceSpecs : IDisposable
     }
 
     [Fact]
+    public void Half_of_a_surrogate_pair_is_written_as_a_replacement_character()
+    {
+        using var evidence = new Evidence(Folder);
+
+        Evidence.OpenLog("worker")("[WARNING] a\ud83db");
+        evidence.Fail("Actual: a\ud83db");
+
+        Assert.All(["*.log", "warnings.txt", "failure.txt"], file => Assert.Contains("a\ufffdb", Read(file), StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task The_logs_of_processes_and_hosts_are_on_disk_during_a_test_and_are_deleted_if_it_passes()
     {
         Requires.Linux("echo");
