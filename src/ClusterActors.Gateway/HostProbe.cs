@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Transport.Dialing;
 
 namespace ClusterActors.Gateway;
 
@@ -14,11 +15,12 @@ internal static class HostProbe
 
     private static async Task<bool> IsReachableAsync(HostAndPort address)
     {
-        using var limit = new CancellationTokenSource(Timeout);
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await socket.ConnectAsync(address.Host, address.Port, limit.Token).ConfigureAwait(false);
+            var found = await NameLookup.Default.ResolveAsync(address.Host, Timeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(false);
+            using var limit = new CancellationTokenSource(Timeout);
+            await socket.ConnectAsync(found, address.Port, limit.Token).ConfigureAwait(false);
             return true;
         }
         catch (Exception failure) when (failure is SocketException or OperationCanceledException)

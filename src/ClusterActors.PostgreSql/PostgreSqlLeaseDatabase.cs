@@ -49,6 +49,8 @@ internal sealed class PostgreSqlLeaseDatabase(FleetDatabase database, string sch
 
     private string? _identity;
 
+    public string? LookupProblem => database.Control.Hosts.LookupProblem;
+
     public async Task<DatabaseView> ExchangeAsync(DatabaseRequest request, CancellationToken cancellation)
     {
         await database.OpenAsync(cancellation).ConfigureAwait(false);

@@ -10,6 +10,9 @@ internal static class ConnectionDefaults
         "The PostgreSQL connection string has no Host, an unknown keyword or an invalid value. "
         + "Use the form Host=db;Database=shop;Username=shop;Password=secret.";
 
+    // Npgsql refuses a longer one.
+    private const int MaxTimeoutSeconds = 1024;
+
     // They apply unless the connection string has the keyword.
     private static readonly (string Keyword, object Value)[] Defaults =
     [
@@ -51,6 +54,16 @@ internal static class ConnectionDefaults
             Random.Shared.Shuffle(hosts);
         return [.. hosts.Select(host => CreateSource(settings, host, configure))];
     }
+
+    /// <summary>Creates another data source for one of the hosts, with more time to connect.</summary>
+    public static NpgsqlDataSource CreateExtendedSource(NpgsqlConnectionStringBuilder settings, string host, Action<NpgsqlDataSourceBuilder>? configure) =>
+        CreateSource(settings, host, builder =>
+        {
+            configure?.Invoke(builder);
+            var own = builder.ConnectionStringBuilder;
+            if (own.Timeout > 0)
+                own.Timeout = Math.Min(own.Timeout + (int)NamedHost.ExtraTime.TotalSeconds, MaxTimeoutSeconds);
+        });
 
     private static string[] HostsOf(NpgsqlConnectionStringBuilder settings) =>
         settings.Host?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];

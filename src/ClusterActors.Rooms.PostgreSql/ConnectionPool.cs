@@ -1,5 +1,6 @@
 using System.Data;
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using Npgsql;
 
 namespace ClusterActors.Rooms.PostgreSql;
@@ -21,6 +22,9 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan DiskFullFor = TimeSpan.FromSeconds(10);
+
+    [SuppressMessage("Usage", "CA2213", Justification = "It has no wait handle, and attempts can outlast the pool.")]
+    private readonly SemaphoreSlim _lookupTurn = new(1);
 
     // Guards the fields below.
     private readonly Lock _lock = new();
@@ -242,7 +246,7 @@ internal sealed class ConnectionPool(DatabaseHosts hosts, int size) : IDisposabl
         Session? retired;
         try
         {
-            session = await hosts.OpenAsync().ConfigureAwait(false);
+            session = await hosts.OpenAsync(_lookupTurn).ConfigureAwait(false);
         }
         catch (Exception failure)
         {

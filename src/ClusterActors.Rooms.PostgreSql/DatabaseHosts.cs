@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Transactions;
 using ClusterActors.Core.Telemetry;
+using ClusterActors.Transport.Dialing;
 using Npgsql;
 
 namespace ClusterActors.Rooms.PostgreSql;
@@ -27,6 +28,9 @@ internal sealed class DatabaseHosts : IDisposable
 
     private const string Identify = $"SELECT CASE current_setting('transaction_read_only') WHEN 'off' THEN {StartTime} END";
 
+    private const string NoAnswer = "The server or the password provider does not answer";
+    private const string Replaced = "The server does not answer, and another one has become the primary";
+
     private const string LimitRemedy =
         "raise max_connections or the CONNECTION LIMIT of the role or database, lower postgreSql.maxConnections, or use PgBouncer";
 
@@ -38,6 +42,7 @@ internal sealed class DatabaseHosts : IDisposable
     private static readonly TimeSpan MinOpenLimit = TimeSpan.FromSeconds(12);
 
     private readonly NpgsqlDataSource[] _sources;
+    private readonly Dictionary<NpgsqlDataSource, NamedHost> _named = [];
     private readonly NpgsqlDataSource? _borrowed;
     private readonly Activity? _unsampled;
     private readonly TimeSpan _openLimit;
@@ -52,13 +57,19 @@ internal sealed class DatabaseHosts : IDisposable
     private long _foundAt;
 
     /// <summary>Connects to the hosts of a connection string from <see cref="ConnectionDefaults.Parse"/>.</summary>
-    public DatabaseHosts(NpgsqlConnectionStringBuilder settings, Action<NpgsqlDataSourceBuilder>? configure = null)
+    public DatabaseHosts(NpgsqlConnectionStringBuilder settings, Action<NpgsqlDataSourceBuilder>? configure = null, NameLookup? names = null)
     {
         _sources = ConnectionDefaults.CreateSources(settings, configure);
         _openLimit = TimeSpan.FromSeconds(Math.Max(settings.Timeout, MinOpenLimit.TotalSeconds));
         Lifetime = settings.ConnectionLifetime > 0 ? TimeSpan.FromSeconds(settings.ConnectionLifetime) : null;
         SpareLifetime = TimeSpan.FromSeconds(settings.ConnectionIdleLifetime);
         PreparesStatements = new NpgsqlConnectionStringBuilder(_sources[0].ConnectionString).MaxAutoPrepare > 0;
+        foreach (var source in _sources)
+        {
+            var host = new NpgsqlConnectionStringBuilder(source.ConnectionString).Host;
+            if (NamedHost.NameIn(host) is { } name)
+                _named[source] = new NamedHost(name, names ?? NameLookup.Default, () => ConnectionDefaults.CreateExtendedSource(settings, host!, configure));
+        }
     }
 
     /// <summary>Borrows connections from the application's data source, which it does not dispose of.</summary>
@@ -92,6 +103,9 @@ internal sealed class DatabaseHosts : IDisposable
 
     /// <summary>Whether the connections have <c>Max Auto Prepare</c>.</summary>
     public bool PreparesStatements { get; }
+
+    /// <summary>Why a name lookup delays new connections; null if none does.</summary>
+    public string? LookupProblem => _named.Values.Select(host => host.Problem).FirstOrDefault(problem => problem is not null);
 
     /// <summary>Receives the reason and the remedy whenever a server refuses a connection because of a limit.</summary>
     public Action<string>? OnLimit { get; set; }
@@ -133,7 +147,7 @@ internal sealed class DatabaseHosts : IDisposable
                 break;
             cancellation.ThrowIfCancellationRequested();
             if (server != _current)
-                throw new NpgsqlException("The server does not answer, and another one has become the primary");
+                throw new NpgsqlException(Replaced);
             Suspect(_current, hasFailed: false);
         }
 
@@ -141,14 +155,15 @@ internal sealed class DatabaseHosts : IDisposable
     }
 
     /// <summary>Opens a connection to the primary. The caller closes it.</summary>
-    public async Task<Session> OpenAsync()
+    /// <param name="turn">Admits one caller at a time while lookups are slow, so that a pool does not delay all other lookups of the name.</param>
+    public async Task<Session> OpenAsync(SemaphoreSlim? turn = null)
     {
         var server = _current ?? await SearchAsync().ConfigureAwait(false);
         try
         {
             // A restart, or a name that leads elsewhere now, must not leave the connections on two servers. A failure must change the
             // generation even if the search after it was refused.
-            var session = await OpenAsync(server.Source, server).ConfigureAwait(false);
+            var session = await OpenAsync(server.Source, server, turn).ConfigureAwait(false);
             var current = (session.Server != server || _hasFailed) && ReferenceEquals(server, _current) ? Adopt(session.Server) : _current!;
             return session.Server == current ? session with { Server = current } : session;
         }
@@ -163,6 +178,8 @@ internal sealed class DatabaseHosts : IDisposable
     {
         foreach (var source in _borrowed is null ? _sources : [])
             source.Dispose();
+        foreach (var host in _named.Values)
+            host.Dispose();
     }
 
     // An application's data source with several hosts wraps the failure of each.
@@ -202,23 +219,63 @@ internal sealed class DatabaseHosts : IDisposable
         throw new NpgsqlException(ReadOnly);
     }
 
-    private async Task<Session> OpenAsync(NpgsqlDataSource source, Primary? server)
+    private async Task<Session> OpenAsync(NpgsqlDataSource source, Primary? server, SemaphoreSlim? turn)
+    {
+        if (!_named.TryGetValue(source, out var host))
+            return await ConnectAsync(source, server, extended: null).ConfigureAwait(false);
+        var isSlow = host.IsSlowAsync(_openLimit);
+        await WaitForLookupAsync(isSlow, server, CancellationToken.None).ConfigureAwait(false);
+        if (!await isSlow.ConfigureAwait(false))
+            return await ConnectAsync(source, server, extended: null).ConfigureAwait(false);
+
+        if (turn is not null && !await turn.WaitAsync(_openLimit).ConfigureAwait(false))
+            throw new NpgsqlException(host.Problem ?? NoAnswer);
+        var started = Stopwatch.GetTimestamp();
+        try
+        {
+            return await ConnectAsync(source, server, host.Extended).ConfigureAwait(false);
+        }
+        finally
+        {
+            host.NoteAttempt(Stopwatch.GetElapsedTime(started));
+            turn?.Release();
+        }
+    }
+
+    /// <summary>Waits for an operation with a lookup, unless another host has become the primary. A new attempt at the same name would be no faster.</summary>
+    private async Task WaitForLookupAsync(Task operation, Primary? server, CancellationToken cancellation)
+    {
+        for (var pause = SlowAfter; server is not null && _sources.Length > 1; pause = Step)
+        {
+            await operation.WaitAsync(pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (operation.IsCompleted || cancellation.IsCancellationRequested)
+                break;
+            if (server.Source != _current!.Source)
+                throw new NpgsqlException(Replaced);
+            Suspect(_current, hasFailed: false);
+        }
+
+        await operation.WaitAsync(cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<Session> ConnectAsync(NpgsqlDataSource source, Primary? server, NpgsqlDataSource? extended)
     {
         // An application's TransactionScope must not capture the connection.
         using var scope = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
-        using var limit = new CancellationTokenSource(_openLimit);
-        var connection = source.CreateConnection();
+        using var limit = new CancellationTokenSource(extended is null ? _openLimit : _openLimit + NamedHost.ExtraTime);
+        var connection = (extended ?? source).CreateConnection();
         var opening = IdentifyAsync(connection, limit.Token);
         try
         {
-            await (server is null ? opening.WaitAsync(limit.Token) : WaitAsync(opening, server, limit.Token)).ConfigureAwait(false);
+            var waiting = server is null || extended is not null ? WaitForLookupAsync(opening, server, limit.Token) : WaitAsync(opening, server, limit.Token);
+            await waiting.ConfigureAwait(false);
             return new Session(connection, new Primary(source, await opening.ConfigureAwait(false)), Stopwatch.GetTimestamp());
         }
         catch (Exception failure)
         {
             _ = CloseAfterAsync(opening, connection);
             if (failure is OperationCanceledException)
-                throw new NpgsqlException("The server or the password provider does not answer", failure);
+                throw new NpgsqlException(NoAnswer, failure);
             if (LimitIn(failure) is not { } refusal)
                 throw;
             var explained = $"{refusal.MessageText}; {LimitRemedy}";
@@ -295,7 +352,7 @@ internal sealed class DatabaseHosts : IDisposable
         try
         {
             await Task.Delay(delay, ended).ConfigureAwait(false);
-            var session = await OpenAsync(source, server: null).ConfigureAwait(false);
+            var session = await OpenAsync(source, server: null, turn: null).ConfigureAwait(false);
             await session.Connection.DisposeAsync().ConfigureAwait(false);
             return (session.Server, null);
         }

@@ -299,7 +299,7 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
         {
             return new LeadershipInput.DatabaseFailed(
                 timeout.IsCancellationRequested
-                    ? FormattableString.Invariant($"it did not reply within {limit.TotalSeconds:0.#} s")
+                    ? database.LookupProblem ?? FormattableString.Invariant($"it did not reply within {limit.TotalSeconds:0.#} s")
                     : failure.Message.TrimEnd('.'));
         }
     }

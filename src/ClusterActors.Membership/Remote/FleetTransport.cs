@@ -36,7 +36,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
 
     private const string Unproven = "has not proven that it knows the secret in security.secretFile";
 
-    /// <summary>The timeout to connect and authenticate. It is shorter than Akka's own.</summary>
+    /// <summary>The timeout to connect and authenticate, after the lookup of the name. It is shorter than Akka's own.</summary>
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
@@ -94,10 +94,21 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
     /// <exception cref="InvalidAssociationException">The member is unreachable or does not know the secret.</exception>
     public override async Task<AssociationHandle> Associate(Address remoteAddress)
     {
-        using var limit = new CancellationTokenSource(HandshakeTimeout);
-
         // The caller may be the thread of the timers, which must not do a handshake.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+
+        IPAddress[] addresses;
+        try
+        {
+            var host = remoteAddress.Host.Trim('[', ']');
+            addresses = await NameLookup.Default.ResolveAsync(host, HandshakeTimeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (SocketException failure)
+        {
+            throw new InvalidAssociationException($"{remoteAddress} cannot be connected to: {failure.Message}");
+        }
+
+        using var limit = new CancellationTokenSource(HandshakeTimeout);
 
         // During a rotation, the member may know only one of the two secrets.
         foreach (var identity in _tls.Identities)
@@ -105,7 +116,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
             LoopStream? socket = null;
             try
             {
-                var connecting = _dialer.ConnectAsync(remoteAddress.Host.Trim('[', ']'), remoteAddress.Port!.Value, HandshakeTimeout, limit.Token);
+                var connecting = _dialer.ConnectAsync(addresses, remoteAddress.Port!.Value, limit.Token);
                 socket = new LoopStream(await connecting.ConfigureAwait(false), _loop!);
                 var stream = new SslStream(socket);
                 await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsClientAsync(identity.Client, limit.Token)).ConfigureAwait(false);

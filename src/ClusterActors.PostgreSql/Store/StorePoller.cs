@@ -185,11 +185,13 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
             }
             catch (Exception failure)
             {
-                _problem = Describe(failure);
+                // A poll that has waited for a lookup says nothing about the open connections, and each new one would wait as long.
+                var slowLookup = failure is TimeoutException ? database.Data.Hosts.LookupProblem : null;
+                _problem = slowLookup ?? Describe(failure);
                 pause = RetryPause;
                 database.IsReadCommitted = false;
                 NoteQuestion();
-                if (failure is TimeoutException)
+                if (failure is TimeoutException && slowLookup is null)
                     database.Data.Clear();
             }
 

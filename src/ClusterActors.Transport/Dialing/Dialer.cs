@@ -14,8 +14,7 @@ public sealed class Dialer(ListenSettings settings, TimeProvider time)
 {
     private const int MaxPauseMilliseconds = 32;
 
-    /// <summary>Returns the addresses of a host, in the order in which to try them.</summary>
-    internal Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = AddressRace.ResolveAsync;
+    internal NameLookup Names { get; init; } = NameLookup.Default;
 
     /// <summary>Index of the address to try first, modulo the number of addresses.</summary>
     internal int FirstAddress { get; init; }
@@ -25,22 +24,28 @@ public sealed class Dialer(ListenSettings settings, TimeProvider time)
     /// </summary>
     /// <param name="host">Name or address.</param>
     /// <param name="port">Port.</param>
-    /// <param name="timeout">The timeout for resolving and connecting.</param>
+    /// <param name="timeout">The timeout for connecting. The lookup of the name comes first, and has at least 12 s of its own.</param>
     /// <param name="cancellation">Ends the attempt early.</param>
     /// <exception cref="SocketException">The connection failed, or the name cannot be resolved.</exception>
     /// <exception cref="OperationCanceledException">The attempt timed out or was cancelled.</exception>
     public async Task<Socket> ConnectAsync(string host, int port, TimeSpan timeout, CancellationToken cancellation = default)
     {
+        var addresses = await Names.ResolveAsync(host, timeout, time, cancellation).ConfigureAwait(false);
         using var limit = new CancellationTokenSource(timeout, time);
         using var end = cancellation.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), limit);
-        var addresses = await Resolve(host, limit.Token).ConfigureAwait(false);
+        return await ConnectAsync(addresses, port, limit.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>Connects to whichever address of a host answers first.</summary>
+    internal Task<Socket> ConnectAsync(IPAddress[] addresses, int port, CancellationToken cancellation)
+    {
         var first = FirstAddress % Math.Max(1, addresses.Length);
-        return await AddressRace.RunAsync(
+        return AddressRace.RunAsync(
             [.. addresses[first..], .. addresses[..first]],
             AddressRace.AttemptDelay,
             (address, stop) => ConnectAsync(new IPEndPoint(address, port), stop),
             socket => socket.Dispose(),
-            limit.Token).ConfigureAwait(false);
+            cancellation);
     }
 
     private static void Begin(Socket socket, IPEndPoint endpoint)

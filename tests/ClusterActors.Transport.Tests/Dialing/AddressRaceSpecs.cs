@@ -102,7 +102,7 @@ public sealed class AddressRaceSpecs
         using var occupant = isSilent ? await TcpPeer.ConnectAsync(new IPEndPoint(First, live.Port)) : null;
         var dialer = new Dialer(new ListenSettings(), TimeProvider.System)
         {
-            Resolve = (_, _) => Task.FromResult<IPAddress[]>([First, Second]),
+            Names = new NameLookup(_ => Task.FromResult<IPAddress[]>([First, Second])),
             FirstAddress = firstAddress,
         };
 

@@ -6,6 +6,9 @@ namespace ClusterActors.Manager.Leadership.Database;
 /// <summary>A database that lists the nodes of a fleet and holds the leader's lease. It decides nothing.</summary>
 internal interface ILeaseDatabase
 {
+    /// <summary>Why a name lookup delays new connections; null if none does.</summary>
+    string? LookupProblem => null;
+
     /// <summary>Applies a request atomically and durably, and returns the state after it. If it fails, it may still take effect.</summary>
     Task<DatabaseView> ExchangeAsync(DatabaseRequest request, CancellationToken cancellation);
 }
