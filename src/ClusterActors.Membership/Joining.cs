@@ -72,6 +72,8 @@ internal static class Joining
             Ticks = state.Ticks + 1,
             Reports = state.Reports.RemoveRange(state.Reports.Where(report => now - report.Value.At > ReportLifetime).Select(report => report.Key)),
         };
+        var isJoining = !next.IsMember && !next.IsExcluded && next.Reports.Values.Any(report => Others(report.Members, state.Self).Any());
+        next = next with { JoiningTicks = isJoining ? next.JoiningTicks + 1 : 0 };
         MembershipEffect? move = null;
         if (!next.IsMember)
             (next, move) = Move(next, now);

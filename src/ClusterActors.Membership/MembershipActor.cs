@@ -37,12 +37,15 @@ internal sealed class MembershipActor : PartActor
     private readonly Func<LeaderView> _leader;
     private readonly MemberLease _lease;
     private readonly TimeProvider _time;
+    private readonly LockoutWatch? _lockout;
     private readonly long _startedAt;
     private MembershipState _state;
     private IActorRef? _notifiedManager;
     private bool _hasWarned;
 
-    public MembershipActor(IActorRef gateway, ManagerOnDemand manager, LivingCluster published, Func<LeaderView> leader, MemberLease lease, TimeProvider time)
+    public MembershipActor(
+        IActorRef gateway, ManagerOnDemand manager, LivingCluster published, Func<LeaderView> leader, MemberLease lease, TimeProvider time,
+        LockoutWatch? lockout)
     {
         _gateway = gateway;
         _manager = manager;
@@ -50,6 +53,7 @@ internal sealed class MembershipActor : PartActor
         _leader = leader;
         _lease = lease;
         _time = time;
+        _lockout = lockout;
         _startedAt = time.GetTimestamp();
         _state = new MembershipState(_cluster.SelfAddress, KeyOf(_cluster.SelfUniqueAddress));
     }
@@ -62,9 +66,11 @@ internal sealed class MembershipActor : PartActor
     /// <param name="leader">Returns the current state of the election.</param>
     /// <param name="lease">This member's lease.</param>
     /// <param name="time">Clock; only the timestamp is used.</param>
+    /// <param name="lockout">Null unless this node runs rooms or actors.</param>
     public static Props Props(
-        IActorRef gateway, ManagerOnDemand manager, LivingCluster published, Func<LeaderView> leader, MemberLease lease, TimeProvider time) =>
-        Akka.Actor.Props.Create(() => new MembershipActor(gateway, manager, published, leader, lease, time));
+        IActorRef gateway, ManagerOnDemand manager, LivingCluster published, Func<LeaderView> leader, MemberLease lease, TimeProvider time,
+        LockoutWatch? lockout = null) =>
+        Akka.Actor.Props.Create(() => new MembershipActor(gateway, manager, published, leader, lease, time, lockout));
 
     protected override void PreStart()
     {
@@ -81,6 +87,7 @@ internal sealed class MembershipActor : PartActor
     {
         _cluster.Unsubscribe(Self);
         _published.Current = ClusterAnswer.None;
+        _lockout?.Clear();
         foreach (var node in _state.MemberTable.Nodes)
             _manager.Current?.Tell(new ManagerEvents.MemberGone(node));
     }
@@ -140,6 +147,11 @@ internal sealed class MembershipActor : PartActor
         Apply(next);
         foreach (var effect in effects)
             Do(effect);
+        if (_lockout?.Check(_state, _lease.IsHeld, Log) != true)
+            return;
+        Log.Warning("This node leaves its Akka.Cluster, because the leader and other nodes cannot join it. Check that its akkaPort is open");
+        Apply(_state with { HasEnded = true });
+        _cluster.Down(_cluster.SelfAddress);
     }
 
     /// <summary>The state with what the election and the lease know now.</summary>

@@ -104,8 +104,10 @@ internal sealed class DatabaseHosts : IDisposable
     /// <summary>Whether the connections have <c>Max Auto Prepare</c>.</summary>
     public bool PreparesStatements { get; }
 
-    /// <summary>Why a name lookup delays new connections; null if none does.</summary>
-    public string? LookupProblem => _named.Values.Select(host => host.Problem).FirstOrDefault(problem => problem is not null);
+    /// <summary>Why a name lookup delays new connections to the primary; null if none does.</summary>
+    public string? LookupProblem => _current is { } server
+        ? _named.GetValueOrDefault(server.Source)?.Problem
+        : _named.Values.Select(host => host.Problem).FirstOrDefault(problem => problem is not null);
 
     /// <summary>Receives the reason and the remedy whenever a server refuses a connection because of a limit.</summary>
     public Action<string>? OnLimit { get; set; }

@@ -60,7 +60,7 @@ internal sealed class NamedHost(string name, NameLookup names, Func<NpgsqlDataSo
         }
         catch (SocketException failure)
         {
-            throw new NpgsqlException(failure.Message, failure);
+            throw new NpgsqlException(failure.Message);
         }
         finally
         {

@@ -230,6 +230,7 @@ internal static class OwnStatus
             Dashboard = options.Dashboard?.Url,
             Database = state.Database?.Standing.InUse(state.Settings.Lease, now),
             NextDatabase = state.Database?.Standing.Candidate,
+            Host = options.Gate.Host,
         };
     }
 

@@ -162,9 +162,14 @@ internal static class LeadershipReplies
 /// <summary>Another server's newest status, when it arrived, and whether a link to the server is open.</summary>
 internal sealed record KnownServer(PeerStatus Status, TimeSpan At, bool IsLinked)
 {
+    private static readonly TimeSpan MaxStatusAge = TimeSpan.FromSeconds(3);
+
     public bool IsManager => ServerRole.IsManager(Status.Role);
 
     public bool IsWorker => ServerRole.IsWorker(Status.Role);
+
+    /// <summary>Whether the server is connected, and its status is recent.</summary>
+    public bool IsCurrent(TimeSpan now) => IsLinked && now - At < MaxStatusAge;
 }
 
 /// <summary>A voter's self-reported status, for display.</summary>
@@ -203,23 +208,38 @@ internal sealed record PeerStatus(string Address, string Run, VoterSetId Set, st
 
     /// <summary>Its <c>authority.lease</c>, in whole milliseconds; null before version 0.10.</summary>
     public TimeSpan? Lease { get; init; }
+
+    /// <summary>Whether it can run its rooms and actors.</summary>
+    public HostState Host { get; init; }
+}
+
+/// <summary>What a node reports about its rooms and actors (M7).</summary>
+internal enum HostState
+{
+    /// <summary>It has none, is in neither of the other states, or runs a version before 0.14.</summary>
+    Unknown,
+
+    /// <summary>It holds a member's lease, and is ready.</summary>
+    Serving,
+
+    /// <summary>It has held a lease before, and now keeps failing to join a running Akka.Cluster.</summary>
+    LockedOut,
 }
 
 /// <summary>
 /// Chooses the successor of a leader that shuts down: the first connected manager with a recent status that votes, or
-/// that the database lists.
+/// that the database lists. One that is locked out comes last, because it could grant no leases (M7).
 /// </summary>
 internal static class Successor
 {
-    private static readonly TimeSpan MaxStatusAge = TimeSpan.FromSeconds(3);
-
     /// <summary>Returns the successor's cluster address, or null if there is none.</summary>
     public static string? Of(LeadershipSnapshot newest, TimeSpan now)
     {
         var listed = newest.State.Database?.View?.Others.Select(other => other.Run.Node);
-        return (listed ?? newest.State.Voters.Voters).FirstOrDefault(name =>
-            newest.Servers.GetValueOrDefault(name) is { IsLinked: true, IsManager: true } server
+        var names = (listed ?? newest.State.Voters.Voters).OrderBy(name => newest.Servers.GetValueOrDefault(name)?.Status.Host == HostState.LockedOut);
+        return names.FirstOrDefault(name =>
+            newest.Servers.GetValueOrDefault(name) is { IsManager: true } server
             && (listed is not null || server.Status.Voter is { Admitted: true })
-            && now - server.At < MaxStatusAge);
+            && server.IsCurrent(now));
     }
 }

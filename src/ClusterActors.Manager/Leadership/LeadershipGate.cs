@@ -20,6 +20,7 @@ internal sealed class LeadershipGate(TimeProvider clock)
 {
     private LeadershipSnapshot? _newest;
     private ImmutableSortedDictionary<string, Register>? _registers;
+    private volatile HostState _host;
 
     /// <summary>The clock for all leadership decisions of this node.</summary>
     public TimeSpan Now => clock.GetElapsedTime(0);
@@ -54,6 +55,13 @@ internal sealed class LeadershipGate(TimeProvider clock)
     {
         get => Volatile.Read(ref field);
         set => Volatile.Write(ref field, value);
+    }
+
+    /// <summary>What this node's status reports about its rooms and actors.</summary>
+    public HostState Host
+    {
+        get => _host;
+        set => _host = value;
     }
 
     public void Publish(LeadershipSnapshot newest) => Volatile.Write(ref _newest, newest);

@@ -58,6 +58,12 @@ internal static class LeadershipMessageReader
             Dashboard = fields.NameOrNull("dashboard"),
             Database = fields.NameOrNull("database"),
             NextDatabase = fields.NameOrNull("nextDatabase"),
+            Host = fields.NameOrNull("hosting") switch
+            {
+                "serving" => HostState.Serving,
+                "locked-out" => HostState.LockedOut,
+                _ => HostState.Unknown,
+            },
             Lease = fields.Has("configuredLease") ? fields.Time("configuredLease", LeadershipLimits.MinLease, LeadershipLimits.MaxLease) : null,
         };
         reason = note.Action == 69 ? fields.Reason : $"action {note.Action} is not 69";

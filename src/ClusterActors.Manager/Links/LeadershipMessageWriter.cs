@@ -73,6 +73,7 @@ internal static class LeadershipMessageWriter
             .. status.Database is { } database ? [Text("database", database)] : Array.Empty<Parameter>(),
             .. status.NextDatabase is { } next ? [Text("nextDatabase", next)] : Array.Empty<Parameter>(),
             status.Lease is { } lease ? Time("configuredLease", lease) : null,
+            status.Host == HostState.Unknown ? null : Text("hosting", status.Host == HostState.Serving ? "serving" : "locked-out"),
         ]);
 
     private static AuthorityNote Write(VoterReply reply) => Note(

@@ -104,8 +104,11 @@ internal sealed class FleetMembership(NodeContext node, MembershipSystem member,
 
         async Task<ActorSystem> CreateAsync()
         {
+            var lockout = _workload is null
+                ? null
+                : new LockoutWatch(gate, node.GetActor<LeadershipActor>(), Readiness.Of(node.System), hasJoinedBefore: Volatile.Read(ref _hasJoined) != 0);
             var system = await member.CreateAsync(
-                lease => MembershipActor.Props(gateway, manager, cluster, Leader, lease, node.Time), Leader, _workload).ConfigureAwait(false);
+                lease => MembershipActor.Props(gateway, manager, cluster, Leader, lease, node.Time, lockout), Leader, _workload).ConfigureAwait(false);
             _lease = MemberLease.Of(system);
             if (_workload is not null && Volatile.Read(ref _hasJoined) == 0)
                 Akka.Cluster.Cluster.Get(system).RegisterOnMemberUp(() => _ = BecomeReadyAsync(MemberLease.Of(system)));
