@@ -91,6 +91,9 @@ internal sealed record WorkerFacts(string Node)
     /// <summary>Whether its reports arrive on time.</summary>
     public bool IsLive { get; init; }
 
+    /// <summary>Whether it is not live although its status still arrives, as when one port is closed.</summary>
+    public bool IsUnheard { get; init; }
+
     /// <summary>Whether it has left gracefully.</summary>
     public bool HasLeft { get; init; }
 

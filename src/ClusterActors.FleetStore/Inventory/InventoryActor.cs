@@ -181,12 +181,14 @@ internal sealed class InventoryActor : PartActor
         // A fleet with a database has no registers.
         if ((_options.Database is null ? Gate.Registers : ImmutableSortedDictionary.Create<string, Register>(StringComparer.Ordinal)) is not { } registers)
             return null;
+        var running = Gate.Newest?.RunningWorkers(now) ?? [];
         var addressOf = LiveWorkers.Addresses(Gate);
         var workers = _manager.Servers.Where(server => ServerRole.IsWorker(server.Role)).ToImmutableDictionary(server => server.Node, server => new WorkerFacts(
             server.Node)
         {
             Address = addressOf(server),
             IsLive = server.Eligibility < Eligibility.Late,
+            IsUnheard = server.Eligibility >= Eligibility.Late && server.Presence != Presence.Left && running.Contains(server.Node),
             HasLeft = server.Presence == Presence.Left,
             Run = server.Report.Run,
             CanKeep = server.Report.Decommissioned is not null,

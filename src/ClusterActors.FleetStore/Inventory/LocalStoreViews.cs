@@ -96,6 +96,8 @@ internal static class LocalStoreViews
     /// <summary>Names the worker to adopt from, or the workers that must return.</summary>
     private static string Recovery(StoreView view, FleetFacts fleet, bool mayReturn)
     {
+        if (view.Holders.FirstOrDefault(node => fleet.Worker(node).IsUnheard) is { } unheard)
+            return $"{unheard} still runs. Check that clustersPort and akkaPort are open between all nodes";
         var replicas = view.Holders.Skip(1).ToList();
         var away = replicas.Where(node => !fleet.Worker(node).IsLive).ToList();
         var start = string.Join(" or ", mayReturn ? away.Prepend(view.Primary!) : away);

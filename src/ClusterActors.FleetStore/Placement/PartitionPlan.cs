@@ -111,6 +111,8 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
             return "no worker can hold it: all are leaving, have a full disk, or have fleetStore.holdPartitions = off";
         if (draft.Primary is { } primary && facts.IsBrieflyAbsent(primary))
             return $"waiting for a report from {primary}";
+        if (draft.Members.FirstOrDefault(node => !facts.IsLive(node) && facts.Running.Contains(node)) is { } running)
+            return $"{running} runs, but does not report to the leader; see its log, and check that the leader's clustersPort is open";
         var successor = facts.Workers.Keys.FirstOrDefault(node => facts.ReplicaAt(node, draft.Number) is not null) ?? eligible.FirstOrDefault();
         var needed = draft.Register.Active switch
         {

@@ -179,6 +179,7 @@ internal sealed class PlannerActor : PartActor
         var roster = UpdateRoster(term.Roster, facts, registers);
         var grows = _rules.Grows && roster.IsLarge() && facts.Workers.Values.All(worker => worker.Report.Grows || worker.Report.IsLeaving);
         facts = facts with { Rules = _rules with { Copies = grows ? FleetRoster.Large - 1 : _rules.Copies, KeepsReplica = roster.IsLarge() } };
+        facts = facts with { Running = _gate.Newest?.RunningWorkers(facts.Now) ?? [] };
         var plan = PartitionPlanner.Plan(facts, term.Plan.Rows);
         return WithTable(term with { Facts = facts, Plan = plan, Store = store, Roster = roster, Registers = registers }, TableOf(facts, plan, register));
     }

@@ -17,6 +17,9 @@ internal sealed record PlannerFacts
     /// <summary>The latest report of each worker.</summary>
     public ImmutableSortedDictionary<string, SeenWorker> Workers { get; init; } = ImmutableSortedDictionary.Create<string, SeenWorker>(StringComparer.Ordinal);
 
+    /// <summary>The workers that are known to run, even if they do not report. Only explanations use it.</summary>
+    public ImmutableHashSet<string> Running { get; init; } = [];
+
     /// <summary>The register of each partition.</summary>
     public ImmutableArray<OriginRegister> Registers { get; init; } = [];
 

@@ -86,6 +86,10 @@ internal sealed record LeadershipSnapshot(LeadershipState State, string Node, Im
 {
     /// <summary>Returns the node id for a cluster address, or the address if that server has not reported its id.</summary>
     public string NodeOf(string name) => name == State.Self.Node ? Node : Servers.GetValueOrDefault(name)?.Status.Node ?? name;
+
+    /// <summary>Returns the ids of the other workers whose status still arrives. It can use a link on which their reports cannot.</summary>
+    public ImmutableHashSet<string> RunningWorkers(TimeSpan now) =>
+        [.. Servers.Values.Where(server => server.IsWorker && server.IsCurrent(now)).Select(server => server.Status.Node)];
 }
 
 /// <summary>Explains why there is no leader, as far as this node knows.</summary>

@@ -13,6 +13,16 @@ public class DataViewsSpecs
     private static StoreView A(FleetFacts fleet) => DataViews.Of(fleet).LocalStores.Single(store => store.Name == "a");
 
     [Theory]
+    [InlineData("a")]
+    [InlineData("x")]
+    public void No_loss_is_advised_while_a_worker_with_the_data_still_runs(string unheard)
+    {
+        var fleet = Of(Live("b"), Live(unheard) with { IsLive = false, IsUnheard = true }).Naming("a", 1, "x", "b");
+
+        Assert.Equal($"{unheard} still runs. Check that clustersPort and akkaPort are open between all nodes", A(fleet).Action);
+    }
+
+    [Theory]
     [InlineData(1, "b", "Start a again, or run 'backup adopt a --by b'")]
     [InlineData(0, "b", "Start a again, or run 'backup adopt a --by b --force', which may lose the last writes")]
     [InlineData(1, "x,b", "Start a or x again, or run 'backup adopt a --by b --force', which may lose the last writes")]

@@ -45,6 +45,15 @@ public sealed class QuietStartSpecs
         Assert.Equal(isSuggested, PartitionPlanner.Plan(facts, []).Statuses.Single().Why!.Contains("accept the loss", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void No_loss_is_advised_while_the_silent_primary_is_known_to_run()
+    {
+        var active = new Ownership(1, new ReplicaId("w1", "store"), new ReplicaSet(1, 0, []));
+        var facts = (Empty with { Registers = [new OriginRegister(1, active)], Running = ["w1"] }).At(Rules.Lease * 2).With(ReportOf("w2"));
+
+        Assert.StartsWith("w1 runs, but does not report", PartitionPlanner.Plan(facts, []).Statuses.Single().Why, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(OriginState.Broken, 0)]
     [InlineData(OriginState.Waiting, 2)]
