@@ -55,6 +55,8 @@ internal static class AuthorityExamples
         (new PeerStatus("a:1", "r1", Voters.Id, "m-1", 1, 0, null), $"{Head}&node=m-1&role=1&workers=0"),
         (new PeerStatus("a:1", "r1", Voters.Id, "m-1", 3, 2, new VoterReport(9, true, TimeSpan.Zero, TimeSpan.FromMilliseconds(1200), "b:2", 8)), $"{Head}&node=m-1&role=3&workers=2&promised=9&admitted=1&silent=0&lease=1200&holder=b:2&epoch=8"),
         (new PeerStatus("a:1", "r1", Voters.Id, "m-1", 2, 2, new VoterReport(0, false, TimeSpan.FromMinutes(5), TimeSpan.Zero, null, 0)), $"{Head}&node=m-1&role=2&workers=2&promised=0&admitted=0&silent=300000&lease=0&epoch=0"),
+        (new PeerStatus("a:1", "r1", Voters.Id, "m-1", 1, 0, null) { Host = HostState.Serving }, $"{Head}&node=m-1&role=1&workers=0&hosting=serving"),
+        (new PeerStatus("a:1", "r1", Voters.Id, "m-1", 1, 0, null) { Host = HostState.LockedOut }, $"{Head}&node=m-1&role=1&workers=0&hosting=locked-out"),
     ];
 
     public static string Show(AuthorityNote note) => string.Join('&', note.Values.Select(value => $"{value.Name}={value.Value}"));
