@@ -18,7 +18,7 @@ return args switch
     ["kestrel", var port, var certificate] => await KestrelEcho.RunAsync(int.Parse(port), certificate),
     ["links", .. var options] when LinksOptions.TryParse(options, out var links) => LinksScenario.Run(links),
     ["secure-links", var port, var pid, var secret, var count] => await SecureLinksScenario.RunAsync(int.Parse(port), int.Parse(pid), secret, int.Parse(count)),
-    ["store-move", var port, var origin, var other] => await StoreMoveScenario.RunAsync(int.Parse(port), origin, other),
+    ["store-move", var port, var secret, var origin, var other] => await StoreMoveScenario.RunAsync(int.Parse(port), secret, origin, other),
     ["commands", .. var options] when CommandsOptions.TryParse(options, out var commands) => await CommandsScenario.RunAsync(commands),
     ["threads", .. var options] when ThreadsOptions.TryParse(options, out var threads) => await ThreadsScenario.RunAsync(threads),
     ["authority", .. var options] when AuthorityOptions.TryParse(options, out var authority) => await AuthorityScenario.RunAsync(authority),
@@ -47,7 +47,7 @@ static int Usage()
                ClusterActors.Benchmarks kestrel PORT
                ClusterActors.Benchmarks links --port N --pid N [--links N] [--seconds N] [--warmup N]
                ClusterActors.Benchmarks secure-links PORT PID SECRET_FILE LINKS
-               ClusterActors.Benchmarks store-move PORT ORIGIN OTHER_WORKER
+               ClusterActors.Benchmarks store-move PORT SECRET_FILE ORIGIN OTHER_WORKER
                ClusterActors.Benchmarks commands --port N --spare N [--rounds N] [--clients N]
                ClusterActors.Benchmarks threads --port N [--rounds N] [--seconds N] [--clients N]
                ClusterActors.Benchmarks authority [EVENT...] [--rounds N] [--pause N] [--load N] -- NODE run [OPTION...]

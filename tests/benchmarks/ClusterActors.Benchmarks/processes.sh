@@ -91,7 +91,8 @@ start_bare() { # store|copy|fanout ARGUMENT... : the system calls of a scenario 
   start "bare-$last_port" "$last_port" "$work/bareserver" "$1" "$last_port" "${@:2}"
 }
 
-start_kestrel() { # [CERTIFICATE]
+start_kestrel() { # [CERTIFICATE] : with the runtime options of ClusterActors.Node.csproj
   next_port
-  start kestrel "$last_port" dotnet "$benchmarks" kestrel "$last_port" "$@"
+  start kestrel "$last_port" env DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 DOTNET_TC_CallCountThreshold=0x3e8 \
+    dotnet "$benchmarks" kestrel "$last_port" "$@"
 }

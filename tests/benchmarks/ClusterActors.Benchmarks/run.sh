@@ -37,6 +37,11 @@ root=$(cd "$here/../../.." && pwd)
 benchmarks="$here/bin/Release/net10.0/ClusterActors.Benchmarks.dll"
 work=$(mktemp -d "${TMPDIR:-/tmp}/clusteractors-bench.XXXXXX")
 
+# A fleet on several machines needs a secret, which encrypts the links between its nodes.
+readonly secret=$work/fleet.secret
+readonly with_secret="security.secretFile=\"$secret\""
+(umask 077; head -c 32 /dev/urandom | base64 >"$secret")
+
 declare -a running=() table=()
 declare -a node=()
 missed=0 broken=0 last_port=$((FIRST_PORT - 1))
@@ -311,9 +316,8 @@ links() {
 
 secure_links() {
   local lines step=first
-  (umask 077; head -c 32 /dev/urandom | base64 >"$work/fleet.secret")
-  start_node cluster clustersRole=2 "security.secretFile=\"$work/fleet.secret\"" || return 1
-  lines=$(dotnet "$benchmarks" secure-links "$cluster_port" "$server_pid" "$work/fleet.secret" 500) || return 1
+  start_node cluster clustersRole=2 "$with_secret" || return 1
+  lines=$(dotnet "$benchmarks" secure-links "$cluster_port" "$server_pid" "$secret" 500) || return 1
   while read -r line; do
     record_without_goal secure-links "the $step $(value links "$line") idle links, CPU to open one $(value cpu_ms_each "$line") ms" "$(value kib_each "$line") KiB each" 0
     step=next
@@ -402,6 +406,10 @@ declare -A built=()
 build_project() { # FOLDER : at most once per run
   [[ -z $NO_BUILD && -z ${built[$1]:-} ]] || return 0
   dotnet build -c Release -v quiet -nologo "$1" >&2 && built[$1]=yes
+}
+
+is_baseline() { # VARIABLE : it must be empty, or name another build of a program
+  [[ -z ${!1} || (${!1} == /* && -f ${!1}) ]] || { say "$1 is ${!1}, but must be the absolute path of a dll"; return 1; }
 }
 
 build() { # SCENARIO...

@@ -111,9 +111,9 @@ store_local() {
 }
 
 start_pair() { # a manager and two workers, each with a copy of the other's data; sets manager_port, node_port and node_pids: the worker that is written to comes first
-  start_node cluster clustersRole=2 node=manager || return 1
+  start_node cluster clustersRole=2 node=manager "$with_secret" || return 1
   manager_port=$cluster_port node_pids=("$server_pid")
-  data_node business clustersRole=1 node=keeper "clustersServer=[\"127.0.0.1:$manager_port\"]" || return 1
+  data_node business clustersRole=1 node=keeper "$with_secret" "clustersServer=[\"127.0.0.1:$manager_port\"]" || return 1
   node_pids=("$server_pid" "${node_pids[@]}")
   start_writer business || return 1
   node_port=$business_port node_pids=("$server_pid" "${node_pids[@]}")
@@ -121,7 +121,7 @@ start_pair() { # a manager and two workers, each with a copy of the other's data
 }
 
 start_writer() { # WAIT_FOR=business|cluster : with its data in one folder for each fleet, under any ports
-  data_node "$1" clustersRole=1 node=writer "clustersServer=[\"127.0.0.1:$manager_port\"]" "dataDirectory=\"$work/writer-$manager_port\""
+  data_node "$1" clustersRole=1 node=writer "$with_secret" "clustersServer=[\"127.0.0.1:$manager_port\"]" "dataDirectory=\"$work/writer-$manager_port\""
 }
 
 store_one() {
@@ -176,7 +176,7 @@ store_restore() {
   kill -KILL "${node_pids[0]}" && wait "${node_pids[0]}" 2>/dev/null
   rm -rf "$work/writer-$manager_port"
 
-  "${node[@]}" backup status writer --watch --json -m "127.0.0.1:$manager_port" >"$work/watched" 2>/dev/null &
+  "${node[@]}" backup status writer --watch --json --secret-file "$secret" -m "127.0.0.1:$manager_port" >"$work/watched" 2>/dev/null &
   running+=("$!")
   begun=$EPOCHREALTIME
   start_writer cluster && until_served "$business_port" --get || return 1
@@ -191,7 +191,7 @@ store_move() { # backup adopt and backup restore, between two workers that run
   local manager_port node_port lines
   local -a node_pids
   on_a_disk && start_pair && storeload node -p "$node_port" -c 16 -d 64 --count "$STORE_ENTRIES" --copies 1 || return 1
-  lines=$(dotnet "$benchmarks" store-move "$manager_port" writer keeper) || return 1
+  lines=$(dotnet "$benchmarks" store-move "$manager_port" "$secret" writer keeper) || return 1
   while read -r line; do
     record_without_goal store-move "backup $(value kind "$line") with $STORE_ENTRIES entries, pause of a client that writes" "$(value pause_s "$line") s" 0
   done <<<"$lines"

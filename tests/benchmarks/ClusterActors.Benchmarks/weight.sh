@@ -102,14 +102,13 @@ weight_many() {
 
 weight() {
   local project=$root/tests/benchmarks/ClusterActors.Benchmarks.Weight application postgres postgres_port part http_port begun seconds status=0
-  local -a in_fleet=("--with=$WEIGHT_WITH" --ClusterActors:{host=127.0.0.1,"security:secretFile=$work/fleet.secret"})
+  local -a in_fleet=("--with=$WEIGHT_WITH" --ClusterActors:{host=127.0.0.1,"security:secretFile=$secret"})
   application=$project/bin/Release/net10.0/${WEIGHT_TUNED:+precompiled/}ClusterActors.Benchmarks.Weight.dll
   if [[ -z $WEIGHT_TUNED ]]; then
     build_project "$project" || return 1
   elif [[ -z $NO_BUILD ]]; then
     dotnet publish -v quiet -nologo -p:PublishReadyToRun=true -o "${application%/*}" "$project" >&2 || return 1
   fi
-  (umask 077; head -c 32 /dev/urandom | base64 >"$work/fleet.secret")
   start_postgres -c shared_preload_libraries=pg_stat_statements || return 1
 
   # The database outlives the instances of each part.

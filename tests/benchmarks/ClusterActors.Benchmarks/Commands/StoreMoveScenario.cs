@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using ClusterActors.Client;
+using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Benchmarks.Commands;
@@ -19,9 +20,12 @@ internal static class StoreMoveScenario
 
     /// <summary>Prints one line of <c>key=value</c> for <c>backup adopt</c> and one for <c>backup restore</c>.</summary>
     /// <returns>0; 1 when a move failed.</returns>
-    public static async Task<int> RunAsync(int port, string origin, string other)
+    public static async Task<int> RunAsync(int port, string secretFile, string origin, string other)
     {
-        await using var manager = new ManagerClient([new ServerAddress("127.0.0.1", port)]);
+        if (!SharedSecret.TryCreate(await File.ReadAllBytesAsync(secretFile), out var secret, out var reason))
+            throw new InvalidDataException($"{secretFile}: {reason}");
+        var settings = new ClientSettings { Key = new AccessKey(secret, AccessScope.Operator, "bench") };
+        await using var manager = new ManagerClient([new ServerAddress("127.0.0.1", port)], settings);
         try
         {
             await MoveAsync("adopt", other, new ServerCommand.Backup(BackupOrder.Adopt, origin, Force: false));

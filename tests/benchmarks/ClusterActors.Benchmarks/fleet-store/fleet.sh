@@ -21,7 +21,7 @@ fleet_launch() { # WORKERS MANAGING SETTING... : there are three managers, and t
   next_port; fleet_http=$last_port
   list=$(printf '"127.0.0.1:%s",' "${managers[@]}")
   fleet_pids=() fleet_ports=() fleet_folder="$work/fleet-$last_port"
-  fleet_settings=("clustersServer=[${list%,}]" "dataDirectory=\"$fleet_folder\"" "${@:3}")
+  fleet_settings=("$with_secret" "clustersServer=[${list%,}]" "dataDirectory=\"$fleet_folder\"" "${@:3}")
   for ((i = $2; i < 3; i++)); do
     start_manager "${managers[i]}" "node=m$i" http.port=0 "${fleet_settings[@]}" || return 1
   done

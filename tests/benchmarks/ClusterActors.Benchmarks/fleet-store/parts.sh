@@ -1,4 +1,4 @@
-# Part of run.sh: scenario fleet-store, which measures the handler store with three workers and default settings.
+# Part of run.sh: scenario fleet-store, which measures the handler store with three workers, a secret and default settings.
 # shellcheck shell=bash disable=SC2034,SC2154
 
 readonly FLEET_ALL_PARTS='writes reads move failover idle partitions wake-ups scale'
