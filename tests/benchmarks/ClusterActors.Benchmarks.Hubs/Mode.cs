@@ -28,4 +28,7 @@ internal sealed record Mode(string Name, double Call, double Memory, Func<int, i
     public static readonly Mode Unmeasured = Application with { Name = "unmeasured" };
 
     public static readonly Mode[] All = [Application, Worker];
+
+    /// <summary>Returns this mode with the goals against an earlier version, from which 5 % is noise.</summary>
+    public Mode AgainstBaseline() => new(Name, 1.05, 1.05, (_, _) => 1.05);
 }

@@ -59,15 +59,16 @@ try
         return 0;
     }
 
+    var baseline = Environment.GetEnvironmentVariable("HUBS_BASELINE");
     foreach (var mode in Chosen(Mode.All, mode => mode.Name))
     {
         foreach (var setUp in Chosen(parts, part => part.Name).GroupBy(part => part.Servers))
         {
             using var fleet = Servers.Fleet(mode, setUp.Key);
-            using var peer = Servers.Kestrel(setUp.Key);
+            using var peer = string.IsNullOrEmpty(baseline) ? Servers.Kestrel(setUp.Key) : Servers.Fleet(mode, setUp.Key, baseline);
             await Task.WhenAll(fleet.ReadyAsync(), peer.ReadyAsync());
             foreach (var part in setUp)
-                await part.Run(new Scenarios(mode, fleet, peer));
+                await part.Run(new Scenarios(peer.IsBaseline ? mode.AgainstBaseline() : mode, fleet, peer));
         }
     }
 

@@ -16,7 +16,10 @@ internal sealed class Scenarios(Mode mode, Servers fleet, Servers peer)
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(250);
     private static readonly string Text = new('x', 100);
 
-    private string PeerName => mode == Mode.Live ? "Publish" : mode == Mode.Measured ? "without metrics" : peer.Ports.Count == 1 ? "Kestrel" : "Kestrel + Redis";
+    private string PeerName => peer.IsBaseline ? "baseline"
+        : mode == Mode.Live ? "Publish"
+        : mode == Mode.Measured ? "without metrics"
+        : peer.Ports.Count == 1 ? "Kestrel" : "Kestrel + Redis";
 
     /// <summary>Each of 64 clients sends <paramref name="depth"/> calls together, and waits for their results.</summary>
     public Task CallsAsync(int depth) => CompareCpuAsync($"CPU per call, depth {depth}", mode.Call, depth, async servers =>

@@ -6,7 +6,8 @@ using System.Runtime.InteropServices;
 namespace ClusterActors.Benchmarks.Hubs;
 
 /// <summary>The processes of one side of a comparison, on loopback.</summary>
-internal sealed class Servers : IDisposable
+/// <param name="baseline">An earlier build of this program that runs the servers; null for this build.</param>
+internal sealed class Servers(string? baseline = null) : IDisposable
 {
     private readonly List<Process> _processes = [];
     private readonly string _folder = Directory.CreateTempSubdirectory("hubs-bench-").FullName;
@@ -14,13 +15,15 @@ internal sealed class Servers : IDisposable
     /// <summary>The ports at which clients connect.</summary>
     public List<int> Ports { get; } = [];
 
+    public bool IsBaseline => baseline is not null;
+
     /// <summary>The CPU time of all processes so far, in microseconds.</summary>
     public double Cpu => _processes.Sum(process => CpuOf(process.Id));
 
     /// <summary>Starts workers with default settings. The first is the manager too.</summary>
-    public static Servers Fleet(Mode mode, int count)
+    public static Servers Fleet(Mode mode, int count, string? baseline = null)
     {
-        var (servers, manager) = (new Servers(), FreePort());
+        var (servers, manager) = (new Servers(baseline), FreePort());
         for (var index = 0; index < count; index++)
         {
             servers.Ports.Add(FreePort());
@@ -103,7 +106,7 @@ internal sealed class Servers : IDisposable
         return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 
-    private void StartSelf(string[] arguments) => Start("dotnet", [typeof(Servers).Assembly.Location, .. arguments]);
+    private void StartSelf(string[] arguments) => Start("dotnet", [baseline ?? typeof(Servers).Assembly.Location, .. arguments]);
 
     // The standard output of this program holds the results only.
     private void Start(string program, string[] arguments)

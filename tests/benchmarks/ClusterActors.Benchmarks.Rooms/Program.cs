@@ -52,20 +52,25 @@ async Task<(double Ours, double Peer)> CompareAsync(int warmUp, Func<int, Task<d
     List<(double Ours, double Peer)> pairs = [];
     while (pairs.Count < pairCount)
         pairs.Add((await ours(seconds), await peer(seconds)));
+    Console.Error.WriteLine($"  pairs, ours/peer: {string.Join(' ', pairs.Select(pair => $"{pair.Ours:0.#}/{pair.Peer:0.#}"))}");
     return pairs.OrderBy(pair => pair.Ours / pair.Peer).ElementAt(pairCount / 2);
 }
 
 async Task CallsAsync()
 {
-    using Servers ours = new(), orleans = new();
-    Process[] workers = [ours.Worker(0, voters: 1), ours.Worker(1, voters: 1)], silos = [await orleans.SiloAsync(0), await orleans.SiloAsync(1)];
-    foreach (var (where, host, limit) in new[] { ("another worker", 1, 1.2), ("the same worker", 0, 1.0) })
+    const double BaselineLimit = 1.05;
+    var baseline = Environment.GetEnvironmentVariable("ROOMS_BASELINE") is { Length: > 0 } path ? path : null;
+    using Servers ours = new(), peer = new(baseline: baseline);
+    Process[] workers = [ours.Worker(0, voters: 1), ours.Worker(1, voters: 1)];
+    Process[] peers = baseline is null ? [await peer.SiloAsync(0), await peer.SiloAsync(1)] : [peer.Worker(0, voters: 1), peer.Worker(1, voters: 1)];
+    foreach (var (where, host, orleansLimit) in new[] { ("another worker", 1, 1.2), ("the same worker", 0, 1.0) })
     {
         await AskAsync(workers[0], "target", workers[host].Id);
-        await AskAsync(silos[0], "target", silos[host].Id);
+        await AskAsync(peers[0], "target", peers[host].Id);
         var median = await CompareAsync(
-            host == 1 ? settle : seconds, time => MicrosecondsAsync(ours, workers[0], time), time => MicrosecondsAsync(orleans, silos[0], time));
-        Report($"CPU per call to {where}, 64 in flight, ours/Orleans us: {median.Ours:0.0}/{median.Peer:0.0}", median.Ours / median.Peer, limit, "x");
+            host == 1 ? settle : seconds, time => MicrosecondsAsync(ours, workers[0], time), time => MicrosecondsAsync(peer, peers[0], time));
+        var (name, limit) = baseline is null ? ("Orleans", orleansLimit) : ("baseline", BaselineLimit);
+        Report($"CPU per call to {where}, 64 in flight, ours/{name} us: {median.Ours:0.0}/{median.Peer:0.0}", median.Ours / median.Peer, limit, "x");
     }
 
     static async Task<double> MicrosecondsAsync(Servers servers, Process caller, int seconds)

@@ -6,7 +6,8 @@ namespace ClusterActors.Benchmarks.Rooms;
 
 /// <summary>Starts <see cref="Server"/> processes on loopback, and ends them.</summary>
 /// <param name="postgres">A connection string. With it, each call saves in that database.</param>
-internal sealed class Servers(string? postgres = null) : IDisposable
+/// <param name="baseline">An earlier build of this program that runs the servers; null for this build.</param>
+internal sealed class Servers(string? postgres = null, string? baseline = null) : IDisposable
 {
     private readonly List<Process> _processes = [];
     private readonly string _folder = Directory.CreateTempSubdirectory("rooms-bench-").FullName;
@@ -70,7 +71,8 @@ internal sealed class Servers(string? postgres = null) : IDisposable
     private Process Start(string[] arguments)
     {
         arguments = postgres is null ? arguments : [.. arguments, $"--postgres={postgres}"];
-        _processes.Add(Process.Start(new ProcessStartInfo("dotnet", [typeof(Servers).Assembly.Location, .. arguments]) { RedirectStandardInput = true, RedirectStandardOutput = true })!);
+        arguments = [baseline ?? typeof(Servers).Assembly.Location, .. arguments];
+        _processes.Add(Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true })!);
         return _processes[^1];
     }
 }

@@ -5,6 +5,7 @@
 ROOMS_PARTS=${ROOMS_PARTS:-calls saves pooled-saves store moves memory alarms} # parts of rooms
 export ROOMS_SETTLE=${ROOMS_SETTLE:-30}                          # seconds of load before the first pair that do not count
 export LIVE_ROOMS=${LIVE_ROOMS:-100000} STORED_ROOMS=${STORED_ROOMS:-1000000}
+export ROOMS_BASELINE=${ROOMS_BASELINE:-} # ClusterActors.Benchmarks.Rooms.dll of an earlier version, whose workers replace Orleans in the part calls
 
 start_postgres() { # OPTION... : sets ROOMS_POSTGRES to the connection string of a new server with default durability. With standby_of=PORT, it is a standby.
   local programs folder=$work/postgres-$last_port
@@ -38,7 +39,7 @@ start_pooler() { # in transaction mode, before the PostgreSQL that was just star
 
 rooms() {
   local project=$root/tests/benchmarks/ClusterActors.Benchmarks.Rooms part detail result goal outcome
-  build_project "$project" || return 1
+  is_baseline ROOMS_BASELINE && build_project "$project" || return 1
   for part in $ROOMS_PARTS; do
     case $part in
       saves) start_postgres ;;
