@@ -29,6 +29,7 @@ internal static class FleetSite
         builder.Services.AddRoom<AuctionRoom>();
         builder.Services.AddRoom<LotRoom>();
         builder.Services.AddRoom<PersonalLotRoom>();
+        builder.Services.AddRoom<DocumentRoom>();
         builder.Services.AddHealthChecks().AddClusterActors();
         if (builder.Configuration["fleet"] is { } connectionString)
             builder.Services.AddClusterActorsPostgreSql(connectionString);
@@ -41,7 +42,10 @@ internal static class FleetSite
             app.MapHub<PersonalLotRoomHub>("/hubs/personal");
         }
 
+        Documents.Map(app, id => RoomOf(id).CallAsync(new ReadDocument()), (id, text) => RoomOf(id).CallAsync(new WriteDocument(text)));
         return app;
+
+        IRoomRef RoomOf(string id) => app.Services.GetRequiredService<IRooms>().Get<DocumentRoom>(id);
     }
 }
 
@@ -143,4 +147,18 @@ internal sealed class PersonalLotRoom : Room<Lot>, IRoomView<PersonalLot>
     }
 
     protected override Lot Initial() => Lot.Initial();
+}
+
+internal sealed record ReadDocument : IRoomCall<string>;
+
+internal sealed record WriteDocument(string Text) : IRoomCall;
+
+[Room("document")]
+internal sealed class DocumentRoom : Room<string>
+{
+    public string Handle(ReadDocument read) => State;
+
+    public void Handle(WriteDocument write) => Save(write.Text);
+
+    protected override string Initial() => "";
 }

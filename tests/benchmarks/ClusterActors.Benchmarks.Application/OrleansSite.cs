@@ -34,7 +34,10 @@ internal static class OrleansSite
         var app = builder.Build();
         app.MapHub<GrainHub>("/hubs/auction");
         app.MapHub<LotGrainHub>("/hubs/lot");
+        Documents.Map(app, id => GrainOf(id).Read(), (id, text) => GrainOf(id).Write(text));
         return app;
+
+        IDocumentGrain GrainOf(string id) => app.Services.GetRequiredService<IGrainFactory>().GetGrain<IDocumentGrain>(id);
     }
 }
 

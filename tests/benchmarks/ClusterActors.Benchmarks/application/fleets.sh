@@ -66,7 +66,7 @@ site_add_standbys() { # SIDE : its database then keeps three copies and waits fo
 
 site_start() { # SIDE : three instances with default settings, and the servers that they need
   local side=$1 index port redis managers
-  local -a cluster_ports=() in_fleet=(--ClusterActors:{host=127.0.0.1,"security:secretFile=$work/site.secret"})
+  local -a cluster_ports=() in_fleet=(--ClusterActors:{host=127.0.0.1,"security:secretFile=$secret"})
   site_pids[$side]='' site_ports[$side]='' site_hub_ports[$side]='' site_redis[$side]='' site_database[$side]='' site_database_port[$side]=''
   site_launched[$side]=''
   case $(site_kind "$side") in
@@ -118,13 +118,17 @@ site_victim() { # SIDE : prints the id of the leader, whose loss costs the most.
 
 # ------------------------------------------------------------ what a fleet has used
 
-site_cpu() { # PID... : prints the CPU seconds of the processes and their children, also of those that have exited
+site_process_files() { # NAME PID... : prints that file in /proc of the processes and their children
   local pid child
   local -a files=(/dev/null)
-  for pid in "$@"; do
-    for child in "$pid" $(pgrep -P "$pid"); do files+=("/proc/$child/stat"); done
+  for pid in "${@:2}"; do
+    for child in "$pid" $(pgrep -P "$pid"); do files+=("/proc/$child/$1"); done
   done
-  { cat "${files[@]}" 2>/dev/null || true; } | awk -v ticks="$(getconf CLK_TCK)" '{ sum += $14 + $15 + $16 + $17 } END { print sum / ticks }'
+  cat "${files[@]}" 2>/dev/null || true
+}
+
+site_cpu() { # PID... : prints the CPU seconds of the processes and their children, also of those that have exited
+  site_process_files stat "$@" | awk -v ticks="$(getconf CLK_TCK)" '{ sum += $14 + $15 + $16 + $17 } END { print sum / ticks }'
 }
 
 site_compiler_ms() { # SIDE : prints the CPU of the threads that optimize code

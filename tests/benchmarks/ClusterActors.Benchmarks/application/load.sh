@@ -93,10 +93,6 @@ site_crash() { # SIDE
 
 site_measure_pair() { # the workloads share the fleets, and the parts after the loop use the pages of the last one
   local workload=price
-
-  # The runtime optimizes a method after 500 calls, and counts from the start. The hot code is the same, and is ready sooner.
-  # The compiler's thread does not exit when it is idle, so that its CPU can be read.
-  local site_variables='DOTNET_TC_CallCountThreshold=0x1f4 DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_BackgroundWorkerTimeoutMs=0xfffffff'
   site_each site_start || return 1
   for workload in $APPLICATION_WORKLOADS; do
     say "  ${sides[*]}: $workload, after $SECONDS s"
@@ -112,12 +108,31 @@ site_measure_pair() { # the workloads share the fleets, and the parts after the 
   ! site_has_part crash || site_each site_crash
 }
 
-site_compare() { # REFERENCE [SIDE]
+site_crowd_lead_in() { site_lead_in "$1" keep "$APPLICATION_CROWD"; } # SIDE
+
+site_crowd_turn() { # SIDE
+  site_turn "$1" keep "$APPLICATION_CROWD" || return 1
+  site_sample crowd "$1" "$(value bids "$line")/$(value seconds "$line")"
+  site_sample crowd-efficiency "$1" "$(value bids "$line")e6/$(value cpu_us "$line")"
+  site_sample crowd-compiling "$1" "$(value compiler_us "$line")e2/$(value cpu_us "$line")"
+}
+
+site_measure_crowd() { # a lead-in takes almost as long as a turn here, so each side has only one
+  local workload=${APPLICATION_WORKLOADS##* } APPLICATION_PAGES=$APPLICATION_CROWD APPLICATION_AUCTIONS=$(((APPLICATION_CROWD + 9) / 10))
+  say "  ${sides[*]}: crowd, after $SECONDS s"
+  site_each site_start && site_each site_open_pages && site_warm && site_each site_crowd_lead_in && site_turns "$APPLICATION_TURNS" site_crowd_turn
+}
+
+site_compare() { # FUNCTION REFERENCE [SIDE...] : the function starts and measures the fleets
   local pair key workload
-  local -a sides=("$@")
+  local -a sides=("${@:2}")
   local -A site_sampled=() of_pairs=()
+
+  # The runtime optimizes a method after 500 calls, and counts from the start. The hot code is the same, and is ready sooner.
+  # The compiler's thread does not exit when it is idle, so that its CPU can be read.
+  local site_variables='DOTNET_TC_CallCountThreshold=0x1f4 DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_BackgroundWorkerTimeoutMs=0xfffffff'
   for ((pair = 0; pair < APPLICATION_FLEETS; pair++)); do
-    if site_measure_pair; then
+    if "$1"; then
       for key in "${!site_sampled[@]}"; do of_pairs[$key]+=" $(site_pooled ${site_sampled[$key]})"; done
     else
       broken=1
@@ -131,9 +146,12 @@ site_compare() { # REFERENCE [SIDE]
   workload=$workload+standbys site_record_load
 }
 
-site_under_load() { # each further fleet would take CPU from the two, even while it is idle
-  local side
+site_under_load() { # FUNCTION : in pairs by default, because each further fleet takes CPU from the two, even while it is idle
+  local side measure=$1
   set -- $APPLICATION_SIDES
-  (($# > 1)) || site_compare "$1"
-  for side in "${@:2}"; do site_compare "$1" "$side"; done
+  if (($# == 1)) || [[ -n $APPLICATION_TOGETHER ]]; then
+    site_compare "$measure" "$@"
+  else
+    for side in "${@:2}"; do site_compare "$measure" "$1" "$side"; done
+  fi
 }

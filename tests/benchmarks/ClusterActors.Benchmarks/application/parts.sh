@@ -2,8 +2,8 @@
 # PostgreSQL with SignalR's Redis backplane. wire/auctionload.c has the pages.
 # shellcheck shell=bash disable=SC2034,SC2086,SC2154
 
-APPLICATION_PARTS=${APPLICATION_PARTS:-cpu rate standbys crash start weight}  # and profile
-APPLICATION_WORKLOADS=${APPLICATION_WORKLOADS:-price personal-list list}      # and shared-list
+APPLICATION_PARTS=${APPLICATION_PARTS:-cpu rate standbys crash crowd freeze start weight} # and profile
+APPLICATION_WORKLOADS=${APPLICATION_WORKLOADS:-price personal-list list}                  # and shared-list
 
 # There are also own-embedded, own-postgresql and floor. SIDE,NAME=VALUE gives a side a variable, and SIDE,SITE=PATH another build of the site.
 APPLICATION_SIDES=${APPLICATION_SIDES:-peer embedded postgresql} # the others are compared with the first
@@ -12,12 +12,16 @@ APPLICATION_ENV=${APPLICATION_ENV:-}                  # NAME=VALUE for the insta
 APPLICATION_BUILD=${APPLICATION_BUILD:-publish}       # or build, which is quicker and precompiles nothing
 APPLICATION_PAGES=${APPLICATION_PAGES:-1000}
 APPLICATION_AUCTIONS=${APPLICATION_AUCTIONS:-100}
-APPLICATION_FLEETS=${APPLICATION_FLEETS:-2}           # pairs of new fleets for each comparison under load
+APPLICATION_FLEETS=${APPLICATION_FLEETS:-2}           # pairs of new fleets for each comparison under load; new fleets of each side in the part freeze
+APPLICATION_TOGETHER=${APPLICATION_TOGETHER:-}        # any value: all sides stay up and take turns, which is quicker than pairs
 APPLICATION_WARM=${APPLICATION_WARM:-90}              # the most seconds of load, per workload, to wait for the JIT compiler
 APPLICATION_SECONDS=${APPLICATION_SECONDS:-1.5}       # the length of a turn
-APPLICATION_TURNS=${APPLICATION_TURNS:-12}            # turns of each side in the parts rate and standbys; the part cpu has half as many
+APPLICATION_TURNS=${APPLICATION_TURNS:-12}            # turns of each side in the parts rate, standbys and crowd; the part cpu has half as many
 APPLICATION_IN_FLIGHT=${APPLICATION_IN_FLIGHT:-64}    # bids that wait for their reply in the parts rate and standbys
 APPLICATION_RATE=${APPLICATION_RATE:-450}             # bids a second in the parts cpu and profile
+APPLICATION_CROWD=${APPLICATION_CROWD:-5000}          # pages in the part crowd, ten per auction, and bids that wait for their reply
+APPLICATION_READS=${APPLICATION_READS:-100}           # reads a second in the part freeze
+APPLICATION_DOCUMENT=${APPLICATION_DOCUMENT:-50000}   # the bytes of each
 APPLICATION_PROFILER=${APPLICATION_PROFILER:-sleep 60} # the command of the part profile, in which $PIDS has the instances, separated by commas
 APPLICATION_SETTLE=${APPLICATION_SETTLE:-20}          # seconds from the load to the first idle time in the part weight
 APPLICATION_REST=${APPLICATION_REST:-240}             # and to the second; 0: there is none
@@ -28,6 +32,7 @@ readonly APPLICATION_LIGHT_RATE=200
 
 source "$here/application/fleets.sh"
 source "$here/application/load.sh"
+source "$here/application/freeze.sh"
 source "$here/application/results.sh"
 
 site_has_part() { [[ " $APPLICATION_PARTS " =~ \ ($1)\  ]]; } # PART|PART...
@@ -107,16 +112,16 @@ site_build() { # sets site_program
     site_program=${site_program%/*}/precompiled/${site_program##*/}
     [[ -n $NO_BUILD ]] || dotnet publish -v quiet -nologo -o "${site_program%/*}" "$site_project" >&2 || return 1
   fi
-  gcc -O2 -o "$work/auctionload" "$here/wire/auctionload.c" -lm
+  gcc -O2 -o "$work/auctionload" "$here/wire/auctionload.c" -lm && gcc -O2 -o "$work/visitload" "$here/wire/visitload.c" -lm
 }
 
 application() {
   local site_project=$root/tests/benchmarks/ClusterActors.Benchmarks.Application site_program kinds side name
   kinds=$(sed 's/,[^ ]*//g' <<<"$APPLICATION_SIDES")
   APPLICATION_SIDES=$kinds each_is_one_of APPLICATION_SIDES "$APPLICATION_KINDS" \
-    && each_is_one_of APPLICATION_PARTS 'cpu rate standbys profile crash start weight' \
+    && each_is_one_of APPLICATION_PARTS 'cpu rate standbys profile crash crowd freeze start weight' \
     && each_is_one_of APPLICATION_WORKLOADS 'price list shared-list personal-list' && each_is_one_of APPLICATION_BUILD 'publish build' && on_a_disk || return 1
-  for name in APPLICATION_{FLEETS,WARM,TURNS,IN_FLIGHT,RATE}; do
+  for name in APPLICATION_{FLEETS,WARM,TURNS,IN_FLIGHT,RATE,CROWD,READS,DOCUMENT}; do
     [[ ${!name} =~ ^[1-9][0-9]*$ ]] || { say "$name is ${!name}, but must be a whole number above 0"; return 1; }
   done
   [[ $kinds != *floor* || $APPLICATION_WORKLOADS == price ]] || { say 'the side floor needs APPLICATION_WORKLOADS=price'; return 1; }
@@ -128,9 +133,10 @@ application() {
   { command -v curl && command -v pgrep && command -v ss; } >/dev/null \
     || { say 'application needs curl, pgrep and ss (Debian: apt install curl procps iproute2)'; return 1; }
   site_build || return 1
-  (umask 077; head -c 32 /dev/urandom | base64 >"$work/site.secret")
 
-  ! site_has_part 'cpu|rate|standbys|profile|crash' || site_under_load
+  ! site_has_part 'cpu|rate|standbys|profile|crash' || site_under_load site_measure_pair
+  ! site_has_part crowd || site_under_load site_measure_crowd
+  ! site_has_part freeze || site_freezes
   ! site_has_part 'start|weight' || site_without_load
   say "  done after $SECONDS s"
 }

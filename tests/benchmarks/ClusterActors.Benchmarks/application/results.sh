@@ -46,6 +46,7 @@ site_goal() { # FIGURE SIDE : prints the goal of its ratio to the first side, if
     'peer postgresql personal-list cpu_us') echo '<= 1.31' ;;
     'peer postgresql,DOTNET_GCDGen0GrowthPercent=f list private') echo '<= 1' ;;
     "embedded,SITE=$APPLICATION_BASELINE embedded price start") echo '<= 0.55' ;;
+    "$2,SITE="*" $2 $workload crowd") echo '>= 1' ;;
   esac
 }
 
@@ -58,8 +59,8 @@ site_record() { # FIGURE WHAT UNIT
     what=$2 shown=$(site_shown "$1" "$side" "$3") ratios=()
     while [[ $what =~ \{([a-z0-9_-]+)\} ]]; do what=${what/"${BASH_REMATCH[0]}"/$(site_rounded "$(site_median "${BASH_REMATCH[1]}" "$side")")}; done
 
-    # A ratio of crashes would mostly show the peer's luck.
-    [[ $side == "${sides[0]}" || $1 == crash ]] || ratios=($(site_ratios "$1" "$side"))
+    # A ratio of crashes would mostly show the peer's luck, and one of freezes would divide by almost 0.
+    [[ $side == "${sides[0]}" || $1 == crash || $1 == freeze ]] || ratios=($(site_ratios "$1" "$side"))
     ((${#ratios[@]} == 0)) || shown+=", $(site_shown_ratio "${ratios[@]}")"
     read -r relation goal <<<"$(site_goal "$1" "$side")"
     if [[ -z $goal ]] || ((${#ratios[@]} == 0)); then
@@ -85,6 +86,18 @@ site_record_load() {
   site_record syncs "$workload: syncs per bid on all replicas" ''
   site_record pause "$workload: longest GC pause of a turn that has one, {collections} GCs per 1,000 bids" ms
   site_record crash "$workload: from kill -9 until all pages are live, slowest bid {crash-bid} ms" s
+  site_record crowd "$workload: bids per second, $APPLICATION_CROWD pages and bids in flight" ''
+  site_record_crowd_of_builds "${sides[@]:1}"
+  site_record crowd-efficiency "$workload: those bids per CPU-second, without {crowd-compiling} % for the JIT compiler" ''
+}
+
+site_record_crowd_of_builds() { # SIDE... : compares a side with its other build, if both are among them
+  local other
+  local -a sides
+  for other in "$@"; do
+    sides=("$other" "${other%%,SITE=*}")
+    [[ $other != *,SITE=* || " $* " != *" ${sides[1]} "* ]] || site_record crowd "$workload: the same, between the builds" ''
+  done
 }
 
 site_record_baseline_start() {
