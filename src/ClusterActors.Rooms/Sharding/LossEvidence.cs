@@ -10,6 +10,9 @@ internal sealed class LossEvidence(RoomClock clock)
     /// <summary>How long losses can continue after an event. Akka.Remote drops messages for 1 s after a failure, and gossip takes time.</summary>
     public const long AftermathMilliseconds = 2000;
 
+    // How much longer the coordinator may take to learn that a worker has gone.
+    private const long CoordinatorLagMilliseconds = 8000;
+
     // Attempts up to these values of RoomClock.Uptime may be lost.
     private readonly long[] _untilByShard = new long[RoomShards.Count];
     private long _untilForAll;
@@ -18,6 +21,13 @@ internal sealed class LossEvidence(RoomClock clock)
     public void NoteForAll() => Volatile.Write(ref _untilForAll, clock.Uptime + AftermathMilliseconds);
 
     public void NoteForShard(int shard) => Volatile.Write(ref _untilByShard[shard], clock.Uptime + AftermathMilliseconds);
+
+    /// <summary>Notes that the region has sent a shard's waiting requests to its home. Soon after another event, that can be a lost worker.</summary>
+    public void NoteNewHome(int shard)
+    {
+        if (clock.Uptime <= Volatile.Read(ref _untilForAll) + CoordinatorLagMilliseconds)
+            NoteForShard(shard);
+    }
 
     /// <inheritdoc cref="IRoomRouter.MayHaveLost"/>
     public bool MayHaveLost(RoomKey room, long sentAt) =>

@@ -8,7 +8,7 @@ using Google.Protobuf;
 namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>A shard begins its hand-off, or a region learns its new home. A user's region with a shard of that name causes this too.</summary>
-internal sealed record ShardMoved(int Shard) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+internal sealed record ShardMoved(int Shard, bool IsHandOff = true) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
 /// <summary>Akka's serializer for sharding, except that equal states of the coordinator get equal bytes. The format is the same.</summary>
 /// <remarks>
@@ -34,7 +34,7 @@ internal sealed class OrderedShardingSerializer(ExtendedActorSystem system) : Cl
     {
         var (bytes, manifest) = (base.ToBinary(obj), Manifest(obj));
         if (manifest == BeginHandOff)
-            PublishMove(bytes);
+            PublishMove(bytes, manifest);
         return manifest == CoordinatorState ? SortFields(bytes) : bytes;
     }
 
@@ -43,7 +43,7 @@ internal sealed class OrderedShardingSerializer(ExtendedActorSystem system) : Cl
     {
         var message = base.FromBinary(bytes, manifest);
         if (manifest is BeginHandOff or ShardHome)
-            PublishMove(bytes);
+            PublishMove(bytes, manifest);
         return message;
     }
 
@@ -63,10 +63,10 @@ internal sealed class OrderedShardingSerializer(ExtendedActorSystem system) : Cl
     }
 
     // The shard's name is the first field.
-    private void PublishMove(byte[] message)
+    private void PublishMove(byte[] message, string manifest)
     {
         using var input = new CodedInputStream(message);
         if (input.ReadTag() != 0 && uint.TryParse(input.ReadString(), CultureInfo.InvariantCulture, out var shard) && shard < RoomShards.Count)
-            system.EventStream.Publish(new ShardMoved((int)shard));
+            system.EventStream.Publish(new ShardMoved((int)shard, manifest == BeginHandOff));
     }
 }

@@ -125,6 +125,9 @@ internal sealed class RoomLinkActor : UntypedActor
             case AssociationEvent connection:
                 NoteConnection(connection);
                 break;
+            case ShardMoved { IsHandOff: false } placed:
+                _losses.NoteNewHome(placed.Shard);
+                break;
             case ShardMoved moved:
                 _losses.NoteForShard(moved.Shard);
                 break;

@@ -93,8 +93,8 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
         && ProjectionRoles.HasOutsiders(running.Cluster.State.Members.Where(member => member.HasRole(Role)), witness.ProjectedType, witness.Hash);
 
     /// <inheritdoc/>
-    /// <remarks>Without a lease, the membership system may be gone. An attempt then stays on this worker, and gives its call the reason.</remarks>
-    public bool MayHaveLost(RoomKey room, long sentAt) => !HoldsLease || _losses.MayHaveLost(room, sentAt);
+    /// <remarks>A lapsed lease is no evidence, because a backlog of replies can delay its renewal.</remarks>
+    public bool MayHaveLost(RoomKey room, long sentAt) => Volatile.Read(ref _running) is not { Cluster.IsTerminated: false } || _losses.MayHaveLost(room, sentAt);
 
     /// <inheritdoc/>
     public void Send(RoomRequest request)

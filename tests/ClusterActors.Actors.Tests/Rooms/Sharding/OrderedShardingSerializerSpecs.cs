@@ -51,7 +51,7 @@ public sealed class OrderedShardingSerializerSpecs
             }
 
             for (var count = 0; count < events; count++)
-                Assert.Equal(new ShardMoved(127), await inbox.ReceiveAsync(Eventually.Limit));
+                Assert.Equal(new ShardMoved(127, IsHandOff: manifest == "BH"), await inbox.ReceiveAsync(Eventually.Limit));
         }
         finally
         {

@@ -136,6 +136,13 @@ public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTar
 
         Assert.False(await IsEvidenceAsync(() => _link.Tell(new Akka.Cluster.ClusterEvent.UnreachableMember(_otherMember))));
         Assert.False(await IsEvidenceAsync(() => Sys.EventStream.Publish(new ShardMoved(RoomShards.Of(Room) ^ 1))));
+        Assert.False(await IsEvidenceAsync(() => Sys.EventStream.Publish(new ShardMoved(RoomShards.Of(Room), IsHandOff: false))));
+        Assert.True(await IsEvidenceAsync(() =>
+        {
+            _losses.NoteForAll();
+            _time.Advance(TimeSpan.FromSeconds(5));
+            Sys.EventStream.Publish(new ShardMoved(RoomShards.Of(Room), IsHandOff: false));
+        }));
         Assert.False(await IsEvidenceAsync(() => Sys.EventStream.Publish(new AssociatedEvent(own.Address, own.Address.WithPort(1), inbound: true))));
         Assert.True(await IsEvidenceAsync(() => Sys.EventStream.Publish(new AssociatedEvent(own.Address, _otherMember.Address, inbound: true))));
         Assert.True(await IsEvidenceAsync(() => Sys.EventStream.Publish(new ShardMoved(RoomShards.Of(Room)))));
