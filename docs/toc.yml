@@ -53,7 +53,7 @@
           href: develop/push.md
         - name: Run, debug and test
           href: develop/testing.md
-        - name: Hubs on the own transport
+        - name: Hubs on the built-in transport
           href: develop/own-transport.md
         - name: Akka.NET
           href: develop/akka.md

@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.Tests;
 
-/// <summary>Streams that never end by themselves, on the own transport. The rooms make the hub wrap its streams.</summary>
+/// <summary>Streams that never end by themselves, on the built-in transport. The rooms make the hub wrap its streams.</summary>
 public sealed class StreamSpecs : IDisposable
 {
     private sealed class EndlessHub(HubEvents events) : Hub

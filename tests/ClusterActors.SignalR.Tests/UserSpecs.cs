@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.Tests;
 
-/// <summary><see cref="IHubUsers{THub}"/>. The first worker of the fleet uses Kestrel, and the second its own transport.</summary>
+/// <summary><see cref="IHubUsers{THub}"/>. The first worker of the fleet uses Kestrel, and the second the built-in transport.</summary>
 [Collection(nameof(SharedWebServers))]
 public class UserSpecs(MixedFleet fleet)
 {

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.SignalR.Protocol;
 
 namespace ClusterActors.SignalR.Connections;
 
-/// <summary>A hub connection that is a client of this worker, on the worker's own transport or on the application's server.</summary>
+/// <summary>A hub connection that is a client of this worker, on the built-in transport or on the application's server.</summary>
 internal interface IHubSession : IUserOfClient
 {
     string ConnectionId { get; }

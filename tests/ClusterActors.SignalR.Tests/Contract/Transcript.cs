@@ -23,7 +23,7 @@ public sealed record Difference(string Row, string Observations, string WithUs)
         new("`Clients.User(null)`", "^send to a null user: client$", "^ann: , bo: , anonymous: $"),
         new("a message to a group, a user or all clients", "^send of 2 MiB: (client|log|application)$", "Exception"),
         new("a message cannot be serialized", "^send of a delegate: (client|log|application)$", "Exception"),
-        new("a hub on the own transport", "^own transport, middleware: client$", "^$"),
+        new("a hub on the built-in transport", "^own transport, middleware: client$", "^$"),
     ];
 }
 

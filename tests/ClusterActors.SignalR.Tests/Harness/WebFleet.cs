@@ -27,7 +27,7 @@ public class WebFleet : HubServers
     /// <summary>Maps further endpoints on the instance with an id.</summary>
     public Action<string, WebApplication>? MapMore { get; init; }
 
-    /// <summary>Whether the second instance serves its hubs on the worker's own transport.</summary>
+    /// <summary>Whether the second instance serves its hubs on the built-in transport.</summary>
     protected bool IsMixed { get; init; }
 
     /// <summary>Returns the builder of an application on a free port, whose container validates its services.</summary>

@@ -7,7 +7,7 @@ namespace ClusterActors.Benchmarks.Hubs;
 /// <param name="Group">Returns the goal for the CPU per group message, from the group's size and the depth.</param>
 internal sealed record Mode(string Name, double Call, double Memory, Func<int, int, double> Group)
 {
-    /// <summary>The worker's own transport.</summary>
+    /// <summary>The built-in transport.</summary>
     public static readonly Mode Worker = new("worker", 0.65, 0.6, (_, _) => 0.5);
 
     /// <summary>Kestrel, with <c>AddSignalR().AddClusterActors()</c>.</summary>
