@@ -59,7 +59,7 @@ internal sealed class DialActor : UntypedActor, IWithTimers
 
     protected override void PreStart() =>
         new Dialer(_options.Settings.Listen, _options.Time) { FirstAddress = _firstAddress }
-            .ConnectAsync(_address.Host, _address.Port, _options.Settings.HandshakeTimeout, _stopping.Token)
+            .ConnectAfterLookupAsync(_address.Host, _address.Port, _options.Settings.HandshakeTimeout, _stopping.Token)
             .PipeTo(Self, success: socket => new Connected(socket), failure: error => Failure(Explain(error)) with { IsAway = true });
 
     protected override void PostStop()

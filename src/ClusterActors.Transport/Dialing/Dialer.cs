@@ -24,11 +24,20 @@ public sealed class Dialer(ListenSettings settings, TimeProvider time)
     /// </summary>
     /// <param name="host">Name or address.</param>
     /// <param name="port">Port.</param>
-    /// <param name="timeout">The timeout for connecting. The lookup of the name comes first, and has at least 12 s of its own.</param>
+    /// <param name="timeout">The timeout for resolving and connecting.</param>
     /// <param name="cancellation">Ends the attempt early.</param>
     /// <exception cref="SocketException">The connection failed, or the name cannot be resolved.</exception>
     /// <exception cref="OperationCanceledException">The attempt timed out or was cancelled.</exception>
     public async Task<Socket> ConnectAsync(string host, int port, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        using var limit = new CancellationTokenSource(timeout, time);
+        using var end = cancellation.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), limit);
+        var addresses = await Names.ResolveAsync(host, Timeout.InfiniteTimeSpan, time, limit.Token).ConfigureAwait(false);
+        return await ConnectAsync(addresses, port, limit.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>Connects to a host with a timeout that begins after the lookup of its name.</summary>
+    internal async Task<Socket> ConnectAfterLookupAsync(string host, int port, TimeSpan timeout, CancellationToken cancellation = default)
     {
         var addresses = await Names.ResolveAsync(host, timeout, time, cancellation).ConfigureAwait(false);
         using var limit = new CancellationTokenSource(timeout, time);

@@ -28,13 +28,24 @@ public sealed class NameLookupSpecs
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var dialing = new Dialer(new ListenSettings(), _time) { Names = _names }.ConnectAsync("peer", ((IPEndPoint)listener.LocalEndpoint).Port, Limit);
+        var dialing = new Dialer(new ListenSettings(), _time) { Names = _names }
+            .ConnectAfterLookupAsync("peer", ((IPEndPoint)listener.LocalEndpoint).Port, Limit);
 
         _time.Advance(Limit * 2);
         _reply.SetResult([IPAddress.Loopback]);
 
         using var socket = await dialing;
         Assert.Equal(listener.LocalEndpoint, socket.RemoteEndPoint);
+    }
+
+    [Fact]
+    public async Task The_timeout_of_the_public_method_includes_the_lookup()
+    {
+        var dialing = new Dialer(new ListenSettings(), _time) { Names = _names }.ConnectAsync("peer", 1, Limit);
+
+        _time.Advance(Limit);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => dialing.WaitAsync(Eventually.Limit));
     }
 
     [Fact]
