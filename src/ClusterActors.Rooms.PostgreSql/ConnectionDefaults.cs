@@ -46,29 +46,29 @@ internal static class ConnectionDefaults
         }
     }
 
-    /// <summary>Creates a data source without a pool for each host, in the order in which to try them.</summary>
-    public static NpgsqlDataSource[] CreateSources(NpgsqlConnectionStringBuilder settings, Action<NpgsqlDataSourceBuilder>? configure)
+    /// <summary>Configures a data source without a pool for each host, in the order in which to try them.</summary>
+    public static NpgsqlDataSourceBuilder[] CreateBuilders(NpgsqlConnectionStringBuilder settings, Action<NpgsqlDataSourceBuilder>? configure)
     {
         var hosts = HostsOf(settings);
         if (settings.LoadBalanceHosts)
             Random.Shared.Shuffle(hosts);
-        return [.. hosts.Select(host => CreateSource(settings, host, configure))];
+        return [.. hosts.Select(host => CreateBuilder(settings, host, configure))];
     }
 
     /// <summary>Creates another data source for one of the hosts, with more time to connect.</summary>
-    public static NpgsqlDataSource CreateExtendedSource(NpgsqlConnectionStringBuilder settings, string host, Action<NpgsqlDataSourceBuilder>? configure) =>
-        CreateSource(settings, host, builder =>
-        {
-            configure?.Invoke(builder);
-            var own = builder.ConnectionStringBuilder;
-            if (own.Timeout > 0)
-                own.Timeout = Math.Min(own.Timeout + (int)NamedHost.ExtraTime.TotalSeconds, MaxTimeoutSeconds);
-        });
+    public static NpgsqlDataSource CreateExtendedSource(NpgsqlDataSourceBuilder builder)
+    {
+        // The first data source has its own copy of these settings.
+        var own = builder.ConnectionStringBuilder;
+        if (own.Timeout > 0)
+            own.Timeout = Math.Min(own.Timeout + (int)NamedHost.ExtraTime.TotalSeconds, MaxTimeoutSeconds);
+        return builder.Build();
+    }
 
     private static string[] HostsOf(NpgsqlConnectionStringBuilder settings) =>
         settings.Host?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
 
-    private static NpgsqlDataSource CreateSource(NpgsqlConnectionStringBuilder settings, string host, Action<NpgsqlDataSourceBuilder>? configure)
+    private static NpgsqlDataSourceBuilder CreateBuilder(NpgsqlConnectionStringBuilder settings, string host, Action<NpgsqlDataSourceBuilder>? configure)
     {
         // Without a name, Npgsql tags its metrics with the connection string.
         var builder = new NpgsqlDataSourceBuilder(settings.ConnectionString) { Name = "clusteractors" };
@@ -87,6 +87,6 @@ internal static class ConnectionDefaults
         builder.ConfigureTracing(spans => spans.ConfigureCommandFilter(_ => false).ConfigureBatchFilter(_ => false).EnablePhysicalOpenTracing(false));
         builder.ConfigureTypeLoading(types => types.EnableTypeLoading(false));
         configure?.Invoke(builder);
-        return builder.Build();
+        return builder;
     }
 }

@@ -59,16 +59,16 @@ internal sealed class DatabaseHosts : IDisposable
     /// <summary>Connects to the hosts of a connection string from <see cref="ConnectionDefaults.Parse"/>.</summary>
     public DatabaseHosts(NpgsqlConnectionStringBuilder settings, Action<NpgsqlDataSourceBuilder>? configure = null, NameLookup? names = null)
     {
-        _sources = ConnectionDefaults.CreateSources(settings, configure);
+        var builders = ConnectionDefaults.CreateBuilders(settings, configure);
+        _sources = [.. builders.Select(builder => builder.Build())];
         _openLimit = TimeSpan.FromSeconds(Math.Max(settings.Timeout, MinOpenLimit.TotalSeconds));
         Lifetime = settings.ConnectionLifetime > 0 ? TimeSpan.FromSeconds(settings.ConnectionLifetime) : null;
         SpareLifetime = TimeSpan.FromSeconds(settings.ConnectionIdleLifetime);
         PreparesStatements = new NpgsqlConnectionStringBuilder(_sources[0].ConnectionString).MaxAutoPrepare > 0;
-        foreach (var source in _sources)
+        foreach (var (source, builder) in _sources.Zip(builders))
         {
-            var host = new NpgsqlConnectionStringBuilder(source.ConnectionString).Host;
-            if (NamedHost.NameIn(host) is { } name)
-                _named[source] = new NamedHost(name, names ?? NameLookup.Default, () => ConnectionDefaults.CreateExtendedSource(settings, host!, configure));
+            if (NamedHost.NameIn(builder.ConnectionStringBuilder.Host) is { } name)
+                _named[source] = new NamedHost(name, names ?? NameLookup.Default, () => ConnectionDefaults.CreateExtendedSource(builder));
         }
     }
 

@@ -41,7 +41,7 @@ internal sealed class NamedHost(string name, NameLookup names, Func<NpgsqlDataSo
     public static string? NameIn(string? host) =>
         host is not null && !IPEndPoint.TryParse(host, out _) && !Path.IsPathRooted(host) && !host.AsSpan().ContainsAny('@', ',') ? host.Split(':')[0] : null;
 
-    /// <summary>Returns whether a lookup is slow. It makes one, unless a recent one was slow.</summary>
+    /// <summary>Returns whether two lookups in a row are slow. It makes none if recent ones were slow.</summary>
     /// <exception cref="NpgsqlException">The lookup has failed.</exception>
     public async Task<bool> IsSlowAsync(TimeSpan timeout)
     {
@@ -53,8 +53,9 @@ internal sealed class NamedHost(string name, NameLookup names, Func<NpgsqlDataSo
         var earlier = Interlocked.CompareExchange(ref _askedAt, now, 0);
         try
         {
-            await names.ResolveAsync(name, timeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(false);
-            if (Stopwatch.GetElapsedTime(earlier == 0 ? now : earlier) > DatabaseHosts.SlowAfter)
+            // One lost packet or a stall of this process must not extend the wait for a dead host.
+            var needsSecond = await EndsLateAsync(earlier == 0 ? now : earlier).ConfigureAwait(false) && !WasSlow;
+            if (needsSecond && await EndsLateAsync(Stopwatch.GetTimestamp()).ConfigureAwait(false))
                 Volatile.Write(ref _slowAt, Stopwatch.GetTimestamp());
             return WasSlow;
         }
@@ -65,6 +66,12 @@ internal sealed class NamedHost(string name, NameLookup names, Func<NpgsqlDataSo
         finally
         {
             Volatile.Write(ref _askedAt, 0);
+        }
+
+        async Task<bool> EndsLateAsync(long since)
+        {
+            await names.ResolveAsync(name, timeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(false);
+            return Stopwatch.GetElapsedTime(since) > DatabaseHosts.SlowAfter;
         }
     }
 

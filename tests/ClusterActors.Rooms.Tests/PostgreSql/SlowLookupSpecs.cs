@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using ClusterActors.Rooms.PostgreSql;
@@ -11,23 +12,35 @@ namespace ClusterActors.Rooms.Tests;
 [Trait("Subject", "PostgreSQL")]
 public sealed class SlowLookupSpecs(PostgreSqlServer server) : IClassFixture<PostgreSqlServer>
 {
-    [SkippableFact]
-    public async Task Only_a_connection_after_a_slow_lookup_has_a_longer_timeout()
+    [SkippableTheory]
+    [InlineData(1, 120)]
+    [InlineData(2, 140)]
+    public async Task Only_a_connection_after_two_slow_lookups_has_a_longer_timeout(int slowLookups, int timeout)
     {
         var settings = ConnectionDefaults.Parse($"{await server.CreateSchemaAsync()};Host=localhost;Timeout=120")!;
-        var (reply, isSlow) = (new TaskCompletionSource<IPAddress[]>(), false);
-        using var hosts = new DatabaseHosts(settings, names: new NameLookup(_ => isSlow ? reply.Task : Task.FromResult<IPAddress[]>([IPAddress.Loopback])));
-        await Eventually.HoldsAsync(async () => await TimeoutOfNextAsync() == 120, () => "a connection has the configured timeout");
+        var (reply, lookups, configured) = (new TaskCompletionSource<IPAddress[]>(), 0, 0);
+        using var hosts = new DatabaseHosts(settings, _ => configured++, new NameLookup(ResolveAsync));
+        Assert.Equal(120, await TimeoutOfNextAsync());
 
-        isSlow = true;
+        lookups = slowLookups;
         var opening = TimeoutOfNextAsync();
         await Eventually.HoldsAsync(() => hosts.LookupProblem is not null, "the lookup counts as slow");
         Assert.Equal("the DNS lookup of 'localhost' is slow; check the name servers", hosts.LookupProblem);
         reply.SetResult([IPAddress.Loopback]);
 
-        Assert.Equal(140, await opening);
+        Assert.Equal(timeout, await opening);
+        Assert.Equal(1, configured);
         Assert.Equal(0, hosts.Generation);
         await Eventually.HoldsAsync(async () => await TimeoutOfNextAsync() == 120, () => "the configured timeout applies again");
+
+        async Task<IPAddress[]> ResolveAsync(string name)
+        {
+            if (Interlocked.Decrement(ref lookups) < 0)
+                return [IPAddress.Loopback];
+            var started = Stopwatch.GetTimestamp();
+            await Eventually.HoldsAsync(() => Stopwatch.GetElapsedTime(started) > DatabaseHosts.SlowAfter, "the lookup is slow");
+            return await reply.Task;
+        }
 
         async Task<int> TimeoutOfNextAsync()
         {
