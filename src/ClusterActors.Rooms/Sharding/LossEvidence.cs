@@ -16,9 +16,20 @@ internal sealed class LossEvidence(RoomClock clock)
     // Attempts up to these values of RoomClock.Uptime may be lost.
     private readonly long[] _untilByShard = new long[RoomShards.Count];
     private long _untilForAll;
+    private long _connectedAt;
 
     /// <summary>Notes an event that can affect any call. A caller does not know through which workers its requests pass.</summary>
     public void NoteForAll() => Volatile.Write(ref _untilForAll, clock.Uptime + AftermathMilliseconds);
+
+    /// <summary>Notes a new connection. It follows losses and causes none, so the calls that have waited for it are sent only once.</summary>
+    public void NoteConnected() => Volatile.Write(ref _connectedAt, clock.Uptime);
+
+    /// <summary>Notes that this worker starts as a new member. That ends the aftermath of its previous membership.</summary>
+    public void NoteNewMembership()
+    {
+        NoteConnected();
+        Volatile.Write(ref _untilForAll, long.MinValue);
+    }
 
     public void NoteForShard(int shard) => Volatile.Write(ref _untilByShard[shard], clock.Uptime + AftermathMilliseconds);
 
@@ -30,6 +41,6 @@ internal sealed class LossEvidence(RoomClock clock)
     }
 
     /// <inheritdoc cref="IRoomRouter.MayHaveLost"/>
-    public bool MayHaveLost(RoomKey room, long sentAt) =>
-        sentAt <= Volatile.Read(ref _untilForAll) || sentAt <= Volatile.Read(ref _untilByShard[RoomShards.Of(room)]);
+    public bool MayHaveLost(RoomKey room, long sentAt) => sentAt <= Volatile.Read(ref _connectedAt)
+        || sentAt <= Volatile.Read(ref _untilForAll) || sentAt <= Volatile.Read(ref _untilByShard[RoomShards.Of(room)]);
 }

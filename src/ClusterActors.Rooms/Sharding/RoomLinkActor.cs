@@ -92,6 +92,7 @@ internal sealed class RoomLinkActor : UntypedActor
 
     protected override void PreStart()
     {
+        _losses.NoteNewMembership();
         _outbox.Attach(Self);
         _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.ReachabilityEvent));
         Context.System.EventStream.Subscribe(Self, typeof(AllDeadLetters));
@@ -114,7 +115,7 @@ internal sealed class RoomLinkActor : UntypedActor
                 Flush();
                 break;
             case LinkBatch { Bytes: [] }:
-                _losses.NoteForAll();
+                _losses.NoteConnected();
                 break;
             case LinkBatch batch:
                 Unpack(batch);
@@ -132,8 +133,7 @@ internal sealed class RoomLinkActor : UntypedActor
                 _losses.NoteForShard(moved.Shard);
                 break;
             case ClusterEvent.IMemberEvent changed:
-                if (CanLoseCalls(changed.Member))
-                    _losses.NoteForAll();
+                NoteMembership(changed.Member);
                 Change(changed.Member, peer => peer.IsUp = changed.Member.Status == MemberStatus.Up);
                 if (changed is ClusterEvent.MemberRemoved removed && _peers.Remove(removed.Member.Address, out var gone)
                     && (!gone.IsReachable || removed.PreviousStatus == MemberStatus.Down))
@@ -157,8 +157,13 @@ internal sealed class RoomLinkActor : UntypedActor
     private static void Refuse(RoomRequest request, RoomStatus status, string reason) => request.ReplyTo?.OnReply(RoomReply.Of(request, status, reason));
 
     /// <summary>A worker that leaves takes calls with it. The others drop their replies to this one until they know that it has joined.</summary>
-    private bool CanLoseCalls(Member changed) => changed.Address.Equals(_cluster.SelfAddress)
-        || (changed.HasRole(ShardedRooms.Role) && changed.Status is not (MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up));
+    private void NoteMembership(Member changed)
+    {
+        if (changed.HasRole(ShardedRooms.Role) && changed.Status is not (MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up))
+            _losses.NoteForAll();
+        else if (changed.Address.Equals(_cluster.SelfAddress))
+            _losses.NoteConnected();
+    }
 
     /// <summary>Notes the event as evidence, and reports a reconnection to the other workers with an empty batch.</summary>
     /// <remarks>
@@ -169,12 +174,15 @@ internal sealed class RoomLinkActor : UntypedActor
     {
         if (!_peers.TryGetValue(connection.RemoteAddress, out var peer))
             return;
-        _losses.NoteForAll();
         if (connection is not AssociatedEvent)
         {
+            _losses.NoteForAll();
             peer.WasDisconnected = true;
+            return;
         }
-        else if (!connection.IsInbound && peer.WasDisconnected)
+
+        _losses.NoteConnected();
+        if (!connection.IsInbound && peer.WasDisconnected)
         {
             peer.WasDisconnected = false;
             foreach (var each in _peers.Values)

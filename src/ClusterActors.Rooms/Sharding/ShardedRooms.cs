@@ -94,7 +94,8 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
 
     /// <inheritdoc/>
     /// <remarks>A lapsed lease is no evidence, because a backlog of replies can delay its renewal.</remarks>
-    public bool MayHaveLost(RoomKey room, long sentAt) => Volatile.Read(ref _running) is not { Cluster.IsTerminated: false } || _losses.MayHaveLost(room, sentAt);
+    public bool MayHaveLost(RoomKey room, long sentAt) =>
+        Volatile.Read(ref _running) is not { Cluster.IsTerminated: false } || _losses.MayHaveLost(room, sentAt);
 
     /// <inheritdoc/>
     public void Send(RoomRequest request)

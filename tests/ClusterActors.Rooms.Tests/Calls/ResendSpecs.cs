@@ -68,6 +68,21 @@ public sealed class ResendSpecs : IRoomRouter, IAsyncLifetime
     }
 
     [Fact]
+    public void A_worker_that_joins_again_repeats_only_its_earlier_attempts()
+    {
+        Call("b");
+        _losses.NoteForAll();
+        _losses.NoteNewMembership();
+        Pass(Step);
+
+        Call("a");
+        _losses.NoteNewHome(RoomShards.Of(RoomHarness.Key));
+        Pass(9000);
+
+        Assert.Equal(["b", "a", "b"], _sent.Select(request => request.Room.Id));
+    }
+
+    [Fact]
     public void A_move_repeats_only_the_calls_to_its_shard_and_within_a_short_timeout()
     {
         _losses.NoteForShard(RoomShards.Of(RoomHarness.Key));
