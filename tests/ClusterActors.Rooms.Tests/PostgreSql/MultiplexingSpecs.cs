@@ -10,7 +10,7 @@ public class MultiplexingSpecs
     [InlineData("Host=localhost;multiplexing=true")]
     public void A_data_source_never_multiplexes(string connectionString)
     {
-        using var source = Assert.Single(ConnectionDefaults.CreateSources(ConnectionDefaults.Parse(connectionString)!, configure: null));
+        using var source = Assert.Single(ConnectionDefaults.CreateBuilders(ConnectionDefaults.Parse(connectionString)!, configure: null)).Build();
 
         Assert.False(new NpgsqlConnectionStringBuilder(source.ConnectionString).Multiplexing);
     }
