@@ -19,6 +19,9 @@ public abstract class ActorKit : TestKit
     {
     }
 
-    // Event filters use this setting too. They ignore filter-leeway.
-    protected static Config Timeouts => $"akka.test.single-expect-default = {(int)Eventually.Limit.TotalSeconds}s";
+    // Event filters use the first setting too, and ignore filter-leeway. After the second, Akka starts without their logger.
+    protected static Config Timeouts => $"""
+        akka.test.single-expect-default = {(int)Eventually.Limit.TotalSeconds}s
+        akka.logger-startup-timeout = {(int)Eventually.Limit.TotalSeconds}s
+        """;
 }

@@ -17,6 +17,10 @@ internal sealed class EvidenceTestFramework(IMessageSink diagnostics) : XunitTes
         protected override async void RunTestCases(
             IEnumerable<IXunitTestCase> testCases, IMessageSink executionMessageSink, ITestFrameworkExecutionOptions executionOptions)
         {
+            // A test blocks its thread while an actor system starts. xUnit reserves only four threads, and the pool adds about one a second.
+            ThreadPool.GetMinThreads(out var minimum, out var forIo);
+            ThreadPool.SetMinThreads(Math.Max(minimum, executionOptions.MaxParallelThreadsOrDefault() + Environment.ProcessorCount), forIo);
+
             using var runner = new Runner(TestAssembly, testCases, DiagnosticMessageSink, executionMessageSink, executionOptions);
             await runner.RunAsync();
         }
