@@ -178,6 +178,9 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         Leave(SecretWithdrawn);
     }
 
+    /// <summary>Whether a peer that has gone has left a close frame in the unread input; null if that is not known yet.</summary>
+    protected bool? HasUnreadCloseFrame() => Connection.PeekToEnd() is { } input ? _frames!.HasCloseFrame(input) : null;
+
     /// <summary>Applies a changed <see cref="MaxMessageBytes"/> from the next message on.</summary>
     protected void AllowMessages() => _frames!.Allow(MaxMessageBytes);
 

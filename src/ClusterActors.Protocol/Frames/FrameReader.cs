@@ -114,6 +114,25 @@ public sealed class FrameReader : IDisposable
         _state = State.Finished;
     }
 
+    /// <summary>Whether the unconsumed input contains a whole close frame. It reads only headers, and changes nothing.</summary>
+    internal bool HasCloseFrame(ReadOnlySpan<byte> input)
+    {
+        if (_state == State.AwaitingFirstFrame)
+            input = input.TrimStart("\r\n"u8);
+        var header = _unread;
+        while (header.PayloadLength <= input.Length)
+        {
+            if (header.Opcode == Opcode.Close)
+                return true;
+            input = input[(int)header.PayloadLength..];
+            if (FrameHeaderReader.TryRead(input, out header, out var start, out _, _rules.TakesCompressed) != ReadStatus.Done)
+                return false;
+            input = input[start..];
+        }
+
+        return false;
+    }
+
     [MethodImpl(MethodImplOptions.NoInlining)]
     private FrameEvent ReadAny(Span<byte> input, out int consumed)
     {

@@ -280,6 +280,9 @@ public sealed class Connection : IChannelHandler
     /// <summary>Locates bytes being delivered to the actor in their buffer. The segment has no array if they are elsewhere.</summary>
     internal ArraySegment<byte> Locate(ReadOnlySpan<byte> bytes) => _reader.Locate(bytes);
 
+    /// <inheritdoc cref="ConnectionReader.PeekToEnd"/>
+    internal byte[]? PeekToEnd() => _reader.PeekToEnd();
+
     /// <summary>Starts reading; called by the actor when it starts.</summary>
     internal void Open()
     {

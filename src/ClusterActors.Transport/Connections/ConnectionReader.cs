@@ -17,7 +17,11 @@ internal sealed class ConnectionReader(Connection connection)
     /// <summary>Buffered input up to this size is copied to the loop's read buffer, so that one large receive can append to it.</summary>
     private const int CopyAhead = 16 * 1024;
 
+    /// <summary>Limits one call of <see cref="PeekToEnd"/>, so that it cannot starve the other connections.</summary>
+    private const int MaxPeekReceives = 32;
+
     private readonly InputBuffer _held = new();
+    private OutputBuffer? _peeked;
     private IChannel? _channel;
     private bool _readable;
     private bool _ending;
@@ -36,7 +40,7 @@ internal sealed class ConnectionReader(Connection connection)
     public bool IsListening => !_paused && !_hasBackpressure && !_delivering;
 
     /// <summary>The number of bytes that the actor has not consumed yet.</summary>
-    public int HeldLength => _held.Length;
+    public int HeldLength => _held.Length + (_peeked?.Length ?? 0);
 
     /// <summary>Whether the actor has paused reading. Bytes already in delivery come back unconsumed.</summary>
     public bool IsPaused => _paused;
@@ -139,6 +143,37 @@ internal sealed class ConnectionReader(Connection connection)
     public ArraySegment<byte> Locate(ReadOnlySpan<byte> bytes) =>
         LocateIn(connection.Loop.ReadBuffer, bytes) is { Array: not null } found ? found : LocateIn(_held.Array, bytes);
 
+    /// <summary>
+    /// Returns a copy of all unconsumed input, which is still delivered as usual. Call it only after the peer has closed or reset the
+    /// connection, because the socket's buffer is the only bound.
+    /// </summary>
+    /// <returns>Null if the end has not been reached yet. Call it again later.</returns>
+    public byte[]? PeekToEnd()
+    {
+        if (_ended || _discarding)
+            return [];
+        if (_delivering)
+            return null;
+        _peeked ??= new OutputBuffer();
+        _readable = _ending = true;
+        Queue();
+        for (var left = MaxPeekReceives; left > 0; left--)
+        {
+            var result = _channel!.Receive(_peeked.GetSpan(CopyAhead));
+            _peeked.Advance(result.Count);
+            if (result.Count > 0 || result.HasMore)
+                continue;
+
+            // The channel reports the end again when the peeked bytes have been delivered.
+            if (result.Error != SocketError.WouldBlock)
+                return [.. _held.Bytes, .. _peeked.Pending];
+            _channel.AwaitReadable();
+            break;
+        }
+
+        return null;
+    }
+
     /// <summary>Stops reading for good and releases the buffer.</summary>
     public void Release()
     {
@@ -187,6 +222,14 @@ internal sealed class ConnectionReader(Connection connection)
         {
             EndOfStream();
             return 0;
+        }
+
+        if (_peeked is { Length: > 0 })
+        {
+            var count = Math.Min(target.Length, _peeked.Length);
+            _peeked.Pending[..count].CopyTo(target);
+            _peeked.Consume(count);
+            return count;
         }
 
         var result = _channel!.Receive(target);
@@ -268,6 +311,8 @@ internal sealed class ConnectionReader(Connection connection)
 
     private void ReleaseHeld()
     {
+        _peeked?.Dispose();
+
         // The actor may be reading the buffer now. In that case it is released when the actor returns.
         if (!_delivering)
             _held.Dispose();

@@ -36,6 +36,7 @@ internal sealed class ClientActor : AcceptedActor
     private bool _isDispatching;
     private bool _isLost;
     private bool _isSocketGone;
+    private bool _isCloseFrameAhead;
     private ConnectionEnd? _ended;
     private bool _isCshBBrain;
     private bool _isWebSocket;
@@ -122,6 +123,8 @@ internal sealed class ClientActor : AcceptedActor
     {
         if (HasPeerClosed && OwnCode is null)
             ExtendClose(CloseGrace);
+        else if (SeeksCloseFrame && _isCloseFrameAhead)
+            Connection.SetDeadline(CloseGrace);
     }
 
     /// <summary>Logs an exception of the handler and closes the connection with code 1011.</summary>
@@ -266,18 +269,13 @@ internal sealed class ClientActor : AcceptedActor
     protected override void OnDeadline()
     {
         if (!SeeksCloseFrame)
-        {
             base.OnDeadline();
-            return;
-        }
-
-        if (!Connection.IsInputEnded)
-            LogBacklogCut();
-        Connection.OutlivesOutput = false;
-        if (Connection.DropsOutput)
-            Connection.Broken(SocketError.ConnectionReset);
-        else if (_dispatcher.IsBusy)
-            _handle.Cancel();
+        else if (!_isCloseFrameAhead)
+            LookForCloseFrame();
+        else if (_dispatcher.CanCancel && _dispatcher.IsBusy)
+            CancelCalls();
+        else
+            Connection.SetDeadline(CloseGrace);
     }
 
     protected override void OnSilent()
@@ -414,10 +412,40 @@ internal sealed class ClientActor : AcceptedActor
         }
         else if (!_isSocketGone)
         {
-            // The deadline is never renewed, because a late OnDisconnected could overwrite what the user's next connection has saved.
+            // Only a close frame extends this, because a late OnDisconnected could overwrite what the user's next connection has saved.
             _isSocketGone = true;
             Connection.SetDeadline(CloseGrace);
         }
+    }
+
+    private void LookForCloseFrame()
+    {
+        switch (HasUnreadCloseFrame())
+        {
+            case null:
+                Connection.SetDeadline(TimeSpan.Zero);
+                break;
+            case true:
+                // Each call now gets the time that it would get after the close frame has been read.
+                _isCloseFrameAhead = true;
+                _dispatcher.BeginClose();
+                Connection.SetDeadline(CloseGrace);
+                break;
+            case false:
+                if (!Connection.IsInputEnded)
+                    LogBacklogCut();
+                Connection.OutlivesOutput = false;
+                CancelCalls();
+                break;
+        }
+    }
+
+    private void CancelCalls()
+    {
+        if (Connection.DropsOutput)
+            Connection.Broken(SocketError.ConnectionReset);
+        else if (_dispatcher.IsBusy)
+            _handle.Cancel();
     }
 
     private void WriteHeartbeat() => Heartbeat.Write(
@@ -431,7 +459,7 @@ internal sealed class ClientActor : AcceptedActor
         Log,
         LogLevel.InfoLevel,
         nameof(LogBacklogCut),
-        "Client {Client} from {Remote} is gone, and no close frame was read in time. Its remaining messages may be skipped",
+        "Client {Client} from {Remote} is gone without a close frame. Its remaining messages may be skipped",
         _handle.Id,
         _handle.Remote);
 

@@ -47,6 +47,77 @@ public sealed class GoneClientSpecs
     }
 
     [Theory]
+    [InlineData(Mode.Blocking, "auto")]
+    [InlineData(Mode.AsyncOnLoop, "auto")]
+    [InlineData(Mode.AsyncOnLoop, "sockets")]
+    [InlineData(Mode.AsyncOnThreads, "auto")]
+    public async Task A_backlog_before_a_close_frame_may_take_longer_than_the_grace_period(Mode mode, string engine)
+    {
+        var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var (time, stepsLeft) = (new FakeTimeProvider(), 80);
+        var script = new DispatchScript
+        {
+            Message = mode == Mode.Blocking ? (client, _) => WorkAsync(client, default).Wait(Eventually.Limit) : null,
+            MessageAsync = (client, _, cancellation) => new(WorkAsync(client, cancellation)),
+        };
+        await using var node = await script.StartAsync(mode, $"connection.engine = {engine}", time: time);
+        using (var peer = await SendAsync(node, script, MoreThanQueue, []))
+        {
+            await Eventually.HoldsAsync(() => ((ClientHandle)script.Clients.Single()).Connection.IsPaused, "further input stays in the socket");
+            await peer.SendAsync(Wire.Masked("last"), CloseFrame);
+        }
+
+        await SendsFailAsync(script.Clients.Single());
+        release.SetResult();
+
+        await script.HasSeenAsync("disconnected");
+        Assert.Equal(["first", .. Enumerable.Range(0, MoreThanQueue).Select(number => $"{number}"), "last", "disconnected"], script.Journal);
+
+        async Task WorkAsync(IClient client, CancellationToken cancellation)
+        {
+            await release.Task;
+
+            // A blocking call has no time limit, and the close frame is read right after the first one.
+            for (var steps = mode == Mode.Blocking ? stepsLeft : 1; steps > 0 && stepsLeft > 0; steps--, stepsLeft--)
+            {
+                await Task.Yield();
+                time.Advance(TimeSpan.FromMilliseconds(100));
+                await NextRoundAsync(client);
+                cancellation.ThrowIfCancellationRequested();
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Messages_before_a_close_frame_are_handled_at_the_rate_limit()
+    {
+        var (time, script) = (new FakeTimeProvider(), new DispatchScript());
+        await using var node = await script.StartAsync(Mode.Inline, "worker.limits.messagesPerSecond = 10", time: time);
+        await SendAndLeaveAsync(node, script, 200, CloseFrame);
+        await SendsFailAsync(script.Clients.Single());
+        var start = time.GetTimestamp();
+
+        await AdvanceUntilDisconnectedAsync(script, time);
+
+        Assert.Equal(["first", .. Enumerable.Range(0, 200).Select(number => $"{number}"), "disconnected"], script.Journal);
+        Assert.InRange(time.GetElapsedTime(start), TimeSpan.FromSeconds(15), TimeSpan.MaxValue);
+    }
+
+    [Fact]
+    public async Task A_call_that_does_not_complete_is_cancelled_before_an_unread_close_frame()
+    {
+        var time = new FakeTimeProvider();
+        var script = new DispatchScript { MessageAsync = (_, _, cancellation) => new(Task.Delay(Timeout.Infinite, cancellation)) };
+        await using var node = await script.StartAsync(Mode.AsyncOnLoop, time: time);
+        await SendAndLeaveAsync(node, script, MoreThanQueue, CloseFrame);
+        await SendsFailAsync(script.Clients.Single());
+
+        await AdvanceUntilDisconnectedAsync(script, time);
+
+        Assert.Equal(["first", "disconnected"], script.Journal);
+    }
+
+    [Theory]
     [InlineData(false, MoreThanQueue)]
     [InlineData(true, 10)]
     public async Task A_call_that_does_not_complete_is_cancelled(bool sendsCloseFrame, int count)
@@ -126,13 +197,11 @@ public sealed class GoneClientSpecs
 
         time.Advance(TimeSpan.FromSeconds(3));
 
-        // The first round may have read the clock already.
-        await NextRoundAsync(client);
-        await NextRoundAsync(client);
+        await Eventually.HoldsAsync(() => ((ClientHandle)client).IsGone, "the connection has ended");
         release.SetResult();
         await script.HasSeenAsync("disconnected");
         Assert.Equal(["first", "disconnected"], script.Journal);
-        await node.HasLoggedAsync("no close frame was read in time");
+        await node.HasLoggedAsync("is gone without a close frame");
     }
 
     private static Task NextRoundAsync(IClient client)
@@ -142,12 +211,25 @@ public sealed class GoneClientSpecs
         return reached.Task.WaitAsync(Eventually.Limit);
     }
 
-    private static async Task SendAndLeaveAsync(TestNode node, DispatchScript script, int count, byte[] end)
+    private static Task AdvanceUntilDisconnectedAsync(DispatchScript script, FakeTimeProvider time) => Eventually.HoldsAsync(
+        async () =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(500));
+            await NextRoundAsync(script.Clients.Single());
+            return script.Journal.Contains("disconnected");
+        },
+        () => "the client is disconnected");
+
+    private static async Task SendAndLeaveAsync(TestNode node, DispatchScript script, int count, byte[] end) =>
+        (await SendAsync(node, script, count, end)).Dispose();
+
+    private static async Task<FramePeer> SendAsync(TestNode node, DispatchScript script, int count, byte[] end)
     {
-        using var client = await FramePeer.UpgradeAsync(node.BusinessPort);
+        var client = await FramePeer.UpgradeAsync(node.BusinessPort);
         await client.SendAsync(Wire.Masked("first"));
         await script.HasSeenAsync("first");
         await client.SendAsync([.. Enumerable.Range(0, count).Select(number => Wire.Masked($"{number}")), end]);
+        return client;
     }
 
     private static Task SendsFailAsync(IClient client) => Eventually.HoldsAsync(() => !client.Send("news"), "a send has found the socket gone");
