@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using Akka.Event;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Worker.Clients;
 
 namespace ClusterActors.Worker;
 
@@ -18,6 +19,9 @@ internal sealed class HandlerFailures(ILoggingAdapter log, string handler)
 
     /// <summary>Name of the handler's type.</summary>
     public string Handler => handler;
+
+    /// <summary>Set if the handler's service container could not be built.</summary>
+    public FailedServices? FailedServices { get; init; }
 
     /// <summary>Handler failures since the start, by exception type.</summary>
     public ImmutableDictionary<string, long> ByType => Volatile.Read(ref _byType);
@@ -80,6 +84,7 @@ internal sealed class HandlerFailures(ILoggingAdapter log, string handler)
 
     private long CountOne(Exception failure)
     {
+        FailedServices?.OnHandlerFailed(failure);
         var type = failure.GetType().FullName!;
         ImmutableInterlocked.Update(
             ref _byType,

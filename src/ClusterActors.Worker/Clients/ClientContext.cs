@@ -69,9 +69,6 @@ internal sealed record ClientContext(
     /// <summary>Creates the scopes behind <see cref="IClient.Services"/>; null when the node has no service container.</summary>
     public IServiceScopeFactory? Scopes { get; init; }
 
-    /// <summary>Why there are no <see cref="Scopes"/>, if the container could not be built.</summary>
-    public FailedServices? FailedServices { get; init; }
-
     /// <summary>The period over which the current clients should spread their reconnects if this worker is lost.</summary>
     public TimeSpan ReturnTime => TimeSpan.FromSeconds((double)Clients.Taken / ReturnsPerSecond);
 

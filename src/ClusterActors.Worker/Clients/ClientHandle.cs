@@ -312,7 +312,9 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
                     + "Elsewhere, inject IServiceScopeFactory and create a scope.");
         }
 
-        var created = context.Scopes?.CreateScope() ?? throw context.FailedServices?.ReportUse() ?? new InvalidOperationException(
+        if (context.Scopes is null && context.Failures.FailedServices is not null)
+            throw FailedServices.CreateException();
+        var created = context.Scopes?.CreateScope() ?? throw new InvalidOperationException(
             "This node has no service container. Register the handler with AddClusterActors<THandler>, or name it in worker.handler.");
         if (Interlocked.CompareExchange(ref _services, created, null) is not { } earlier)
             return created;

@@ -43,7 +43,7 @@ internal sealed class WorkerStart
         _handler = handler;
         (_host, _clients, _gateway) = (node.Get<BusinessHost>(), node.Get<WorkerClients>(), node.Get<GatewaySettings>());
         _log = Logging.GetLogger(node.System, handler.GetType());
-        _failures = new HandlerFailures(_log, handler.GetType().Name);
+        _failures = new HandlerFailures(_log, handler.GetType().Name) { FailedServices = node.Find<FailedServices>() };
     }
 
     private ActorSystem System => _node.System;
@@ -172,7 +172,6 @@ internal sealed class WorkerStart
                 Order = _clients.Order,
                 Work = calls,
                 Scopes = _node.Scopes,
-                FailedServices = _node.Find<FailedServices>(),
             };
             var endpoint = ListenAddress.Endpoint(Settings.BusinessBindAddress, port);
             return PortActor.Props(io, endpoint, _gateway.Listen, _node.Loops, new ClientFactory(context, wantsReserved), context.Opening);

@@ -238,7 +238,7 @@ public sealed class HandlerLoadingSpecs : IDisposable
     }
 
     [Fact]
-    public async Task The_node_is_unready_once_a_call_needs_services_that_could_not_be_registered()
+    public async Task The_node_is_unready_once_a_call_fails_without_services_that_could_not_be_registered()
     {
         UserCode.Compile(Within("Shop.dll"), Usings + """
             public sealed class Handler : IBusinessHandler
@@ -248,7 +248,7 @@ public sealed class HandlerLoadingSpecs : IDisposable
                 public void OnMessage(IClient client, in ClientMessage message)
                 {
                     try { client.Send(message.Text == "plain" ? "served" : $"{client.Services}"); }
-                    catch (InvalidOperationException failure) { client.Send(failure.Message); }
+                    catch (InvalidOperationException failure) when (message.Text == "caught") { client.Send(failure.Message); }
                 }
             }
             """);
@@ -258,14 +258,16 @@ public sealed class HandlerLoadingSpecs : IDisposable
         using var http = new HttpClient();
         var probe = new Uri($"http://{node.Host}:{node.BusinessPorts[0]}/healthz");
         Assert.Equal("served", await client.AskAsync("plain"));
+        var error = await client.AskAsync("caught");
         using var before = await http.GetAsync(probe);
 
-        var error = await client.AskAsync("services");
+        await client.SendAsync("uncaught");
 
+        await node.PrintsAsync("No connection string. Correct that, and restart the node.");
         using var after = await http.GetAsync(probe);
         Assert.Equal((200, 503), ((int)before.StatusCode, (int)after.StatusCode));
-        Assert.Contains("No connection string.", error, StringComparison.Ordinal);
-        Assert.DoesNotContain("No connection string.", await after.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("ConfigureServices", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("No connection string.", error + await after.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         await node.PrintsAsync("This node is not ready (services)");
     }
 
