@@ -42,8 +42,11 @@ public sealed class FleetStoreClient : IAsyncDisposable
     /// <summary>Reads a JSON value, with <see cref="JsonSerializerOptions.Web"/>.</summary>
     /// <returns>The value, or the default of <typeparamref name="T"/> if the key does not exist or has expired.</returns>
     /// <exception cref="JsonException">The stored value is not a <typeparamref name="T"/>. The message names the key.</exception>
+    /// <remarks>
+    /// Your constructors and converters run in the caller's synchronization context. A UI thread must await this call, or use <see cref="GetAsync"/>.
+    /// </remarks>
     public async Task<T?> GetJsonAsync<T>(string key, CancellationToken cancellation = default) =>
-        Parse<T>(key, await GetAsync(key, cancellation).ConfigureAwait(false));
+        Parse<T>(key, await GetAsync(key, cancellation).ConfigureAwait(true));
 
     /// <summary>Creates or replaces an entry.</summary>
     /// <param name="key">1-1,024 bytes of UTF-8.</param>

@@ -114,16 +114,16 @@ internal sealed class FramedConnection : IAsyncDisposable
     /// Starts TLS and requires a trusted certificate for the host. <paramref name="configure"/> can override the options.
     /// </summary>
     /// <exception cref="LinkException">The peer does not use TLS, or is not trusted.</exception>
-    public async Task EncryptAsync(string host, Action<SslClientAuthenticationOptions>? configure, CallerContext caller, CancellationToken cancellation)
+    public Task EncryptAsync(string host, Action<SslClientAuthenticationOptions>? configure, CallerContext caller, CancellationToken cancellation)
     {
-        var options = configure is null ? Options(host) : await caller.RunAsync(Configured, cancellation).ConfigureAwait(false);
-        await EncryptAsync(options, Explain, cancellation).ConfigureAwait(false);
+        // The start of the handshake runs the application's callback that selects a client certificate.
+        return configure is null ? StartAsync() : caller.RunAsync(StartAsync, cancellation).Unwrap();
 
-        SslClientAuthenticationOptions Configured()
+        Task StartAsync()
         {
-            var own = Options(host);
-            configure(own);
-            return own;
+            var options = Options(host);
+            configure?.Invoke(options);
+            return EncryptAsync(options, Explain, cancellation);
         }
 
         static LinkException Explain(Exception failure) =>

@@ -49,6 +49,31 @@ public class UiThreadSpecs
         }
     }
 
+    private sealed class ViewModel
+    {
+        internal SynchronizationContext? Owner { get; } = SynchronizationContext.Current;
+    }
+
+    [Fact]
+    public async Task A_JSON_value_is_constructed_in_the_context_of_the_caller()
+    {
+        await using var worker = ScriptedServer.Start(async connection =>
+        {
+            await connection.AcceptAsync();
+            await connection.ReadFrameAsync();
+            await connection.SendTextAsync("ok=1&seq=1&version=1.1.17&value={}");
+            await connection.FinishAsync();
+        });
+        await using var manager = ScriptedServer.Start(connection => Managers.AllocateUntilClosed(connection, worker.Address));
+        await using var managers = Managers.ClientOf(manager.Address);
+        await using var store = new FleetClient(managers, Managers.Patient).OpenStore(Eventually.Limit);
+        var ui = new UiContext();
+
+        var model = await ui.Run(() => store.GetJsonAsync<ViewModel>("draft"));
+
+        Assert.Same(ui, model!.Owner);
+    }
+
     [Fact]
     public async Task Calls_to_the_store_return_while_the_UI_thread_waits()
     {
@@ -128,7 +153,18 @@ public class UiThreadSpecs
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, allocation, allocation));
         await using var managers = Managers.ClientOf(manager.Address);
         var (first, second, seen) = (new UiContext(), new UiContext(), new ConcurrentQueue<SynchronizationContext?>());
-        var settings = new ClientSettings { ConfigureTls = _ => seen.Enqueue(SynchronizationContext.Current) };
+        var settings = new ClientSettings
+        {
+            ConfigureTls = options =>
+            {
+                seen.Enqueue(SynchronizationContext.Current);
+                options.LocalCertificateSelectionCallback = (_, _, _, _, _) =>
+                {
+                    seen.Enqueue(SynchronizationContext.Current);
+                    return null!;
+                };
+            },
+        };
         var time = new FakeTimeProvider();
         await using var events = new FleetClient(managers, settings, time).Open().ListenAsync().GetAsyncEnumerator();
 
@@ -138,7 +174,7 @@ public class UiThreadSpecs
         time.Advance(pause);
         await retry.WaitAsync(Eventually.Limit);
 
-        Assert.Equal([first, second], seen);
+        Assert.Equal([first, first, second, second], seen);
     }
 
     private static async Task ServeUpdateAsync(ScriptedConnection connection)
