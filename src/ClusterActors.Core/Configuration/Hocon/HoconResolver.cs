@@ -206,16 +206,16 @@ internal sealed class HoconResolver
 
     private HoconSection Merge(HoconSection below, HoconSection above)
     {
-        Expand(SizeOf(above), above.Origin);
+        Expand(above.Members.Count + CountLayers(above), above.Origin);
         return below.Under(above);
     }
 
-    // A merge copies every layer of every member, at any depth.
-    private static int SizeOf(HoconNode node) => node switch
+    // A merge copies every layer of every member, at any depth. Only layers multiply, because a plain value replaces the earlier one.
+    private static int CountLayers(HoconNode node) => node switch
     {
-        HoconSection section => 1 + section.Members.Values.Sum(SizeOf),
-        HoconOver layers => layers.Values.Sum(SizeOf),
-        _ => 1,
+        HoconSection section => section.Members.Values.Sum(CountLayers),
+        HoconOver layers => layers.Values.Sum(layer => 1 + CountLayers(layer)),
+        _ => 0,
     };
 
     private void Descend(HoconOrigin origin)

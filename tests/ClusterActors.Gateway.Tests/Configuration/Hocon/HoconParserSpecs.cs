@@ -195,6 +195,16 @@ public class HoconParserSpecs
             "the parentheses after include nest deeper than 32 levels",
             Assert.Throws<HoconSyntaxException>(() => Parse("include " + string.Concat(Enumerable.Repeat(form, 1_000_000)))).Message);
 
+        [Fact]
+        [Trait("Category", "Slow")]
+        public void A_large_section_can_extend_itself_many_times()
+        {
+            var values = string.Join(',', Enumerable.Range(0, 1000).Select(number => $"v{number} = 1"));
+            var extensions = string.Concat(Enumerable.Repeat("\na = ${a} { c = 2 }", 50));
+
+            Assert.Equal("1", Value($"a.b {{ {values} }}{extensions}", "a", "b", "v999"));
+        }
+
         [Theory]
         [InlineData("a { b = ${a} }", 2)]
         [InlineData("a { b = ${a} }", 1000)]
