@@ -31,7 +31,8 @@ public static class ConfigurationSummary
             Dials(settings),
             Http(settings.Http),
             .. Commands(settings),
-            .. Warnings(settings).Append(OpenData(settings)).OfType<string>().Select(warning => $"Warning: {warning}"),
+            .. Warnings(settings).Select(warning => $"Warning: {warning}"),
+            .. PossiblyOpenData(settings),
             .. Changes(settings),
         ];
     }
@@ -140,6 +141,10 @@ public static class ConfigurationSummary
             + "Require tokens (tokens.keys) or certificates (tls.clientCertificates = require), set worker.handler to your own handler, "
             + "or restrict the ports with bind or a firewall.";
     }
+
+    // The settings do not show which program will read them.
+    private static string[] PossiblyOpenData(NodeSettings settings) =>
+        OpenData(settings) is { } warning ? [$"Warning: {warning} Ignore this if your application registers its hubs or its handler in code."] : [];
 
     private static string? MissingSecret(NodeSettings settings)
     {
