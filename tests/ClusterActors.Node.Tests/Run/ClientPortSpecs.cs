@@ -23,6 +23,7 @@ public class ClientPortSpecs
     {
         await using var fleet = await TestFleet.StartAsync(workers: 1, "bind=any");
 
+        await Eventually.HoldsAsync(() => fleet.Log.Any(line => line.Contains(Warning, StringComparison.Ordinal)), "the log has the warning");
         Assert.Contains("WARNING", Assert.Single(fleet.Log, line => line.Contains(Warning, StringComparison.Ordinal)), StringComparison.OrdinalIgnoreCase);
     }
 
