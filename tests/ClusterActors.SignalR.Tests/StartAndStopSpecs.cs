@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.WebSockets;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
@@ -121,6 +122,39 @@ public sealed class StartAndStopSpecs : IDisposable
         {
             paused.SetResult();
             resumed.Wait();
+        }
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Clients_that_connect_during_ApplicationStopping_and_send_no_handshake_do_not_delay_the_stop()
+    {
+        var builder = WebFleet.CreateBuilder($"dataDirectory={Folder}");
+        builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = Timeout.InfiniteTimeSpan);
+        builder.Services.AddSignalR(options => options.HandshakeTimeout = TimeSpan.FromDays(1)).AddClusterActors();
+        await using var app = builder.Build();
+        using var socket = new ClientWebSocket();
+        using var http = new HttpClient();
+        var connected = new TaskCompletionSource<Stream>();
+        app.Lifetime.ApplicationStopping.Register(Pause);
+        app.MapHub<TypedHub>("/typed");
+        await app.StartAsync().WaitAsync(Eventually.Limit);
+
+        await Task.Run(app.Lifetime.StopApplication).WaitAsync(Eventually.Limit);
+        await using var events = await connected.Task;
+
+        Assert.Equal(WebSocketState.Open, socket.State);
+        await app.StopAsync().WaitAsync(Eventually.Limit);
+
+        void Pause() => ConnectAsync(new Uri(app.Urls.Single()).Authority).ContinueWith(connected.SetFromTask, TaskScheduler.Default).Wait();
+
+        async Task<Stream> ConnectAsync(string server)
+        {
+            await socket.ConnectAsync(new Uri($"ws://{server}/typed"), CancellationToken.None);
+            using var negotiated = await http.PostAsync(new Uri($"http://{server}/typed/negotiate?negotiateVersion=1"), null);
+            var token = NegotiateProtocol.ParseResponse(await negotiated.Content.ReadAsByteArrayAsync()).ConnectionToken;
+            http.DefaultRequestHeaders.Accept.ParseAdd("text/event-stream");
+            return await http.GetStreamAsync(new Uri($"http://{server}/typed?id={token}"));
         }
     }
 

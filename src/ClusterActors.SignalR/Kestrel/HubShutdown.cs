@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -10,6 +11,9 @@ namespace ClusterActors.SignalR.Kestrel;
 /// </remarks>
 internal sealed class HubShutdown
 {
+    // Longer than a session waits to write its close message.
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
+
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationToken _stopping;
 
@@ -30,5 +34,19 @@ internal sealed class HubShutdown
     {
         if (_stopping.IsCancellationRequested)
             _ = _stopped.Task.ContinueWith(_ => session.RequestClose(), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+    }
+
+    /// <summary>Serves a request of a transport. If it may have missed SignalR's callback, it is aborted soon after the last one.</summary>
+    /// <remarks>A connection has no session until its handshake. Without WebSockets, that is a second request, which Kestrel may no longer accept.</remarks>
+    public Task ServeAsync(HttpContext http, RequestDelegate next) => _stopping.IsCancellationRequested ? ServeLateAsync(http, next) : next(http);
+
+    private async Task ServeLateAsync(HttpContext http, RequestDelegate next)
+    {
+        var served = next(http);
+        await Task.WhenAny(served, _stopped.Task).ConfigureAwait(false);
+        await served.WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!served.IsCompleted)
+            http.Abort();
+        await served.ConfigureAwait(false);
     }
 }

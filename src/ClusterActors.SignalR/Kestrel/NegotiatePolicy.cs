@@ -43,7 +43,8 @@ internal sealed class NegotiatePolicy(BusinessHost host, HubSessions sessions, I
 
     private RouteEndpoint Wrap(RouteEndpoint endpoint)
     {
-        var (next, negotiates) = (endpoint.RequestDelegate!, endpoint.Metadata.GetMetadata<NegotiateMetadata>() is not null);
+        var negotiates = endpoint.Metadata.GetMetadata<NegotiateMetadata>() is not null;
+        var next = negotiates ? endpoint.RequestDelegate! : http => shutdown.ServeAsync(http, endpoint.RequestDelegate!);
         var invoke = options.Value.HasStickySessions || !StatelessNegotiation.AppliesTo(endpoint) ? InvokeAsync : WrapStateless(endpoint, next);
         return new RouteEndpoint(invoke, endpoint.RoutePattern, endpoint.Order, endpoint.Metadata, endpoint.DisplayName);
 
