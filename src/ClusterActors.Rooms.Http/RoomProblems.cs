@@ -98,9 +98,21 @@ internal sealed class RoomProblems(IServiceProvider services) : IStartupFilter, 
     private static RequestOutcome? RefusedBy(HttpContext http, Exception failure) =>
         http.Features.Get<RequestOutcome>() is { } outcome && outcome.Note(failure) ? outcome : null;
 
-    // Such a response is either complete, or the server itself breaks it off because bytes are missing.
     private static bool HasFixedLength(HttpContext http) => http.Response.ContentLength is not null || HttpMethods.IsHead(http.Request.Method)
         || http.Response.StatusCode is StatusCodes.Status204NoContent or StatusCodes.Status304NotModified;
+
+    // Only the server knows whether bytes are missing. Without an abort, it would log them as an error of the application.
+    private static async Task CompleteOrAbortAsync(HttpContext http)
+    {
+        try
+        {
+            await http.Response.CompleteAsync().ConfigureAwait(false);
+        }
+        catch (InvalidOperationException)
+        {
+            http.Abort();
+        }
+    }
 
     private static async Task WriteAsync(HttpContext http, ProblemHttpResult problem)
     {
@@ -131,7 +143,7 @@ internal sealed class RoomProblems(IServiceProvider services) : IStartupFilter, 
     private async Task EndAsync(HttpContext http, RequestOutcome outcome)
     {
         var reason = outcome.TakeRefusal();
-        if (http.Response.HasStarted && (outcome.IsCompleted || HasFixedLength(http)))
+        if (http.Response.HasStarted && outcome.IsCompleted)
             return;
         if (!http.Response.HasStarted)
         {
@@ -140,6 +152,10 @@ internal sealed class RoomProblems(IServiceProvider services) : IStartupFilter, 
                 extensions["code"] = reason.Code;
             extensions["mayHaveHappened"] = reason.Error != RoomError.Refused || CommandScope.Current?.ProvesNoEffect(reason) != true;
             await WriteAsync(http, TypedResults.Problem(reason.Message, statusCode: StatusOf(reason), extensions: extensions)).ConfigureAwait(false);
+        }
+        else if (HasFixedLength(http))
+        {
+            await CompleteOrAbortAsync(http).ConfigureAwait(false);
         }
         else if (http.Response.ContentType?.StartsWith("text/event-stream", StringComparison.OrdinalIgnoreCase) != true
             || http.Response.Headers.ContentEncoding is not ([] or ["identity"]))

@@ -137,9 +137,10 @@ public sealed class RefusalMiddlewareSpecs
             Assert.Matches(body == "none" ? "^204 " : "^200 .*] MZ$", response);
         }
 
-        Assert.DoesNotContain(app.Journal.Log, line => line.Event == "ApplicationError");
         foreach (var body in new[] { "open", "short" })
             Assert.Equal("aborted", await WalletSite.GetAsync($"{app.Url}/late/{body}?errors={errors}"));
+        await Eventually.HoldsAsync(() => app.Journal.Seen.Count(note => note == "ended") >= 2, "both requests have ended");
+        Assert.DoesNotContain(app.Journal.Log, line => line.Event == "ApplicationError");
     }
 
     private static async Task RefuseLateAsync(string body, HttpContext http, IRooms rooms, Journal journal)
