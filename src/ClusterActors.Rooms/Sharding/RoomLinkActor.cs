@@ -46,6 +46,8 @@ internal sealed class RoomLinkActor : UntypedActor
         /// <summary>How many items the running flush has had for it.</summary>
         public int Items { get; set; }
 
+        public bool ReportsReconnections { get; set; }
+
         public bool IsUp { get; set; }
 
         public bool IsReachable { get; set; } = true;
@@ -56,6 +58,9 @@ internal sealed class RoomLinkActor : UntypedActor
 
     /// <summary>The actor's name, which is the same on all workers.</summary>
     public const string Name = "rooms";
+
+    /// <summary>The Akka.Cluster role of the workers that report their reconnections. Versions up to 0.13 lack it.</summary>
+    public const string Role = "fleet:room-reconnections";
 
     // An item adds less than 16 KB to its JSON, and Akka.Remote's frames hold 128,000 bytes.
     private const int MaxBatchBytes = 100_000;
@@ -138,6 +143,7 @@ internal sealed class RoomLinkActor : UntypedActor
                 if (changed is ClusterEvent.MemberRemoved removed && _peers.Remove(removed.Member.Address, out var gone)
                     && (!gone.IsReachable || removed.PreviousStatus == MemberStatus.Down))
                     _onWorkerLost();
+                _losses.HasOlderWorker = _peers.Values.Any(peer => !peer.ReportsReconnections);
                 break;
             case ClusterEvent.ReachabilityEvent changed:
                 Change(changed.Member, peer => peer.IsReachable = changed is ClusterEvent.ReachableMember);
@@ -286,6 +292,7 @@ internal sealed class RoomLinkActor : UntypedActor
             return;
         if (!_peers.TryGetValue(member.Address, out var peer))
             _peers[member.Address] = peer = new Peer(Context.ActorSelection(new RootActorPath(member.Address) / "user" / Name));
+        peer.ReportsReconnections = member.HasRole(Role);
         change(peer);
         if (peer is not { IsUp: true, IsReachable: true })
             _homes.AsSpan().Replace(peer, null);
