@@ -20,14 +20,16 @@ public sealed class StarvedLifeSpecs(ITestOutputHelper output)
 
     private readonly LifeJournal _journal = new();
 
+    // The checks alone can take many seconds on a busy machine, so only the soak tests have the short limit.
     [SkippableFact]
-    public Task A_starved_fleet_of_web_applications_recovers_by_itself_within_30_seconds() => RecoversAsync(seed: 2);
+    public Task A_starved_fleet_of_web_applications_recovers_by_itself() => RecoversAsync(seed: 2, Eventually.Limit);
 
     [SkippableTheory]
-    [InlineData(4)] // three voters
-    [InlineData(8)] // one manager
+    [InlineData(2)] // web applications
+    [InlineData(4)] // consoles with three voters
+    [InlineData(8)] // consoles with one manager
     [Trait("Category", "Soak")]
-    public Task A_starved_fleet_of_consoles_recovers_by_itself_within_30_seconds(int seed) => RecoversAsync(seed);
+    public Task A_starved_fleet_recovers_by_itself_within_30_seconds(int seed) => RecoversAsync(seed, MaxRecovery);
 
     private static int CountLostLeaders(LifeFleet fleet) => fleet.Nodes.Sum(node => node.Process.Find("lost management authority").Count);
 
@@ -51,7 +53,7 @@ public sealed class StarvedLifeSpecs(ITestOutputHelper output)
         leader.Process.Send(Signal.Continue);
     }
 
-    private async Task RecoversAsync(int seed)
+    private async Task RecoversAsync(int seed, TimeSpan limit)
     {
         Requires.Linux("signals and /proc");
         await using var fleet = new LifeFleet(LifePlan.Of(seed, episodes: 0), database: null, _journal);
@@ -71,7 +73,7 @@ public sealed class StarvedLifeSpecs(ITestOutputHelper output)
             var recovery = watch.Elapsed;
 
             // One pass of the checks takes a few seconds. A much longer one has waited for a fleet that has failed again.
-            while (recovery <= MaxRecovery && watch.Elapsed < recovery + Stable)
+            while (recovery <= limit && watch.Elapsed < recovery + Stable)
             {
                 var began = watch.Elapsed;
                 await WorksAsync();
@@ -80,7 +82,7 @@ public sealed class StarvedLifeSpecs(ITestOutputHelper output)
             }
 
             _journal.Step($"recovered in {recovery.TotalSeconds:0.0} s");
-            Assert.InRange(recovery, TimeSpan.Zero, MaxRecovery);
+            Assert.InRange(recovery, TimeSpan.Zero, limit);
             Assert.True(fleet.Managers.Count() == 1 || CountLostLeaders(fleet) > lostBefore, "The fleet has kept its leader.");
         }
         finally
