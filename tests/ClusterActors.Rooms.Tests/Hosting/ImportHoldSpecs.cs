@@ -3,6 +3,7 @@ using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Operations;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Time;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
@@ -28,6 +29,10 @@ public sealed class ImportHoldSpecs
         await StopRoomsAsync(holds);
         clock.Advance(TimeSpan.FromMinutes(2));
         var call = rooms.Room.CallAsync(new Increment());
+        await Eventually.HoldsAsync(
+            () => call.IsCompleted || rooms.Runtime.Context.Caller.ListInFlight().Any(pending => pending is { Request.Body: CallRequest, HasReply: true }),
+            "the call has reached its room");
+        await StopRoomsAsync(holds);
         var status = await AskAsync(holds, Request);
 
         var failure = await Assert.ThrowsAsync<RoomException>(() => call);
