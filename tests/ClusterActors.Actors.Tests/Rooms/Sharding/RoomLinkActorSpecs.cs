@@ -30,6 +30,9 @@ public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTar
           cluster { gossip-interval = 50ms, leader-actions-interval = 50ms, periodic-tasks-initial-delay = 10ms }
           cluster.failure-detector.acceptable-heartbeat-pause = 5m
           coordinated-shutdown { run-by-clr-shutdown-hook = off, run-by-actor-system-terminate = off }
+
+          # A member that leaves keeps running, so that its last messages arrive.
+          coordinated-shutdown.terminate-actor-system = off
         }
         """).WithFallback(ShardedRooms.Serializers());
 
