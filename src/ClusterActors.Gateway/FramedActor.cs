@@ -179,7 +179,9 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     }
 
     /// <summary>Whether a peer that has gone has left a close frame in the unread input; null if that is not known yet.</summary>
-    protected bool? HasUnreadCloseFrame() => Connection.PeekToEnd() is { } input ? _frames!.HasCloseFrame(input) : null;
+    /// <remarks>Without the memory to find out, it assumes a close frame, so that no message is lost.</remarks>
+    protected bool? HasUnreadCloseFrame() =>
+        Connection.PeekToEnd() is { } input ? _frames!.HasCloseFrame(input) : Connection.RoomToPeek > 0 ? null : true;
 
     /// <summary>Applies a changed <see cref="MaxMessageBytes"/> from the next message on.</summary>
     protected void AllowMessages() => _frames!.Allow(MaxMessageBytes);

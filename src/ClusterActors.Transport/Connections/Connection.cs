@@ -277,6 +277,9 @@ public sealed class Connection : IChannelHandler
     /// <summary>Whether the connection is broken, as opposed to half-closed by a peer that may still read.</summary>
     internal bool IsBroken => _stage == ConnectionStage.Ended || DropsOutput || _socket.Poll(0, SelectMode.SelectError);
 
+    /// <summary>The bytes that <see cref="PeekToEnd"/> may still buffer. It stays far below the total at which connections are closed.</summary>
+    internal long RoomToPeek => (Group.Input.Limit / 4) - Group.Input.Held;
+
     /// <summary>Locates bytes being delivered to the actor in their buffer. The segment has no array if they are elsewhere.</summary>
     internal ArraySegment<byte> Locate(ReadOnlySpan<byte> bytes) => _reader.Locate(bytes);
 
@@ -466,6 +469,12 @@ public sealed class Connection : IChannelHandler
 
     internal void TooSlow(SocketError error) => Disconnect(ConnectionEnd.SlowConsumer, error);
 
+    internal void CountInput() => _arriving.Hold(
+        _stage == ConnectionStage.Ended || _channel is null ? 0 : _reader.HeldLength + KeptInput + _channel.HeldInput,
+        Group.Input,
+        Settings.CountsInTotals,
+        Loop.Now);
+
     private static IPEndPoint WithoutMapping(IPEndPoint end) => end.Address.IsIPv4MappedToIPv6 ? new(end.Address.MapToIPv4(), end.Port) : end;
 
     private void GiveUpMessage(bool isLate)
@@ -480,12 +489,6 @@ public sealed class Connection : IChannelHandler
         ResetIdleTimer();
         _arriving.RestartTimeout(Loop.Now);
     }
-
-    private void CountInput() => _arriving.Hold(
-        _stage == ConnectionStage.Ended || _channel is null ? 0 : _reader.HeldLength + KeptInput + _channel.HeldInput,
-        Group.Input,
-        Settings.CountsInTotals,
-        Loop.Now);
 
     private void PassDeadline()
     {

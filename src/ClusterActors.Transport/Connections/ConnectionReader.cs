@@ -145,7 +145,7 @@ internal sealed class ConnectionReader(Connection connection)
 
     /// <summary>
     /// Returns a copy of all unconsumed input, which is still delivered as usual. Call it only after the peer has closed or reset the
-    /// connection, because the socket's buffer is the only bound.
+    /// connection. It reads no more than <see cref="Connection.RoomToPeek"/>.
     /// </summary>
     /// <returns>Null if the end has not been reached yet. Call it again later.</returns>
     public byte[]? PeekToEnd()
@@ -157,10 +157,12 @@ internal sealed class ConnectionReader(Connection connection)
         _peeked ??= new OutputBuffer();
         _readable = _ending = true;
         Queue();
-        for (var left = MaxPeekReceives; left > 0; left--)
+        for (var left = MaxPeekReceives; left > 0 && connection.RoomToPeek is > 0 and var room; left--)
         {
-            var result = _channel!.Receive(_peeked.GetSpan(CopyAhead));
+            var target = _peeked.GetSpan(CopyAhead);
+            var result = _channel!.Receive(target[..(int)Math.Min(target.Length, room)]);
             _peeked.Advance(result.Count);
+            connection.CountInput();
             if (result.Count > 0 || result.HasMore)
                 continue;
 

@@ -89,6 +89,27 @@ public sealed class GoneClientSpecs
     }
 
     [Fact]
+    public async Task The_search_for_a_close_frame_stops_at_a_quarter_of_the_total_input_limit_and_loses_nothing()
+    {
+        var (time, held) = (new FakeTimeProvider(), new List<long>());
+        var script = new DispatchScript { Message = (client, _) => held.Add(((ClientHandle)client).Connection.Group.Input.Held) };
+        var backlog = Enumerable.Repeat(new string('x', 500), 80).ToList();
+        await using var node = await script.StartAsync(
+            Mode.Inline, "worker.limits.messagesPerSecond = 10, connection { maxMessageBytes = 16384, totalInputLimit = 65536 }", time: time);
+        using (var peer = await SendAsync(node, script, 200, []))
+        {
+            await Eventually.HoldsAsync(() => ((ClientHandle)script.Clients.Single()).Connection.IsPaused, "further input stays in the socket");
+            await peer.SendAsync([.. backlog.Select(text => Wire.Masked(text)), CloseFrame]);
+        }
+
+        await SendsFailAsync(script.Clients.Single());
+        await AdvanceUntilDisconnectedAsync(script, time);
+
+        Assert.Equal(["first", .. Enumerable.Range(0, 200).Select(number => $"{number}"), .. backlog, "disconnected"], script.Journal);
+        Assert.InRange(held.Take(200).Max(), 0, 65536 / 4);
+    }
+
+    [Fact]
     public async Task Messages_before_a_close_frame_are_handled_at_the_rate_limit()
     {
         var (time, script) = (new FakeTimeProvider(), new DispatchScript());
