@@ -36,7 +36,7 @@ internal sealed class ClientActor : AcceptedActor
     private bool _isDispatching;
     private bool _isLost;
     private bool _isSocketGone;
-    private bool _isCloseFrameAhead;
+    private bool _hasGracePerCall;
     private ConnectionEnd? _ended;
     private bool _isCshBBrain;
     private bool _isWebSocket;
@@ -123,7 +123,7 @@ internal sealed class ClientActor : AcceptedActor
     {
         if (HasPeerClosed && OwnCode is null)
             ExtendClose(CloseGrace);
-        else if (SeeksCloseFrame && _isCloseFrameAhead)
+        else if (SeeksCloseFrame && _hasGracePerCall)
             Connection.SetDeadline(CloseGrace);
     }
 
@@ -270,7 +270,7 @@ internal sealed class ClientActor : AcceptedActor
     {
         if (!SeeksCloseFrame)
             base.OnDeadline();
-        else if (!_isCloseFrameAhead)
+        else if (!_hasGracePerCall)
             LookForCloseFrame();
         else if (_dispatcher.CanCancel && _dispatcher.IsBusy)
             CancelCalls();
@@ -412,7 +412,7 @@ internal sealed class ClientActor : AcceptedActor
         }
         else if (!_isSocketGone)
         {
-            // Only a close frame extends this, because a late OnDisconnected could overwrite what the user's next connection has saved.
+            // The calls share this deadline, because a late OnDisconnected could overwrite what the user's next connection has saved.
             _isSocketGone = true;
             Connection.SetDeadline(CloseGrace);
         }
@@ -426,25 +426,35 @@ internal sealed class ClientActor : AcceptedActor
                 Connection.SetDeadline(TimeSpan.Zero);
                 break;
             case true:
-                // Each call now gets the time that it would get after the close frame has been read.
-                _isCloseFrameAhead = true;
-                _dispatcher.BeginClose();
-                Connection.SetDeadline(CloseGrace);
+                BeginGracePerCall();
                 break;
             case false:
                 if (!Connection.IsInputEnded)
                     LogBacklogCut();
                 Connection.OutlivesOutput = false;
-                CancelCalls();
+
+                // A rate limit can hold all messages back. Their calls start later, and still need a deadline.
+                if (Connection.DropsOutput || _dispatcher.IsBusy)
+                    CancelCalls();
+                else
+                    BeginGracePerCall();
                 break;
         }
+    }
+
+    // Each call gets the time that it would get after a close frame has been read.
+    private void BeginGracePerCall()
+    {
+        _hasGracePerCall = true;
+        _dispatcher.BeginClose();
+        Connection.SetDeadline(CloseGrace);
     }
 
     private void CancelCalls()
     {
         if (Connection.DropsOutput)
             Connection.Broken(SocketError.ConnectionReset);
-        else if (_dispatcher.IsBusy)
+        else
             _handle.Cancel();
     }
 

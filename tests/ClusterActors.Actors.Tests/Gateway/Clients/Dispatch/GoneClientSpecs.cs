@@ -138,6 +138,23 @@ public sealed class GoneClientSpecs
         Assert.Equal(["first", "disconnected"], script.Journal);
     }
 
+    [Fact]
+    public async Task A_call_that_the_rate_limit_delays_beyond_the_grace_period_is_still_cancelled()
+    {
+        Requires.Linux("epoll");
+        var time = new FakeTimeProvider();
+        var script = new DispatchScript
+        {
+            MessageAsync = (_, text, cancellation) => text == "1500" ? new(Task.Delay(Timeout.Infinite, cancellation)) : default,
+        };
+        await using var node = await script.StartAsync(Mode.AsyncOnLoop, "worker.limits.messagesPerSecond = 200", time: time);
+        await SendAndLeaveAsync(node, script, 1500 + MoreThanQueue, []);
+
+        await AdvanceUntilDisconnectedAsync(script, time);
+
+        Assert.Contains("1500", script.Journal);
+    }
+
     [Theory]
     [InlineData(false, MoreThanQueue)]
     [InlineData(true, 10)]
