@@ -77,7 +77,7 @@ public sealed class StarvedFleetSpecs(ITestOutputHelper output) : IAsyncLifetime
 
     private async Task StarveAsync()
     {
-        var before = Losses();
+        var (before, removalsBefore) = (Losses(), Removals());
         _processes.ForEach(process => process.Send(Signal.Stop));
         for (var (turn, watch) = (0, Stopwatch.StartNew()); watch.Elapsed < Starvation || Losses() == before; turn++)
         {
@@ -91,10 +91,13 @@ public sealed class StarvedFleetSpecs(ITestOutputHelper output) : IAsyncLifetime
 
         // The oldest instances, which all others dial, get the CPU back last. By then they must join the Akka.Cluster anew.
         _processes[1..].ForEach(process => process.Send(Signal.Continue));
-        await Eventually.HoldsAsync(() => CountLines($"member app-{_ports[0]} at \\S+ is gone") > 0, "the oldest instance is removed");
+        await Eventually.HoldsAsync(() => Removals() > removalsBefore, "the oldest instance is removed");
         _processes[0].Send(Signal.Continue);
 
         int Losses() => CountLines("lost management authority");
+
+        // The resolver may down all members. The others then form a new cluster, which has never had that instance.
+        int Removals() => CountLines($"member app-{_ports[0]} at \\S+ is gone|Akka.Cluster: forming one");
     }
 
     private int CountLines(string pattern) => _processes.Sum(process => process.Find(pattern).Count);
