@@ -124,8 +124,14 @@ public sealed class BankChaosSpecs(ITestOutputHelper output)
 
         foreach (var fault in faults)
         {
-            var victim = fleet.Instances[random.Next(fleet.Instances.Count)];
-            var held = fault == Fault.DatabaseStop ? 0 : await fleet.SetTrapsAsync(victim);
+            // A missing safeguard shows only if the fault hits a held call, and an instance may get no suitable payment in time.
+            var (victim, held) = (fleet.Instances[0], 0);
+            await fleet.UntilAsync("an instance holds a payment before its save, and one before its reply", async () =>
+            {
+                victim = fleet.Instances[random.Next(fleet.Instances.Count)];
+                held = fault == Fault.DatabaseStop ? 0 : await fleet.SetTrapsAsync(victim);
+                return without == Safeguard.None || held == 2;
+            });
             await CauseAsync(fault, victim, fleet, load);
             Log(fault == Fault.DatabaseStop ? $"{fault}" : $"{fault} of {victim.Name}, which held {held} calls");
             await fleet.IsWholeAsync();
