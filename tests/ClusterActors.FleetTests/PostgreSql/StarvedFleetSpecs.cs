@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace ClusterActors.FleetTests.PostgreSql;
 
 /// <summary>Twenty instances in four processes, which get too little CPU to keep a leader.</summary>
+/// <remarks>Run it on two idle cores or more. On one, the fleet may not become healthy even before the starvation.</remarks>
 public sealed class StarvedFleetSpecs(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
     private const int Instances = 20;
