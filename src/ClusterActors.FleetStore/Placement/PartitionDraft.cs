@@ -58,6 +58,9 @@ internal sealed class PartitionDraft
     /// <summary>Whether the primary is running, even if it rejects writes for lack of replicas or space.</summary>
     public bool HasRunningPrimary => IsServed || Report is { State: OriginState.Waiting };
 
+    /// <summary>Whether the successor, or a primary that takes over again, cannot start with the replicas that it has.</summary>
+    public bool LacksReplicas => (Successor ?? Primary) is { } node && _facts.LacksReplicas(node, Number);
+
     /// <summary>The live workers that are building a replica.</summary>
     public IEnumerable<string> Filling => Holders.Where(node => node != Successor && !Members.Contains(node) && _facts.IsLive(node));
 

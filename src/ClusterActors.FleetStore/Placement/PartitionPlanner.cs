@@ -154,11 +154,13 @@ internal sealed class PartitionPlanner
 
     private void AddReplicas(PartitionDraft draft)
     {
-        if (draft.IsPlanned || draft.Waits is not null || (draft.Successor is null && !draft.HasRunningPrimary))
+        if (draft.LacksReplicas)
+            draft.Hold(draft.Holders.Where(node => _facts.IsLive(node) || _facts.IsBrieflyAbsent(node)));
+        else if (draft.IsPlanned || draft.Waits is not null || (draft.Successor is null && !draft.HasRunningPrimary))
             return;
         while (draft.Holders.Count <= _facts.Rules.Copies && BestReplica(draft) is { } node)
         {
-            var isFree = draft.Successor is not null || draft.Members.Contains(node);
+            var isFree = draft.Successor is not null || draft.LacksReplicas || draft.Members.Contains(node);
             if (!isFree && _drafts.Count(other => other.Filling.Contains(node)) >= PlannerRules.MaxMovesPerWorker)
             {
                 draft.Waits = $"{node} is building other replicas first";
@@ -171,7 +173,8 @@ internal sealed class PartitionPlanner
 
     // A primary that is being replaced may still report, but it has just failed to serve this partition. It is the last resort.
     private string? BestReplica(PartitionDraft draft) => _eligible
-        .Where(node => !draft.Holders.Contains(node) && (node != draft.Primary || (_facts.Rules.KeepsReplica && draft.Holders.Count == 1)))
+        .Where(node => !draft.Holders.Contains(node))
+        .Where(node => node != draft.Primary || draft.LacksReplicas || (_facts.Rules.KeepsReplica && draft.Holders.Count == 1))
         .OrderBy(node => node == draft.Primary || _facts.IsCut(draft.Holders[0], node))
         .ThenByDescending(draft.InSync.Contains)
         .ThenBy(node => draft.Holders.Exists(holder => _facts.HostOf(holder) == _facts.HostOf(node)))

@@ -97,6 +97,10 @@ internal sealed record PrimaryReport(int Partition, OriginState State)
 
     [JsonIgnore]
     public bool IsServed => State is OriginState.Serving or OriginState.Degraded;
+
+    /// <summary>Whether a takeover has the data and has begun its term, but has no replica set yet.</summary>
+    [JsonIgnore]
+    public bool AwaitsReplicas => State == OriginState.Restoring && Sequence is not null;
 }
 
 /// <summary>The newest entry of a partition's register that a worker knows.</summary>

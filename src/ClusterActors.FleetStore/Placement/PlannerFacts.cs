@@ -50,7 +50,9 @@ internal sealed record PlannerFacts
     public PlannerFacts With(PartitionsReport report)
     {
         var liveSince = IsLive(report.Node) && !IsStalled(report.Node) ? Workers[report.Node].LiveSince : Now;
-        var facts = this with { Workers = Workers.SetItem(report.Node, new SeenWorker(report, Now, liveSince)) };
+        var awaitingSince = ImmutableDictionary.CreateRange(report.Primaries.Where(primary => primary.AwaitsReplicas)
+            .Select(primary => KeyValuePair.Create(primary.Partition, AwaitingSince(report.Node, primary.Partition))));
+        var facts = this with { Workers = Workers.SetItem(report.Node, new SeenWorker(report, Now, liveSince) { AwaitingSince = awaitingSince }) };
         var silent = from primary in report.Primaries
                      from copy in primary.Copies
                      where copy is { Counts: true, IsThere: false } && ReplicaAt(copy.Node, primary.Partition)?.SilentMs >= Rules.CutAfter.TotalMilliseconds
@@ -121,6 +123,11 @@ internal sealed record PlannerFacts
     /// <summary>Returns what a live worker reports as a replica of a partition.</summary>
     public ReplicaReport? ReplicaAt(string node, int partition) => IsLive(node) ? Workers[node].Replicas.GetValueOrDefault(partition) : null;
 
+    /// <summary>Whether a takeover has waited for replicas so long that it cannot start with those that it has.</summary>
+    public bool LacksReplicas(string node, int partition) => Now - AwaitingSince(node, partition) >= Rules.LacksReplicasAfter;
+
+    private TimeSpan AwaitingSince(string node, int partition) => IsLive(node) ? Workers[node].AwaitingSince.GetValueOrDefault(partition, Now) : Now;
+
     // A worker that has just started or is stopping is unreachable without a cut link.
     private bool IsSteady(string node) => IsEligible(node) && Now - Workers[node].LiveSince >= Rules.CutAfter;
 }
@@ -136,6 +143,9 @@ internal sealed record SeenWorker(PartitionsReport Report, TimeSpan At, TimeSpan
     public IReadOnlyDictionary<int, PrimaryReport> Primaries { get; } = Report.Primaries.DistinctBy(one => one.Partition).ToDictionary(one => one.Partition);
 
     public IReadOnlyDictionary<int, ReplicaReport> Replicas { get; } = Report.Replicas.DistinctBy(one => one.Partition).ToDictionary(one => one.Partition);
+
+    /// <summary>The partitions whose takeover waits for replicas, and since when.</summary>
+    public ImmutableDictionary<int, TimeSpan> AwaitingSince { get; init; } = ImmutableDictionary<int, TimeSpan>.Empty;
 
     /// <summary>The entries that it offers for lost registers. Version 0.7 offers only those of its running primaries.</summary>
     /// <exception cref="FormatException">One of those is invalid.</exception>
@@ -192,6 +202,9 @@ internal sealed record PlannerRules(TimeSpan Lease, int Copies)
 
     /// <summary>How long a worker may be absent before its replicas are rebuilt elsewhere. Its partitions lack a replica meanwhile.</summary>
     public TimeSpan ReplaceAfter => Lease * 1.2;
+
+    /// <summary>How long a takeover waits before it gets other replicas. Within <see cref="BackupRules.CatchUpTimeout"/>, they would delay it.</summary>
+    public TimeSpan LacksReplicasAfter => Lease * 1.5;
 
     /// <summary>How long two running workers must fail to reach each other before their link counts as cut.</summary>
     public TimeSpan CutAfter => Lease * 0.6;
