@@ -97,9 +97,11 @@ internal sealed class ProjectionRig : IAsyncDisposable
 
     public void Start(WorkGate? gate = null)
     {
+        // The first process has no predecessor. Its sweep could only take over a marker that is being removed, and a settled room would save again.
+        var timing = _steps is null ? Timing with { OrphanAgeAfterLoss = TimeSpan.FromDays(1) } : Timing;
         Rooms = new RoomHarness(Store, route: router => new Router(this, router), script: Script, workGate: gate, services: services =>
         {
-            Script.AddTo(services.AddSingleton(Timing));
+            Script.AddTo(services.AddSingleton(timing));
             Table.AddTo(services);
         });
         var runtime = Rooms.Runtime;

@@ -119,8 +119,7 @@ public class ProjectionSpecs
     [Fact]
     public async Task The_leading_worker_takes_over_an_old_marker_and_has_its_room_save_again()
     {
-        var timing = new ProjectionRig().Timing with { OrphanAgeAfterLoss = TimeSpan.FromDays(1) };
-        await using var rig = await new ProjectionRig { Timing = timing }.StartAsync();
+        await using var rig = await new ProjectionRig().StartAsync();
         await rig.PutAsync("a", count: 1);
 
         await rig.Store.AddAlarmAsync(rig.Projection.Index.NewMarker("a", RoomClock.System.Now - TimeSpan.MillisecondsPerHour), default);
