@@ -98,7 +98,7 @@ public sealed class StarvedFleetSpecs(ITestOutputHelper output) : IAsyncLifetime
         int Losses() => CountLines("lost management authority");
 
         // The resolver may down all members. The others then form a new cluster, which has never had that instance.
-        int Removals() => CountLines($"member app-{_ports[0]} at \\S+ is gone|Akka.Cluster: forming one");
+        int Removals() => _processes[1..].Sum(process => process.Find($"member app-{_ports[0]} at \\S+ is gone|Akka.Cluster: forming one").Count);
     }
 
     private int CountLines(string pattern) => _processes.Sum(process => process.Find(pattern).Count);
