@@ -155,9 +155,21 @@ internal sealed class PartitionPlanner
     private void AddReplicas(PartitionDraft draft)
     {
         if (draft.LacksReplicas)
+        {
             draft.Hold(draft.Holders.Where(node => _facts.IsLive(node) || _facts.IsBrieflyAbsent(node)));
-        else if (draft.IsPlanned || draft.Waits is not null || (draft.Successor is null && !draft.HasRunningPrimary))
-            return;
+            AddEligibleReplicas(draft);
+
+            // A member that is leaving is not eligible, but the takeover may have no other replica.
+            draft.Hold(draft.Holders.Concat(draft.Members.Where(_facts.IsLive)));
+        }
+        else if (!draft.IsPlanned && draft.Waits is null && (draft.Successor is not null || draft.HasRunningPrimary))
+        {
+            AddEligibleReplicas(draft);
+        }
+    }
+
+    private void AddEligibleReplicas(PartitionDraft draft)
+    {
         while (draft.Holders.Count <= _facts.Rules.Copies && BestReplica(draft) is { } node)
         {
             var isFree = draft.Successor is not null || draft.LacksReplicas || draft.Members.Contains(node);

@@ -98,9 +98,9 @@ internal sealed record PrimaryReport(int Partition, OriginState State)
     [JsonIgnore]
     public bool IsServed => State is OriginState.Serving or OriginState.Degraded;
 
-    /// <summary>Whether a takeover has the data and has begun its term, but has no replica set yet.</summary>
+    /// <summary>Whether a takeover has the data and has begun its term, but has no replica set yet and no replica that is catching up.</summary>
     [JsonIgnore]
-    public bool AwaitsReplicas => State == OriginState.Restoring && Sequence is not null;
+    public bool AwaitsReplicas => State == OriginState.Restoring && Sequence is not null && !Copies.Any(copy => copy is { IsThere: true, BehindEntries: > 0 });
 }
 
 /// <summary>The newest entry of a partition's register that a worker knows.</summary>

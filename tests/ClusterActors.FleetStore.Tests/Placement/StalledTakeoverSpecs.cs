@@ -65,6 +65,34 @@ public class StalledTakeoverSpecs
         Assert.Equal("w1 w2 w3", Holders);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_leaving_worker_that_returns_becomes_the_replica_if_there_is_no_other(bool isPlanned)
+    {
+        _rows = [Move with { IsPlanned = isPlanned }];
+        Run(leases: 2, Worker("w2", AwaitingReplicas));
+        Assert.Equal("w2", Holders);
+
+        Run(leases: 1, Replica("w1") with { IsLeaving = true }, Worker("w2", AwaitingReplicas));
+
+        Assert.Equal("w1 w2", Holders);
+    }
+
+    [Theory]
+    [InlineData(true, 7, "w2 w3")]
+    [InlineData(true, 0, "w1 w2 w3")]
+    [InlineData(false, 7, "w1 w2 w3")]
+    public void A_replica_that_is_catching_up_does_not_share_the_bandwidth_with_another(bool responds, int behind, string holders)
+    {
+        _rows = [Move with { IsPlanned = false, Holders = ["w2", "w3"] }];
+        var report = AwaitingReplicas with { Copies = [new CopyView("w3", Counts: false, behind, 0, responds)] };
+
+        Run(leases: 4, Worker("w1"), Worker("w2", report), Worker("w3"));
+
+        Assert.Equal(holders, Holders);
+    }
+
     private string Holders => string.Join(' ', _rows.Single().Holders.Order(StringComparer.Ordinal));
 
     private static PartitionsReport Worker(string node, params PrimaryReport[] primaries) => new(node, $"{node}:7000") { Primaries = [.. primaries] };
