@@ -43,8 +43,9 @@ public sealed class ActivitySpecs
         await using var fleet = new TillFleet { Settings = ["akkaMember=on", "fleetStore:partitions=1", "store:reserve=0"] };
         await fleet.InitializeAsync();
 
-        // A room counts as busy for only ten seconds, so the cluster forms before the calls.
+        // A room counts as busy for only ten seconds, so the cluster forms and each instance serves its slow first request before the calls.
         await ActivityOfBothAsync(fleet.Worker(0));
+        await ActivityOfBothAsync(fleet.Worker(1));
         await using var first = await fleet.ConnectAsync(0);
         await using var second = await fleet.ConnectAsync(1);
         await using var till = await HubClient.ConnectAsync($"{fleet.Worker(1)}/till");

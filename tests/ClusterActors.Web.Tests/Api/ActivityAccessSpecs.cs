@@ -20,9 +20,11 @@ public sealed class ActivityAccessSpecs
             ["clustersSwitch=0", "fleetStore.partitions=1", "store.reserve=0", $"worker.handler=\"{typeof(CounterHandler).FullName}, ClusterActors.TestRooms\""]);
         using var scope = NodeContext.Of(node.System).Scopes!.CreateScope();
         var room = scope.ServiceProvider.GetRequiredService<IRooms>().Get<CounterRoom>("ann@example.com");
-        await room.CallAsync(new Add(1));
         await Assert.ThrowsAsync<RoomException>(() => room.CallAsync(new Invoicing.Print()));
 
+        // A room counts as busy for only ten seconds, so its load and the slow first request come before the call.
+        await GetAsync(node, $"Authorization: Bearer {Secret}");
+        await room.CallAsync(new Add(1));
         var forViewer = await GetAsync(node);
         var forOperator = JsonNode.Parse(await GetAsync(node, $"Authorization: Bearer {Secret}"))!;
 
