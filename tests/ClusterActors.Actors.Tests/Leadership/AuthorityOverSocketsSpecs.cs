@@ -9,8 +9,9 @@ public sealed class AuthorityOverSocketsSpecs : IAsyncLifetime
     private readonly List<int> _ports = [FreePort.Next(), FreePort.Next(), FreePort.Next()];
     private TestNode? _worker;
 
-    // The tests expect that only they change the leader, so its lease must outlast a pause of the process.
-    private string Common => $"authority.lease = 10s, clustersServer = [{string.Join(", ", _ports.Select(port => $"\"127.0.0.1:{port}\""))}]";
+    // The tests expect that only they change the leader, so its lease must outlast a pause of the process. So must a worker's report.
+    private string Common =>
+        $"authority.lease = 10s, report.interval = 2s, clustersServer = [{string.Join(", ", _ports.Select(port => $"\"127.0.0.1:{port}\""))}]";
 
     public async Task InitializeAsync()
     {

@@ -32,9 +32,10 @@ public class TryCommandSpecs
 
         static async Task Greet(ScriptedConnection connection)
         {
-            await connection.AcceptAsync();
-            await connection.SendTextAsync("Welcome");
-            await connection.SendTextAsync("There is news");
+            // The command waits only 150 ms for a greeting, so they arrive with the handshake.
+            var request = await connection.ReadHandshakeAsync();
+            var response = ScriptedConnection.Response(request, request["Protocol"]);
+            await connection.SendAsync([.. response, .. ScriptedConnection.Text("Welcome"), .. ScriptedConnection.Text("There is news")]);
             await connection.SendTextAsync($"Hello {await connection.ReadTextAsync()}");
             await connection.FinishAsync();
         }
