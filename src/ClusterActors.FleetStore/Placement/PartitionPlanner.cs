@@ -159,7 +159,7 @@ internal sealed class PartitionPlanner
             draft.Hold(draft.Holders.Where(node => _facts.IsLive(node) || _facts.IsBrieflyAbsent(node)));
             AddEligibleReplicas(draft);
 
-            // A member that is leaving is not eligible, but the takeover may have no other replica.
+            // A member that is leaving, full or stalled is not eligible, but the takeover may have no other replica.
             draft.Hold(draft.Holders.Concat(draft.Members.Where(_facts.IsLive)));
         }
         else if (!draft.IsPlanned && draft.Waits is null && (draft.Successor is not null || draft.HasRunningPrimary))
