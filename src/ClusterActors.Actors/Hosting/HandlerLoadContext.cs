@@ -32,6 +32,7 @@ internal sealed class HandlerLoadContext : AssemblyLoadContext
     private readonly string _folder;
     private readonly AssemblyDependencyResolver? _resolver;
     private readonly string? _problem;
+    private volatile Assembly? _handler;
 
     // Akka finds loggers and serializers by name in the default context, and they may be beside the handler or the program.
     static HandlerLoadContext() => Default.Resolving += (_, name) => FindUnlisted(name);
@@ -59,12 +60,14 @@ internal sealed class HandlerLoadContext : AssemblyLoadContext
     public static Assembly LoadFile(string file)
     {
         var path = Path.GetFullPath(file);
+        if (ByFile.GetValueOrDefault(path)?._handler is { } loaded)
+            return loaded;
         var name = AssemblyName.GetAssemblyName(path).Name!;
         var context = ByFile.GetOrAdd(path, static path => new HandlerLoadContext(path));
 
         // A second copy of an assembly that the program has would have its own types and static fields.
         var isOfProgram = OfProgram.ContainsKey(name) || Default.Assemblies.Any(assembly => assembly.GetName().Name == name);
-        return isOfProgram ? Default.LoadFromAssemblyPath(path) : context.LoadWithLibraries(path, skipped: DepsFile.PackagesOf(path));
+        return context._handler = isOfProgram ? Default.LoadFromAssemblyPath(path) : context.LoadWithLibraries(path, skipped: DepsFile.PackagesOf(path));
     }
 
     /// <summary>Returns why the <c>deps.json</c> of a handler's assembly cannot be read; <see langword="null"/> if it can, or if there is none.</summary>

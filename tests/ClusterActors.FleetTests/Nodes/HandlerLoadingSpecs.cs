@@ -325,6 +325,36 @@ public sealed class HandlerLoadingSpecs : IDisposable
     }
 
     [Fact]
+    public async Task A_restart_keeps_the_handler_although_a_scan_has_loaded_a_copy_of_its_file()
+    {
+        CompileHandler("""return "served";""", more: """
+            public sealed class Consumer(IHostApplicationLifetime lifetime) : BackgroundService
+            {
+                public static void ConfigureServices(IServiceCollection services) => services.AddHostedService<Consumer>();
+
+                protected override async Task ExecuteAsync(CancellationToken stopping)
+                {
+                    await Task.Delay(-1, lifetime.ApplicationStarted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    if (AppContext.GetData("first") is { } first)
+                    {
+                        Console.WriteLine($"is the same: {first.Equals(GetType())}");
+                        return;
+                    }
+
+                    AppContext.SetData("first", GetType());
+                    System.Reflection.Assembly.LoadFrom(GetType().Assembly.Location);
+                    throw new IOException("the queue is gone");
+                }
+            }
+            """);
+        await using var node = Start();
+
+        await Eventually.HoldsAsync(() => node.Output.Contains("is the same: ", StringComparison.Ordinal), "the node has restarted");
+
+        Assert.Contains("is the same: True", node.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_signal_cancels_a_hosted_service_that_is_still_starting()
     {
         CompileHandler("""return "served";""", more: """
