@@ -2,7 +2,7 @@ using ClusterActors.Manager.Leadership;
 
 namespace ClusterActors.Membership;
 
-/// <summary>Decides what a host does when hosts reach each other's cluster port, but cannot share an Akka.Cluster (M7). Pure.</summary>
+/// <summary>Decides whether a host is ready when hosts reach each other's cluster port, but cannot share an Akka.Cluster (M7). Pure.</summary>
 /// <param name="Member">This host's membership.</param>
 /// <param name="Peers">The other nodes whose status is current.</param>
 internal sealed record Lockout(MembershipState Member, IReadOnlyList<PeerStatus> Peers)
@@ -15,12 +15,4 @@ internal sealed record Lockout(MembershipState Member, IReadOnlyList<PeerStatus>
 
     /// <summary>Whether clients should go elsewhere. That needs a host that can serve them, or the load balancer would have none.</summary>
     public bool IsUnready => IsLockedOut && Peers.Any(peer => peer.Host == HostState.Serving);
-
-    /// <summary>Whether this host should end its cluster, because the leader can neither join it nor form another one beside it.</summary>
-    public bool ShouldYield => !Member.IsLeader && IsOutnumbered && LockedOut.Any(peer => peer.Address == Member.Leader);
-
-    private IEnumerable<PeerStatus> LockedOut => Peers.Where(peer => peer.Host == HostState.LockedOut);
-
-    // With one host on each side, nothing shows which of them is broken.
-    private bool IsOutnumbered => Member.IsMember && !Member.HasEnded && Member.MemberTable.Count == 1 && LockedOut.Count() > 1;
 }

@@ -15,25 +15,21 @@ internal sealed class LockoutWatch(LeadershipGate gate, Readiness readiness, boo
     private static readonly Impairment Unready = new(
         "this node cannot join the Akka.Cluster in which other nodes run the rooms and actors; check that akkaPort is open between all nodes", IsLocal: true);
 
-    /// <summary>Called once a second. Returns whether this node must leave its cluster.</summary>
-    public bool Check(MembershipState member, bool hasLease, ILoggingAdapter log)
+    /// <summary>Called once a second.</summary>
+    public void Check(MembershipState member, bool hasLease, ILoggingAdapter log)
     {
         if (gate.Newest is not { } newest || readiness.IsLeaving)
         {
             gate.Host = HostState.Unknown;
-            return false;
+            return;
         }
 
         var now = gate.Now;
         var lockout = new Lockout(member, [.. newest.Servers.Values.Where(server => server.IsCurrent(now)).Select(server => server.Status)]);
         Report(hasJoinedBefore && lockout.IsUnready, log);
-
-        // A node that could serve no clients anyway is no reason to take the rooms from one that does.
-        gate.Host = lockout.IsLockedOut && hasJoinedBefore && !readiness.Facts.Worker.IsDrained ? HostState.LockedOut
+        gate.Host = lockout.IsLockedOut ? HostState.LockedOut
             : hasLease && readiness.Verdict.NotReady.IsEmpty ? HostState.Serving
             : HostState.Unknown;
-
-        return lockout.ShouldYield;
     }
 
     /// <summary>Called when the membership system ends.</summary>

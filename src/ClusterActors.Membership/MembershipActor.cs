@@ -147,11 +147,7 @@ internal sealed class MembershipActor : PartActor
         Apply(next);
         foreach (var effect in effects)
             Do(effect);
-        if (_lockout?.Check(_state, _lease.IsHeld, Log) != true)
-            return;
-        Log.Warning("This node leaves its Akka.Cluster, because the leader and other nodes cannot join it. Check that its akkaPort is open");
-        Apply(_state with { HasEnded = true });
-        _cluster.Down(_cluster.SelfAddress);
+        _lockout?.Check(_state, _lease.IsHeld, Log);
     }
 
     /// <summary>The state with what the election and the lease know now.</summary>

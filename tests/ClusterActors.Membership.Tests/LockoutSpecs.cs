@@ -6,14 +6,6 @@ namespace ClusterActors.Membership.Tests;
 public class LockoutSpecs
 {
     [Theory]
-    [InlineData("LL", "p0", true)]
-    [InlineData("LL", null, false)]
-    [InlineData("?LL", "p0", false)]
-    [InlineData("L", "p0", false)]
-    public void A_lone_host_ends_its_cluster_only_for_a_leader_that_is_locked_out_with_another_host(string peers, string? leader, bool yields) =>
-        Assert.Equal(yields, Beside(LeftAlone().With(state => state with { Leader = leader }), peers).ShouldYield);
-
-    [Theory]
     [InlineData(Lockout.AfterTicks, "LS", true)]
     [InlineData(Lockout.AfterTicks, "L?", false)]
     [InlineData(Lockout.AfterTicks - 1, "LS", false)]
@@ -27,8 +19,6 @@ public class LockoutSpecs
 
         Assert.False(Beside(TryToJoin(node, 1), "S").IsLockedOut);
     }
-
-    private static JoiningDriver LeftAlone() => new JoiningDriver().BecomesMember("q").Change(table => table.Remove("q#1"));
 
     private static JoiningDriver TryToJoin(JoiningDriver node, int seconds)
     {

@@ -222,7 +222,7 @@ internal enum HostState
     /// <summary>It holds a member's lease, and is ready.</summary>
     Serving,
 
-    /// <summary>It has held a lease before, and now keeps failing to join a running Akka.Cluster.</summary>
+    /// <summary>It keeps failing to join a running Akka.Cluster.</summary>
     LockedOut,
 }
 

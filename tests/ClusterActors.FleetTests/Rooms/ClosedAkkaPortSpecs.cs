@@ -7,35 +7,53 @@ public sealed class ClosedAkkaPortSpecs
 {
     private const string Unready = "/readyz fails: this node cannot join the Akka.Cluster";
 
-    [SkippableFact]
-    public async Task A_leader_whose_port_is_closed_leaves_the_rooms_to_the_others_after_a_handover_and_returns_when_it_opens()
+    [SkippableTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task The_others_are_unready_until_the_port_of_the_leader_opens_or_it_stops(bool stops) => WithFleetAsync(async (fleet, leader, others) =>
     {
-        Skip.If(await IsolatedNetwork.WhyNotAsync() is not null, await IsolatedNetwork.WhyNotAsync());
-        await using var network = await IsolatedNetwork.CreateAsync(3);
-        await using var fleet = new RoomFleet(["b1", "b2", "b3"], network);
-        await ProcessFleet.StartAsync(fleet.Members);
-        await fleet.IsWholeAsync();
-        var (closed, epoch) = await fleet.HolderAsync();
-        var others = fleet.Members.Where(member => member != closed).ToList();
         await using var load = new CounterLoad(others, rooms: 12, TimeSpan.FromMilliseconds(200));
         await fleet.AllReplyAsync(load);
 
-        await ChangeRuleAsync(fleet, closed, "add");
-        await Task.WhenAll(others.Select(other => fleet.LogsAsync(other, Unready)));
-        await using var operators = new ManagerClient(fleet.Addresses);
-        await operators.HandOverAsync(others[0].Node, "spec");
-        await fleet.HolderAsync(newerThan: epoch, otherThan: closed);
-        await fleet.AllReplyAsync(load);
-        await fleet.LogsAsync(closed, Unready);
+        await CloseAsync(fleet, [leader], unready: others);
+        await (stops ? leader.StopAsync() : ChangeRuleAsync(fleet, leader, "del"));
 
-        await ChangeRuleAsync(fleet, closed, "del");
-        await fleet.IsWholeAsync();
         await fleet.AllReplyAsync(load);
         Assert.Empty(load.Duplicates);
-    }
+    });
 
     [SkippableFact]
-    public async Task A_leader_keeps_the_rooms_if_the_ports_of_all_others_are_closed()
+    public Task A_leader_keeps_the_rooms_if_the_ports_of_all_others_are_closed() => WithFleetAsync(async (fleet, leader, others) =>
+    {
+        await using var load = new CounterLoad([leader], rooms: 12, TimeSpan.FromMilliseconds(200));
+        await fleet.AllReplyAsync(load);
+
+        await CloseAsync(fleet, others, unready: others);
+        await fleet.AllReplyAsync(load);
+        await Task.WhenAll(others.Select(other => ChangeRuleAsync(fleet, other, "del")));
+        await fleet.IsWholeAsync();
+
+        Assert.Equal(leader.Node, (await fleet.HolderAsync()).Member.Node);
+    });
+
+    [SkippableFact]
+    public Task A_handover_to_a_host_whose_port_is_closed_does_not_keep_a_repaired_host_out() => WithFleetAsync(async (fleet, leader, others) =>
+    {
+        var (broken, repaired) = (others[0], others[1]);
+        await using var load = new CounterLoad([leader, repaired], rooms: 12, TimeSpan.FromMilliseconds(200));
+        await fleet.AllReplyAsync(load);
+        await CloseAsync(fleet, others, unready: others);
+
+        await using var operators = new ManagerClient(fleet.Addresses);
+        await operators.HandOverAsync(broken.Node, "spec");
+        await fleet.HolderAsync(otherThan: leader);
+        await ChangeRuleAsync(fleet, repaired, "del");
+
+        await fleet.AllReplyAsync(load);
+        Assert.Empty(load.Duplicates);
+    });
+
+    private static async Task WithFleetAsync(Func<RoomFleet, FleetMember, List<FleetMember>, Task> test)
     {
         Skip.If(await IsolatedNetwork.WhyNotAsync() is not null, await IsolatedNetwork.WhyNotAsync());
         await using var network = await IsolatedNetwork.CreateAsync(3);
@@ -43,17 +61,13 @@ public sealed class ClosedAkkaPortSpecs
         await ProcessFleet.StartAsync(fleet.Members);
         await fleet.IsWholeAsync();
         var (leader, _) = await fleet.HolderAsync();
-        var others = fleet.Members.Where(member => member != leader).ToList();
-        await using var load = new CounterLoad([leader], rooms: 12, TimeSpan.FromMilliseconds(200));
-        await fleet.AllReplyAsync(load);
+        await test(fleet, leader, [.. fleet.Members.Where(member => member != leader)]);
+    }
 
-        await Task.WhenAll(others.Select(other => ChangeRuleAsync(fleet, other, "add")));
-        await Task.WhenAll(others.Select(other => fleet.LogsAsync(other, Unready)));
-        await fleet.AllReplyAsync(load);
-        await Task.WhenAll(others.Select(other => ChangeRuleAsync(fleet, other, "del")));
-        await fleet.IsWholeAsync();
-
-        Assert.Equal(leader.Node, (await fleet.HolderAsync()).Member.Node);
+    private static async Task CloseAsync(RoomFleet fleet, List<FleetMember> closed, List<FleetMember> unready)
+    {
+        await Task.WhenAll(closed.Select(member => ChangeRuleAsync(fleet, member, "add")));
+        await Task.WhenAll(unready.Select(member => fleet.LogsAsync(member, Unready)));
     }
 
     private static async Task ChangeRuleAsync(RoomFleet fleet, FleetMember closed, string verb)
