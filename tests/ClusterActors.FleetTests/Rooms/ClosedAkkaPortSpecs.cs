@@ -1,3 +1,4 @@
+using System.Net;
 using ClusterActors.Client;
 
 namespace ClusterActors.FleetTests.Rooms;
@@ -18,6 +19,7 @@ public sealed class ClosedAkkaPortSpecs
         await CloseAsync(fleet, [leader], unready: others);
         await (stops ? leader.StopAsync() : ChangeRuleAsync(fleet, leader, "del"));
 
+        await HealthIsAsync(fleet, others, HttpStatusCode.OK);
         await fleet.AllReplyAsync(load);
         Assert.Empty(load.Duplicates);
     });
@@ -40,7 +42,7 @@ public sealed class ClosedAkkaPortSpecs
     public Task A_handover_to_a_host_whose_port_is_closed_does_not_keep_a_repaired_host_out() => WithFleetAsync(async (fleet, leader, others) =>
     {
         var (broken, repaired) = (others[0], others[1]);
-        await using var load = new CounterLoad([leader, repaired], rooms: 12, TimeSpan.FromMilliseconds(200));
+        await using var load = new CounterLoad([repaired], rooms: 12, TimeSpan.FromMilliseconds(200));
         await fleet.AllReplyAsync(load);
         await CloseAsync(fleet, others, unready: others);
 
@@ -68,6 +70,22 @@ public sealed class ClosedAkkaPortSpecs
     {
         await Task.WhenAll(closed.Select(member => ChangeRuleAsync(fleet, member, "add")));
         await Task.WhenAll(unready.Select(member => fleet.LogsAsync(member, Unready)));
+        await HealthIsAsync(fleet, unready, HttpStatusCode.ServiceUnavailable);
+    }
+
+    private static async Task HealthIsAsync(RoomFleet fleet, List<FleetMember> members, HttpStatusCode expected)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        foreach (var member in members)
+        {
+            await Eventually.HoldsAsync(
+                async () =>
+                {
+                    using var reply = await http.GetAsync(new Uri($"http://{member.Address.Host}:{member.BusinessPort}/healthz"));
+                    return reply.StatusCode == expected;
+                },
+                () => $"/healthz of {member.Node} returns {expected}\n{fleet.Context()}");
+        }
     }
 
     private static async Task ChangeRuleAsync(RoomFleet fleet, FleetMember closed, string verb)
