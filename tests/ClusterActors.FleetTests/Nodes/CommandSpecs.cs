@@ -203,14 +203,15 @@ public static class CommandSpecs
         [Trait("Category", "Gate")]
         public async Task A_command_is_written_to_the_audit_log_of_the_manager_and_the_worker()
         {
+            await servers.ResetAsync();
             await using var operators = new ManagerClient([servers.Manager.Manager]);
             await operators.CommandAsync("worker", new ServerCommand.AddThreads(2), "trail-1", "alice@ops");
             await Assert.ThrowsAsync<RequestRefusedException>(
                 () => operators.CommandAsync("worker", new ServerCommand.RemoveThreads(9), "trail-2", "alice@ops"));
 
-            foreach (var hop in new[] { servers.Manager, servers.Worker })
+            foreach (var (hop, change) in new[] { (servers.Manager, "2 -> 4 after "), (servers.Worker, "before 2, after 4, took ") })
             {
-                await HasLoggedAsync(hop, "audit: add-workers 2", "worker", "alice@ops", "127.0.0.1", "trail-1", "2", "4", "ms");
+                await HasLoggedAsync(hop, "audit: add-workers 2", "worker", "alice@ops", "127.0.0.1", $"seq trail-1: {change}", " ms");
                 await HasLoggedAsync(hop, "audit: remove-workers 9", "worker", "alice@ops", "127.0.0.1", "trail-2", "out-of-range");
             }
         }
