@@ -27,6 +27,8 @@ public sealed class RoomHealthSpecs
 
     private static readonly string[] Ids = ["a", "b", "c"];
 
+    private int _skippedHours;
+
     [Fact]
     public async Task A_worker_that_stays_short_of_memory_is_degraded_until_there_is_memory()
     {
@@ -170,15 +172,18 @@ public sealed class RoomHealthSpecs
         return rooms;
     }
 
-    private static Dictionary<string, Impairment> AfterTolerance(RoomHarness rooms)
+    private Dictionary<string, Impairment> AfterTolerance(RoomHarness rooms)
     {
         var system = rooms.System;
-        HealthWatch.Of(system).Check(system.Scheduler.MonotonicClock);
-        HealthWatch.Of(system).Check(system.Scheduler.MonotonicClock + TimeSpan.FromHours(1));
+        HealthWatch.Of(system).Check(AnHourLater());
+        HealthWatch.Of(system).Check(AnHourLater());
         return Readiness.Of(system).Impairments.ToDictionary();
+
+        // A failure can begin between the two checks, so the next call must continue from the later time.
+        TimeSpan AnHourLater() => system.Scheduler.MonotonicClock + TimeSpan.FromHours(++_skippedHours);
     }
 
-    private static async Task<string> DegradesAsync(RoomHarness rooms, string part)
+    private async Task<string> DegradesAsync(RoomHarness rooms, string part)
     {
         Impairment? impairment = null;
         await Eventually.HoldsAsync(() => AfterTolerance(rooms).TryGetValue(part, out impairment), $"{part} is reported");
@@ -186,5 +191,5 @@ public sealed class RoomHealthSpecs
         return impairment.Reason;
     }
 
-    private static Task RecoversAsync(RoomHarness rooms) => Eventually.EqualsAsync("", () => string.Join(' ', AfterTolerance(rooms).Keys), "the impairments");
+    private Task RecoversAsync(RoomHarness rooms) => Eventually.EqualsAsync("", () => string.Join(' ', AfterTolerance(rooms).Keys), "the impairments");
 }
