@@ -8,6 +8,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.TestHarness;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -147,6 +148,9 @@ internal sealed class TestNode : IAsyncDisposable
     /// <summary>A node of role 2, which does no business work.</summary>
     public static Task<TestNode> StartManagerAsync(string hocon = "", FakeTimeProvider? time = null) =>
         StartAsync($"clustersRole = 2\n{hocon}", time: time);
+
+    /// <summary>Waits until this node is in contact with its leader. A manager can show a worker as up before that.</summary>
+    public Task HasJoinedAsync() => Eventually.EqualsAsync(null, () => Readiness.Of(System).FleetProblem, "the node's problem with its fleet");
 
     /// <summary>Leaves gracefully, as on SIGTERM.</summary>
     public Task LeaveAsync() => CoordinatedShutdown.Get(System).Run(CoordinatedShutdown.ClrExitReason.Instance);

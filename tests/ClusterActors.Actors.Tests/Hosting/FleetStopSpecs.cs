@@ -27,6 +27,7 @@ public sealed class FleetStopSpecs
         await using var manager = await TestNode.StartManagerAsync();
         await using var worker = await TestNode.StartWorkerAsync([manager.ClusterPort], "node = slow", _handler);
         await Fleet.ShowsAsync(manager.ClusterPort, "slow", "up");
+        await worker.HasJoinedAsync();
         using var asker = await FramePeer.OpenAsync(worker.ClusterPort);
         Assert.Equal("0", (await asker.AskAsync("action=86"))["content"]);
         Task workerLeft;

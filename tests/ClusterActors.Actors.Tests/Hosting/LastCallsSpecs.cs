@@ -85,6 +85,7 @@ public sealed class LastCallsSpecs
         // This worker has not used groups before its last call.
         await using var node = await TestNode.StartWorkerAsync([manager.ClusterPort], "node = leaving", handler);
         await Fleet.ShowsAsync(manager.ClusterPort, "leaving", "up");
+        await node.HasJoinedAsync();
         await await BeginLeavingAsync(node, handler);
 
         for (var i = 0; i < Messages; i++)
