@@ -42,7 +42,8 @@ public sealed class ClosedAkkaPortSpecs
     public Task A_handover_to_a_host_whose_port_is_closed_does_not_keep_a_repaired_host_out() => WithFleetAsync(async (fleet, leader, others) =>
     {
         var (broken, repaired) = (others[0], others[1]);
-        await using var load = new CounterLoad([repaired], rooms: 12, TimeSpan.FromMilliseconds(200));
+        await using var load = new CounterLoad([leader, repaired], rooms: 12, TimeSpan.FromMilliseconds(200));
+        await using var atRepaired = new CounterLoad([repaired], rooms: 12, TimeSpan.FromMilliseconds(200));
         await fleet.AllReplyAsync(load);
         await CloseAsync(fleet, others, unready: others);
 
@@ -51,7 +52,7 @@ public sealed class ClosedAkkaPortSpecs
         await fleet.HolderAsync(otherThan: leader);
         await ChangeRuleAsync(fleet, repaired, "del");
 
-        await fleet.AllReplyAsync(load);
+        await fleet.AllReplyAsync(atRepaired);
         Assert.Empty(load.Duplicates);
     });
 
