@@ -149,11 +149,14 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
     }
 
     /// <summary>Sends this node's status to voters and managers, or on a database to all nodes. It is how non-voting managers learn of the leader.</summary>
+    /// <remarks>A host that is locked out gets it too, because its readiness depends on whether another host serves (M7).</remarks>
     public void SendStatus()
     {
         var status = new PeerNotices.Introduce(OwnStatus.Of(State, options, options.Gate.Now));
-        var managers = Newest.Servers.Values.Where(server => server.IsManager || State.Database is not null).Select(server => server.Status.Address);
-        foreach (var name in State.Voters.Voters.Union(managers).Where(name => name != State.Self.Node))
+        var recipients = Newest.Servers.Values
+            .Where(server => server.IsManager || State.Database is not null || server.Status.Host == HostState.LockedOut)
+            .Select(server => server.Status.Address);
+        foreach (var name in State.Voters.Voters.Union(recipients).Where(name => name != State.Self.Node))
             routes.Find(name)?.Tell(status);
     }
 

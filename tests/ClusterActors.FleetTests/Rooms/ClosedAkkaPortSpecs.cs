@@ -56,11 +56,28 @@ public sealed class ClosedAkkaPortSpecs
         Assert.Empty(load.Duplicates);
     });
 
-    private static async Task WithFleetAsync(Func<RoomFleet, FleetMember, List<FleetMember>, Task> test)
+    [SkippableTheory]
+    [InlineData("b1")]
+    [InlineData("w2")]
+    public Task A_worker_that_does_not_vote_is_unready_until_the_port_opens(string closed) => WithFleetAsync(["b1", "w2"], async (fleet, _, others) =>
+    {
+        await using var load = new CounterLoad(others, rooms: 12, TimeSpan.FromMilliseconds(200));
+        await fleet.AllReplyAsync(load);
+
+        await CloseAsync(fleet, [fleet[closed]], unready: others);
+        await ChangeRuleAsync(fleet, fleet[closed], "del");
+
+        await HealthIsAsync(fleet, others, HttpStatusCode.OK);
+        await fleet.AllReplyAsync(load);
+    });
+
+    private static Task WithFleetAsync(Func<RoomFleet, FleetMember, List<FleetMember>, Task> test) => WithFleetAsync(["b1", "b2", "b3"], test);
+
+    private static async Task WithFleetAsync(string[] nodes, Func<RoomFleet, FleetMember, List<FleetMember>, Task> test)
     {
         Skip.If(await IsolatedNetwork.WhyNotAsync() is not null, await IsolatedNetwork.WhyNotAsync());
-        await using var network = await IsolatedNetwork.CreateAsync(3);
-        await using var fleet = new RoomFleet(["b1", "b2", "b3"], network);
+        await using var network = await IsolatedNetwork.CreateAsync(nodes.Length);
+        await using var fleet = new RoomFleet(nodes, network);
         await ProcessFleet.StartAsync(fleet.Members);
         await fleet.IsWholeAsync();
         var (leader, _) = await fleet.HolderAsync();
