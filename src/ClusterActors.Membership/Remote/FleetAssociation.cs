@@ -13,8 +13,8 @@ using Google.Protobuf;
 namespace ClusterActors.Membership.Remote;
 
 /// <summary>
-/// An Akka.Remote connection between two members. Each message has a four-byte little-endian length prefix. A negative length
-/// marks an announcement of <see cref="LinkProofs"/>, which Akka does not see.
+/// A connection between two members, for Akka.Remote or a <see cref="BulkConnection"/>. Each message has a four-byte little-endian
+/// length prefix. A negative length marks an announcement of <see cref="LinkProofs"/>, which Akka does not see.
 /// </summary>
 internal sealed class FleetAssociation : AssociationHandle
 {
@@ -53,6 +53,9 @@ internal sealed class FleetAssociation : AssociationHandle
         _maxBytes = maxBytes;
     }
 
+    /// <summary>Gets the length of each message that leaves the send queue. Set it before the first write.</summary>
+    public Action<int>? OnDequeued { get; set; }
+
     public override bool Write(ByteString payload) => _output.Writer.TryWrite(payload);
 
     /// <summary>Announces the secrets that this node accepts, or drops the connection if the peer has proven none of them.</summary>
@@ -75,9 +78,12 @@ internal sealed class FleetAssociation : AssociationHandle
         return true;
     }
 
-    /// <summary>Closes the connection after sending the queued messages.</summary>
+    /// <inheritdoc cref="Close"/>
     [Obsolete("Akka calls the one that takes a reason, which calls this one.")]
-    public override void Disassociate()
+    public override void Disassociate() => Close();
+
+    /// <summary>Closes the connection after sending the queued messages.</summary>
+    public void Close()
     {
         _output.Writer.TryComplete();
         _leaving.TrySetResult();
@@ -125,8 +131,10 @@ internal sealed class FleetAssociation : AssociationHandle
                 buffer.ResetWrittenCount();
                 while (buffer.WrittenCount < MaxBatchBytes && _output.Reader.TryRead(out var message))
                 {
-                    if (!message.IsEmpty)
-                        WriteFrame(buffer, message.Length, message.Span);
+                    if (message.IsEmpty)
+                        continue;
+                    WriteFrame(buffer, message.Length, message.Span);
+                    OnDequeued?.Invoke(message.Length);
                 }
 
                 if (Interlocked.Exchange(ref _announcement, null) is { } announcement)

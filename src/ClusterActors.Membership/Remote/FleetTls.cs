@@ -49,6 +49,9 @@ internal sealed class FleetIdentity
     // Version 0.6 negotiates no protocol, and would not understand announcements.
     private static readonly SslApplicationProtocol WithAnnouncements = new("cluster-actors/2");
 
+    // Versions up to 0.14 lack it.
+    private static readonly SslApplicationProtocol Bulk = new("cluster-actors-bulk/1");
+
     private readonly SslStreamCertificateContext _own;
     private readonly byte[] _publicKey;
 
@@ -72,7 +75,7 @@ internal sealed class FleetIdentity
         ClientCertificateRequired = true,
         RemoteCertificateValidationCallback = HasKey,
         CertificateChainPolicy = CertificateRules.Offline,
-        ApplicationProtocols = [WithAnnouncements],
+        ApplicationProtocols = [Bulk, WithAnnouncements],
         AllowRenegotiation = false,
         AllowTlsResume = false, // authenticate every connection
     };
@@ -88,6 +91,20 @@ internal sealed class FleetIdentity
         AllowTlsResume = false,
     };
 
+    /// <summary>The options for a <see cref="BulkConnection"/>. An older peer picks the second protocol, instead of logging a refusal.</summary>
+    public SslClientAuthenticationOptions BulkClient
+    {
+        get
+        {
+            var options = Client;
+            options.ApplicationProtocols = [Bulk, WithAnnouncements];
+            return options;
+        }
+    }
+
+    /// <summary>Returns whether both sides have agreed on a <see cref="BulkConnection"/>.</summary>
+    public static bool IsBulk(SslStream stream) => stream.NegotiatedApplicationProtocol == Bulk;
+
     /// <summary>Starts to track the peer's secrets on a connection that this identity has authenticated.</summary>
     /// <returns>
     /// The proofs, and whether the two sides can announce further ones. That needs a value which is unique to the TLS session.
@@ -95,7 +112,7 @@ internal sealed class FleetIdentity
     /// </returns>
     public (LinkProofs Proofs, bool CanAnnounce) Track(SslStream stream)
     {
-        var session = stream.NegotiatedApplicationProtocol == WithAnnouncements ? SessionOf(stream) : null;
+        var session = stream.NegotiatedApplicationProtocol == WithAnnouncements || IsBulk(stream) ? SessionOf(stream) : null;
         var (dialer, listener) = ($"member-dialer{session}", $"member-listener{session}");
         return (stream.IsServer ? new LinkProofs(listener, dialer, Secret) : new LinkProofs(dialer, listener, Secret), session is not null);
     }

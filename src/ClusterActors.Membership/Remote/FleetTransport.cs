@@ -23,7 +23,7 @@ namespace ClusterActors.Membership.Remote;
 /// Akka's own TLS terminates the whole actor system if a dialed peer does not complete the handshake. A server with another
 /// secret, or one killed at the wrong moment, would take down every member that knows its address.
 /// </remarks>
-internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposable
+internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IBulkTransport, IDisposable
 {
     /// <summary>The key of the <see cref="ConnectionEngine"/> in the transport's section.</summary>
     public const string EngineKey = "poll-engine";
@@ -46,6 +46,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
     private readonly FleetTls _tls;
     private readonly Refusals _refusals;
     private readonly TaskCompletionSource<IAssociationEventListener> _owner = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<IActorRef> _bulkReceiver = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<FleetAssociation, Task> _open = new(ReferenceEqualityComparer.Instance);
     private readonly LoopStream?[] _handshakes = new LoopStream?[MaxHandshakes];
     private readonly Dialer _dialer = new(Options, TimeProvider.System);
@@ -92,46 +93,13 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
 
     /// <summary>Connects to another member.</summary>
     /// <exception cref="InvalidAssociationException">The member is unreachable or does not know the secret.</exception>
-    public override async Task<AssociationHandle> Associate(Address remoteAddress)
-    {
-        // The caller may be the thread of the timers, which must not do a handshake.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+    public override async Task<AssociationHandle> Associate(Address remoteAddress) => await DialAsync(remoteAddress, isBulk: false).ConfigureAwait(false);
 
-        IPAddress[] addresses;
-        try
-        {
-            var host = remoteAddress.Host.Trim('[', ']');
-            addresses = await NameLookup.Default.ResolveAsync(host, HandshakeTimeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(false);
-        }
-        catch (SocketException failure)
-        {
-            throw new InvalidAssociationException($"{remoteAddress} cannot be connected to: {failure.Message}");
-        }
+    /// <inheritdoc/>
+    public void Receive(IActorRef receiver) => _bulkReceiver.TrySetResult(receiver);
 
-        using var limit = new CancellationTokenSource(HandshakeTimeout);
-
-        // During a rotation, the member may know only one of the two secrets.
-        foreach (var identity in _tls.Identities)
-        {
-            LoopStream? socket = null;
-            try
-            {
-                var connecting = _dialer.ConnectAsync(addresses, remoteAddress.Port!.Value, limit.Token);
-                socket = new LoopStream(await connecting.ConfigureAwait(false), _loop!);
-                var stream = new SslStream(socket);
-                await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsClientAsync(identity.Client, limit.Token)).ConfigureAwait(false);
-                return Open(socket, stream, identity, remoteAddress);
-            }
-            catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException or OperationCanceledException)
-            {
-                if (socket is null)
-                    throw new InvalidAssociationException($"{remoteAddress} cannot be connected to: {failure.Message}");
-                await socket.DisposeAsync().ConfigureAwait(false);
-            }
-        }
-
-        throw new InvalidAssociationException($"{remoteAddress} {Unproven}. That is harmless if it is just starting or stopping");
-    }
+    /// <inheritdoc/>
+    public void Connect(Address peer, IActorRef owner) => _ = ConnectAsync(peer, owner);
 
     /// <summary>Closes the port, and closes each connection after it has sent its queue or timed out.</summary>
     public override async Task<bool> Shutdown()
@@ -157,6 +125,64 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
         _ when IPAddress.TryParse(host, out var address) => address,
         _ => (await Dns.GetHostAddressesAsync(host).ConfigureAwait(false))[0],
     };
+
+    private async Task<FleetAssociation> DialAsync(Address remoteAddress, bool isBulk)
+    {
+        // The caller may be the thread of the timers, which must not do a handshake.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+
+        IPAddress[] addresses;
+        try
+        {
+            var host = remoteAddress.Host.Trim('[', ']');
+            addresses = await NameLookup.Default.ResolveAsync(host, HandshakeTimeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (SocketException failure)
+        {
+            throw new InvalidAssociationException($"{remoteAddress} cannot be connected to: {failure.Message}");
+        }
+
+        using var limit = new CancellationTokenSource(HandshakeTimeout);
+
+        // During a rotation, the member may know only one of the two secrets.
+        foreach (var identity in _tls.Identities)
+        {
+            LoopStream? socket = null;
+            try
+            {
+                var connected = await _dialer.ConnectAsync(addresses, remoteAddress.Port!.Value, limit.Token).ConfigureAwait(false);
+                if (isBulk)
+                    BulkConnection.Configure(connected);
+                socket = new LoopStream(connected, _loop!);
+                var (stream, options) = (new SslStream(socket), isBulk ? identity.BulkClient : identity.Client);
+                await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsClientAsync(options, limit.Token)).ConfigureAwait(false);
+                if (FleetIdentity.IsBulk(stream) == isBulk)
+                    return Open(socket, stream, identity, remoteAddress);
+                await stream.DisposeAsync().ConfigureAwait(false);
+                throw new InvalidAssociationException($"{remoteAddress} has version 0.14 or earlier");
+            }
+            catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException or OperationCanceledException)
+            {
+                if (socket is null)
+                    throw new InvalidAssociationException($"{remoteAddress} cannot be connected to: {failure.Message}");
+                await socket.DisposeAsync().ConfigureAwait(false);
+            }
+        }
+
+        throw new InvalidAssociationException($"{remoteAddress} {Unproven}. That is harmless if it is just starting or stopping");
+    }
+
+    private async Task ConnectAsync(Address peer, IActorRef owner)
+    {
+        try
+        {
+            _ = new BulkConnection(await DialAsync(peer, isBulk: true).ConfigureAwait(false), owner);
+        }
+        catch (Exception failure)
+        {
+            owner.Tell(new BulkEvent.Refused(peer, failure.Message), ActorRefs.NoSender);
+        }
+    }
 
     /// <summary>
     /// Accepts connections until the port is closed. Handshakes run concurrently, so that idle unauthenticated peers cannot
@@ -205,7 +231,12 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
                 (_, hello, _, _) => ValueTask.FromResult((identity = _tls.Find(hello.ServerName)).Server), state: null, limit.Token)).ConfigureAwait(false);
             if (!ReleaseSlot(slot, socket))
                 return; // a newer connection has evicted and closed this one
-            owner.Notify(new InboundAssociation(Open(socket, stream, identity!, ToAddress(from.Address.ToString(), from.Port))));
+            var isBulk = FleetIdentity.IsBulk(stream);
+            var association = Open(socket, stream, identity!, ToAddress(from.Address.ToString(), from.Port));
+            if (isBulk)
+                association.ReadHandlerSource.SetResult(new BulkInput(association, await _bulkReceiver.Task.ConfigureAwait(false)));
+            else
+                owner.Notify(new InboundAssociation(association));
         }
         catch (Exception)
         {

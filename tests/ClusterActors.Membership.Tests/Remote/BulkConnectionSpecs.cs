@@ -1,0 +1,127 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using Akka.Actor;
+using Akka.TestKit;
+using ClusterActors.Core.Hosting;
+using ClusterActors.Membership.Remote;
+using ClusterActors.TestHarness;
+
+namespace ClusterActors.Membership.Tests.Remote;
+
+/// <summary>The test actor owns a connection from this member to another.</summary>
+public class BulkConnectionSpecs : FleetKit
+{
+    [Fact]
+    public async Task Messages_arrive_in_order_with_the_address_of_their_sender()
+    {
+        var (connection, _, receiver) = await ConnectAsync();
+        byte[][] messages = [.. Enumerable.Range(1, 3000).Select(number => Enumerable.Repeat((byte)number, number % 500 == 0 ? 120_000 : number).ToArray())];
+
+        foreach (var message in messages)
+        {
+            while (!connection.HasRoom)
+                await ExpectMsgAsync<BulkEvent.Drained>(Eventually.Limit);
+            connection.Send(message);
+        }
+
+        connection.Close();
+        foreach (var message in messages)
+        {
+            var received = await receiver.ExpectMsgAsync<BulkEvent.Received>(Eventually.Limit);
+            Assert.True(received.Peer == Self.SelfAddress && received.Message.Span.SequenceEqual(message), $"{received.Peer}: {received.Message.Length} bytes");
+        }
+
+        await receiver.ExpectMsgAsync<BulkEvent.InputEnded>(Eventually.Limit);
+    }
+
+    [Fact]
+    public async Task A_connection_that_is_not_read_fills_up_while_Akka_messages_still_arrive()
+    {
+        var other = Another(Secrets.Own);
+        TransportOf(Sys).Connect(other.SelfAddress, TestActor);
+        var connection = (await ExpectMsgAsync<BulkEvent.Opened>(Eventually.Limit)).Connection;
+        var guardian = Sys.ActorSelection($"{other.SelfAddress}/user");
+
+        var sent = 0;
+        for (; connection.HasRoom; await guardian.ResolveOne(Eventually.Limit))
+        {
+            Assert.True(++sent < 200, "The connection has taken 20 MB.");
+            connection.Send(new byte[100_000]);
+        }
+
+        var receiver = CreateTestProbe(other.System);
+        TransportOf(other.System).Receive(receiver);
+        Assert.Equal(sent, await receiver.ReceiveNAsync(sent, Eventually.Limit).OfType<BulkEvent.Received>().CountAsync());
+        await ExpectMsgAsync<BulkEvent.Drained>(Eventually.Limit);
+    }
+
+    [Fact]
+    public async Task A_member_with_another_secret_is_refused()
+    {
+        TransportOf(Sys).Connect(Another(Secrets.Other).SelfAddress, TestActor);
+
+        Assert.Contains("knows the secret", (await ExpectMsgAsync<BulkEvent.Refused>(Eventually.Limit)).Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_member_of_version_0_14_is_refused_after_a_successful_handshake()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var options = new FleetIdentity(Secrets.Own).Server;
+        options.ApplicationProtocols = [new SslApplicationProtocol("cluster-actors/2")];
+
+        TransportOf(Sys).Connect(Self.SelfAddress.WithPort(((IPEndPoint)listener.LocalEndpoint).Port), TestActor);
+        using var client = await listener.AcceptTcpClientAsync();
+        await using var stream = new SslStream(client.GetStream());
+        await stream.AuthenticateAsServerAsync(options);
+
+        Assert.Contains("0.14", (await ExpectMsgAsync<BulkEvent.Refused>(Eventually.Limit)).Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_withdrawn_secret_closes_the_connection()
+    {
+        var (_, other, _) = await ConnectAsync();
+
+        TlsOf(other).Replace([Secrets.Other]);
+
+        await ExpectMsgAsync<BulkEvent.Closed>(Eventually.Limit);
+    }
+
+    [Fact]
+    public async Task The_connection_survives_a_rotation_of_the_secret()
+    {
+        var (connection, other, receiver) = await ConnectAsync();
+
+        TlsOf(other).Replace([Secrets.Own, Secrets.Other]);
+        TlsOf(Sys).Replace([Secrets.Own, Secrets.Other]);
+        await ReachesAsync();
+        await ReachesAsync();
+        TlsOf(other).Replace([Secrets.Other]);
+
+        await ReachesAsync();
+
+        async Task ReachesAsync()
+        {
+            connection.Send([1]);
+            await receiver.ExpectMsgAsync<BulkEvent.Received>(Eventually.Limit);
+        }
+    }
+
+    private static FleetTransport TransportOf(ActorSystem system) => NodeParts.Find<FleetTransport>(system)!;
+
+    private static FleetTls TlsOf(ActorSystem system) => system.Settings.Setup.Get<FleetTls>().Value;
+
+    private async Task<(IBulkConnection Connection, ActorSystem Other, TestProbe Receiver)> ConnectAsync()
+    {
+        var other = Another(Secrets.Own);
+        var receiver = CreateTestProbe(other.System);
+        TransportOf(other.System).Receive(receiver);
+        TransportOf(Sys).Connect(other.SelfAddress, TestActor);
+        var opened = await ExpectMsgAsync<BulkEvent.Opened>(Eventually.Limit);
+        Assert.Equal(other.SelfAddress, opened.Peer);
+        return (opened.Connection, other.System, receiver);
+    }
+}
