@@ -128,6 +128,7 @@ using System.Runtime.CompilerServices;
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.IRoomJob<>))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.IRoomJobs))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.IRoomProjection<>))]
+[assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.IRoomQuery<>))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.IRoomRef))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.IRoomStore))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Rooms.IRoomTimers))]

@@ -9,6 +9,14 @@ public interface IRoomCall;
 /// <typeparam name="TReply">The type of the reply. The method returns exactly this type, directly or in a <c>Task</c> or <c>ValueTask</c>.</typeparam>
 public interface IRoomCall<TReply>;
 
+/// <summary>Marks a type as a call that only reads its room. The room stores nothing for it, even if it has to be sent again.</summary>
+/// <remarks>
+/// Its handler fails with an <see cref="InvalidOperationException"/> if it changes the room, sends, publishes, or makes a call that is not a query.
+/// It may run more than once, and its failures have <see cref="RoomException.MayHaveHappened"/> false.
+/// </remarks>
+/// <typeparam name="TReply">The type of the reply.</typeparam>
+public interface IRoomQuery<TReply> : IRoomCall<TReply>;
+
 /// <summary>Declares that a room handles a call without a result.</summary>
 /// <remarks>Prefer a public method named <c>Handle</c> or <c>HandleAsync</c>, which needs no interface.</remarks>
 /// <typeparam name="TCall">The call.</typeparam>

@@ -1,3 +1,4 @@
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Time;
@@ -12,6 +13,9 @@ internal readonly record struct OutgoingCall(RoomKey Room, RequestBody Body, lon
     public TraceOrigin? Trace { get; init; }
 
     public bool IsResend { get; init; }
+
+    /// <summary>Whether it is an <see cref="IRoomQuery{TReply}"/>.</summary>
+    public bool IsQuery { get; init; }
 
     /// <summary>The calls of the turn that makes this one.</summary>
     public INestedCalls? Outer { get; init; }
@@ -32,6 +36,7 @@ internal readonly struct NoReply;
 /// A resend therefore costs a write even if the call only reads, and resending slow calls would sustain an overload. An attempt is repeated when
 /// a reply asks for it, when the router may have lost it, or as the last resort of the <see cref="RoomCaller"/>.
 /// </para>
+/// <para>A query has no effect, so it accepts the outcome of any attempt.</para>
 /// </remarks>
 internal abstract class PendingCall : IRoomReplyTarget
 {
@@ -57,10 +62,12 @@ internal abstract class PendingCall : IRoomReplyTarget
     private readonly RequestBody _body;
     private readonly INestedCalls? _outer;
     private readonly CommandScope? _command;
+    private readonly bool _isQuery;
     private readonly long _started;
     private readonly long _timeout;
     private volatile RoomRequest? _request;
     private volatile string? _lastProblem;
+    private volatile ReplyRoute? _announcedOn;
     private volatile bool _isHeld;
     private volatile bool _mayHaveEffects;
     private volatile bool _hasNestedEffects;
@@ -82,6 +89,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         _body = call.Body;
         _outer = call.Outer;
         _command = call.Command;
+        _isQuery = call.IsQuery;
         _started = caller.Clock.Uptime;
         _timeout = call.Deadline - call.SentAt;
     }
@@ -98,7 +106,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     /// <summary>Whether this is a poll that its room is probably holding, so that <see cref="OnTick"/> may be a second late.</summary>
     public bool IsHeld => _isHeld || (_body is WatchRequest && IsWaitingForEvidence);
 
-    /// <summary>Whether any reply has arrived since the last attempt.</summary>
+    /// <summary>Whether a reply has arrived since the last attempt. The result of a first attempt does not count, because it was only slow.</summary>
     public bool HasReply { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>The <see cref="RoomClock.Uptime"/> from which the call may be resent without evidence. That leaves it most of a short timeout.</summary>
@@ -107,11 +115,15 @@ internal abstract class PendingCall : IRoomReplyTarget
         get
         {
             var since = Volatile.Read(ref _waitingSince);
-            return since == NotWaiting ? NotWaiting : Math.Max(since + Math.Min(_timeout / 3, LastResortMilliseconds), Volatile.Read(ref _nextAttempt));
+            return since == NotWaiting || IsReplyOnItsWay
+                ? NotWaiting
+                : Math.Max(since + Math.Min(_timeout / 3, LastResortMilliseconds), Volatile.Read(ref _nextAttempt));
         }
     }
 
     protected RoomCaller Owner { get; }
+
+    private bool IsReplyOnItsWay => _announcedOn is { IsBroken: false };
 
     private bool IsWaitingForEvidence => Owner.Clock.Uptime is var now && now >= Volatile.Read(ref _nextAttempt) && !HasReasonToRepeat(now);
 
@@ -153,7 +165,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         Volatile.Write(ref _nextAttempt, now + (FirstResendMilliseconds << Math.Min(Math.Min(earlier, _attempts), 2)));
         _attempts++;
         _isHeld = HasReply = false;
-        Owner.Send(earlier == 0 ? _request! : _request! with { IsResend = true });
+        Owner.Send(earlier == 0 ? _request! : _request! with { IsResend = true, CanRestart = _body is CallRequest { Envelope: not { Key: not null } } });
     }
 
     /// <summary>Makes the next attempt due, and starts the pauses between attempts anew.</summary>
@@ -164,26 +176,37 @@ internal abstract class PendingCall : IRoomReplyTarget
             RepeatAt(0);
     }
 
+    /// <summary>Notes that a result waits in another worker's queue, so that a further attempt would be in vain.</summary>
+    public void NoteAnnounced(ReplyRoute route) =>
+        (_announcedOn, _lastProblem) = (route, "Its reply was waiting behind others for the network, which is overloaded");
+
     /// <inheritdoc/>
     public void OnReply(RoomReply reply)
     {
-        HasReply = true;
+        HasReply |= reply is not { Status: RoomStatus.Done, IsRecorded: false };
+        if (reply.Status == RoomStatus.Done)
+            _announcedOn = null;
         if (reply is { Status: RoomStatus.InProgress, Json: [_, ..] push })
             (_body as WatchRequest)?.OnPush?.Invoke(push);
-        if (reply.MayHaveEffects)
+        if (reply.MayHaveEffects && !_isQuery)
             _hasNestedEffects = true;
 
         // The senders of other requests decide by what the room itself has saved.
-        if (reply.MayHaveEffects && _body is CallRequest or JobCallRequest)
+        if (reply.MayHaveEffects && !_isQuery && _body is CallRequest or JobCallRequest)
             _mayHaveEffects = true;
         if (reply.Status is RoomStatus.Retry or RoomStatus.InProgress or RoomStatus.Interrupted || MayBeOvertaking(reply) || MayFindMemory(reply))
         {
             KeepTrying(reply);
         }
-        else if (reply.IsRecorded || StaysUnrecorded(reply))
+        else if (reply.ErrorType == RoomReply.MarkType)
+        {
+            if (Interlocked.Exchange(ref _unaccounted, Ended) != Ended)
+                Restart();
+        }
+        else if (reply.IsRecorded || _isQuery || StaysUnrecorded(reply))
         {
             if (Interlocked.Exchange(ref _unaccounted, Ended) is not Ended and var unaccounted)
-                Finish(reply, mayHaveHappened: !reply.IsRecorded && unaccounted > 1);
+                Finish(reply, mayHaveHappened: !reply.IsRecorded && !_isQuery && unaccounted > 1);
         }
         else if (Interlocked.CompareExchange(ref _unaccounted, Ended, 1) == 1)
         {
@@ -205,6 +228,9 @@ internal abstract class PendingCall : IRoomReplyTarget
         NoteEffects(unaccounted > 0);
         Throw(error, problem, mayHaveHappened: unaccounted > 0, exceptionType: null);
     }
+
+    /// <summary>Returns a call that completes the task of this one.</summary>
+    protected abstract PendingCall NewSuccessor(in OutgoingCall call);
 
     protected abstract void SetResult(RoomReply reply);
 
@@ -240,6 +266,8 @@ internal abstract class PendingCall : IRoomReplyTarget
 
     private bool HasReasonToRepeat(long now)
     {
+        if (IsReplyOnItsWay)
+            return false;
         var since = Volatile.Read(ref _waitingSince);
         return since == NotWaiting || (_body is WatchRequest && now - since >= HeldPollMilliseconds) || Owner.Router?.MayHaveLost(Room, since) != false;
     }
@@ -253,12 +281,13 @@ internal abstract class PendingCall : IRoomReplyTarget
 
     private void KeepTrying(RoomReply reply)
     {
-        if (reply.Status != RoomStatus.Interrupted)
-            Count(-1);
+        var others = reply.Status == RoomStatus.Interrupted ? 0 : Count(-1) - 1;
         _isHeld = reply.Status == RoomStatus.InProgress && _body is WatchRequest;
         if (_isHeld)
             RepeatAt(Owner.Clock.Uptime + HeldPollMilliseconds);
-        if (reply.Status == RoomStatus.InProgress)
+
+        // After these replies, the outcome comes with another attempt. A further one would only fetch a large reply once more.
+        if (_isHeld || (others > 0 && reply.Status is RoomStatus.InProgress or RoomStatus.Done))
             return;
         _lastProblem = reply.Error;
         RepeatAt(Owner.Clock.Uptime + (FirstRetryMilliseconds << Math.Min(_attempts, 5)));
@@ -281,7 +310,34 @@ internal abstract class PendingCall : IRoomReplyTarget
         if (Interlocked.Exchange(ref _unaccounted, Ended) == Ended)
             return;
         Owner.Release(this);
+        if (_isQuery)
+            NoteEffects(mayHaveSaved: false);
         SetCanceled(token);
+    }
+
+    /// <summary>Makes the call again under a new id, because the room has only its mark, and the reply is lost.</summary>
+    /// <remarks>
+    /// An earlier run may have called other rooms before its worker crashed. The key lets the new run repeat those calls under their first keys.
+    /// It also makes the room store the whole reply.
+    /// </remarks>
+    private void Restart()
+    {
+        var (request, cancellation) = (_request!, _cancellation.Token);
+        _cancellation.Unregister();
+        var envelope = (_body.Envelope ?? new Envelope(Caller.None, IsRequired: false)) with { Key = KeyHashes.Outer(request) };
+        var left = _started + _timeout - Owner.Clock.Uptime;
+        var call = new OutgoingCall(Room, _body.In(envelope), request.Deadline - left, request.Deadline)
+        {
+            Callers = request.Callers,
+            Trace = request.Trace,
+            IsResend = true,
+            IsQuery = _isQuery,
+            Outer = _outer,
+            Command = _command,
+        };
+        var next = NewSuccessor(call);
+        next._mayHaveEffects = next._hasNestedEffects = !_isQuery;
+        Owner.Restart(this, next, call, cancellation);
     }
 
     private void Finish(RoomReply reply, bool mayHaveHappened)
@@ -334,7 +390,7 @@ internal abstract class PendingCall : IRoomReplyTarget
 
     private void NoteEffects(bool mayHaveSaved)
     {
-        if (mayHaveSaved || _mayHaveEffects)
+        if ((mayHaveSaved && !_isQuery) || _mayHaveEffects)
             return;
         _outer?.NoteNoEffect();
         _command?.NoteNoEffect();
@@ -348,6 +404,7 @@ internal abstract class PendingCall : IRoomReplyTarget
 
     private void Throw(RoomError error, string problem, bool mayHaveHappened, string? exceptionType)
     {
+        mayHaveHappened &= !_isQuery;
         var outcome = mayHaveHappened ? "It may have taken effect."
             : _hasNestedEffects ? "It has saved nothing, but an earlier run of it or one of its calls to other rooms may have taken effect."
             : "It has saved nothing.";
@@ -370,9 +427,10 @@ internal abstract class PendingCall : IRoomReplyTarget
 /// The caller continues through the thread pool's shared queue. A thread prefers the work that it has queued itself, so a loop of
 /// calls to a local room would otherwise keep it for ever, and starve the node's heartbeats and leases.
 /// </remarks>
-internal sealed class PendingCall<TReply>(RoomCaller caller, in OutgoingCall call) : PendingCall(caller, call), IThreadPoolWorkItem
+internal sealed class PendingCall<TReply>(RoomCaller caller, in OutgoingCall call, TaskCompletionSource<TReply>? task = null)
+    : PendingCall(caller, call), IThreadPoolWorkItem
 {
-    private readonly TaskCompletionSource<TReply> _task = new();
+    private readonly TaskCompletionSource<TReply> _task = task ?? new();
     private TReply _reply = default!;
     private RoomException? _failure;
     private CancellationToken _cancelledBy;
@@ -388,6 +446,8 @@ internal sealed class PendingCall<TReply>(RoomCaller caller, in OutgoingCall cal
         else
             _task.SetResult(_reply);
     }
+
+    protected override PendingCall NewSuccessor(in OutgoingCall call) => new PendingCall<TReply>(Owner, call, _task);
 
     protected override void SetResult(RoomReply reply)
     {

@@ -15,7 +15,8 @@ internal sealed class RecentCalls(RoomClock clock)
     /// <param name="Sequence">The sequence number of the call.</param>
     /// <param name="Deadline">Its deadline.</param>
     /// <param name="Reply">Its reply; <see langword="null"/> while it is queued, running or waiting for a write.</param>
-    private record struct Entry(long Sequence, long Deadline, RoomReply? Reply);
+    /// <param name="SentTo">Where the reply has gone, if that is another worker.</param>
+    private record struct Entry(long Sequence, long Deadline, RoomReply? Reply, IQueuedReplyTarget? SentTo = null);
 
     private const int FirstPruneAt = 16;
 
@@ -24,13 +25,18 @@ internal sealed class RecentCalls(RoomClock clock)
 
     /// <summary>Notes a request as in progress, unless its call is known.</summary>
     /// <returns><see langword="null"/> for a new call; otherwise the call's reply, or <see cref="RoomStatus.InProgress"/>.</returns>
+    /// <remarks>A call whose reply waits for the network is still in progress. Another reply would cost a write, and add to the backlog.</remarks>
     public RoomReply? TryBegin(RoomRequest request)
     {
         if (_bySlot.Count >= _pruneAt)
             Prune();
         ref var entry = ref CollectionsMarshal.GetValueRefOrAddDefault(_bySlot, SlotOf(request), out var exists);
         if (exists && entry.Sequence >= request.Id.Sequence)
-            return (entry.Sequence == request.Id.Sequence ? entry.Reply : null) ?? RoomReply.Of(request, RoomStatus.InProgress);
+        {
+            var isAnswered = entry.Sequence == request.Id.Sequence && entry.SentTo is not { IsQueued: true };
+            return (isAnswered ? entry.Reply : null) ?? RoomReply.Of(request, RoomStatus.InProgress);
+        }
+
         entry = new Entry(request.Id.Sequence, request.Deadline, null);
         return null;
     }
@@ -40,7 +46,7 @@ internal sealed class RecentCalls(RoomClock clock)
     {
         ref var entry = ref CollectionsMarshal.GetValueRefOrNullRef(_bySlot, SlotOf(request));
         if (!Unsafe.IsNullRef(ref entry) && entry.Sequence == request.Id.Sequence)
-            entry.Reply = reply;
+            (entry.Reply, entry.SentTo) = (reply, request.ReplyTo as IQueuedReplyTarget);
     }
 
     /// <summary>Forgets a call that has not run, so that its next attempt can.</summary>

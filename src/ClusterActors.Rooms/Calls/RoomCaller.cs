@@ -76,20 +76,18 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
             return Task.FromCanceled<TReply>(cancellation);
         var pending = new PendingCall<TReply>(this, call);
         if (TakeSlot(pending) is { } problem)
-        {
             pending.Fail(RoomError.Overloaded, problem);
-        }
-        else if (_isStopped)
-        {
-            Abandon(pending);
-        }
         else
-        {
-            pending.Begin(new RoomCallId(_id, pending.Slot, Interlocked.Increment(ref _sequence)), call, cancellation);
-            ScheduleSweep();
-        }
-
+            Begin(pending, call, cancellation);
         return pending.Task;
+    }
+
+    /// <summary>Gives the slot of a call that has ended to its successor. The keys of its nested calls belong to that slot.</summary>
+    public void Restart(PendingCall ended, PendingCall next, in OutgoingCall call, CancellationToken cancellation)
+    {
+        next.Slot = ended.Slot;
+        Interlocked.Exchange(ref _slots[next.Slot], next);
+        Begin(next, call, cancellation);
     }
 
     /// <summary>Makes a room look at its alarms, and waits until its record is written.</summary>
@@ -175,11 +173,10 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     public void Release(PendingCall call) => Interlocked.CompareExchange(ref _slots[call.Slot], null, call);
 
     /// <inheritdoc/>
-    public void OnReply(RoomReply reply)
-    {
-        if ((uint)reply.Id.Slot < Slots && Volatile.Read(ref _slots[reply.Id.Slot]) is { } call && call.Request?.Id == reply.Id)
-            call.OnReply(reply);
-    }
+    public void OnReply(RoomReply reply) => Find(reply.Id)?.OnReply(reply);
+
+    /// <inheritdoc cref="PendingCall.NoteAnnounced"/>
+    public void NoteAnnounced(RoomCallId id, ReplyRoute route) => Find(id)?.NoteAnnounced(route);
 
     /// <summary>Fails the calls in flight and all later ones.</summary>
     public void Dispose()
@@ -192,6 +189,20 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     }
 
     private static void Abandon(PendingCall call) => call.Fail(RoomError.Unavailable, "This node has stopped.");
+
+    private PendingCall? Find(RoomCallId id) => (uint)id.Slot < Slots && Volatile.Read(ref _slots[id.Slot]) is { } call && call.Request?.Id == id ? call : null;
+
+    private void Begin(PendingCall pending, in OutgoingCall call, CancellationToken cancellation)
+    {
+        if (_isStopped)
+        {
+            Abandon(pending);
+            return;
+        }
+
+        pending.Begin(new RoomCallId(_id, pending.Slot, Interlocked.Increment(ref _sequence)), call, cancellation);
+        ScheduleSweep();
+    }
 
     /// <returns>Why there is no slot, or <see langword="null"/>.</returns>
     private string? TakeSlot(PendingCall call)

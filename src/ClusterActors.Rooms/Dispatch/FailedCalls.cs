@@ -18,6 +18,9 @@ internal static class FailedCalls
     /// <summary>Returns the reply with the effects that this run and the earlier ones may have had, as far as the room knows of them.</summary>
     public static RoomReply Describe(RoomContext context, LoadedRoom room, RoomRequest request, RoomReply reply)
     {
+        if (room.Type.IsQuery(request.Body))
+            return reply;
+
         // The sender of a one-way call with effects sets it aside for an operator, which is too high a price for a mere doubt.
         var mayHaveCalled = request.Body is OneWayRequest ? CanAwait(room, request) : request.Body is HandlerRequest;
         var hasEarlierEffects = (request.IsResend && mayHaveCalled) || StatusOfMark(context, room, request) == KeyStatus.Repeated;

@@ -392,7 +392,7 @@ internal sealed class RoomDispatcher : IDisposable
         if (request.Body.IsRepeatable)
             return RequestAnswers.TryAnswer(this, request);
         var now = Context.Clock.Now;
-        if (Loaded.FindReceipt(request, now) is { } known)
+        if (Loaded.FindReceipt(request, now) is { } known && !Loaded.Type.IsQuery(request.Body))
             Outbox.Hold(new HeldReply(request, known));
         else if (Tolerances.HasExpired(request.Deadline, now))
             Refuse(request, RoomStatus.Retry, "The deadline had passed on the clock of the room's worker. If this repeats, check the clocks.");

@@ -18,6 +18,9 @@ namespace ClusterActors.Rooms.Dispatch;
 /// <param name="recent">Learns of each reply that leaves.</param>
 internal sealed class RoomOutbox(RoomContext context, LoadedRoom room, RoomCommitter committer, RecentCalls recent)
 {
+    // A smaller reply adds little to the record, which is written anyway.
+    private const int MaxStoredReadBytes = 1024;
+
     private RoomBatch? _open;
 
     /// <summary>The batch whose write is in flight.</summary>
@@ -44,18 +47,24 @@ internal sealed class RoomOutbox(RoomContext context, LoadedRoom room, RoomCommi
         if (turn.Publications is { } publications)
             Open.Add(publications);
         if (turn.Request is { } request)
-            Answer(request, turn.Reply!, changesRecord, turn.Started);
+            Answer(request, turn.Publications is null && request.Nested is null ? turn.Reply! : turn.Reply! with { HasActed = true }, changesRecord, turn.Started);
         else if (changesRecord)
             RequestWrite();
     }
 
-    /// <summary>Replies with the outcome of a call, and adds its receipt (R8). A resend always gets one; see <see cref="PendingCall"/>.</summary>
+    /// <summary>Replies with the outcome of a call, and adds its receipt (R8). A resend gets one unless it is a query; see <see cref="PendingCall"/>.</summary>
     public void Answer(RoomRequest request, RoomReply reply, bool changesRecord, long started = 0)
     {
         reply = request.WithEffects(reply);
-        if (changesRecord || request.IsResend)
+        if (!changesRecord && request.IsResend && room.Type.IsQuery(request.Body))
         {
-            reply = room.Receipts.Record(request, reply);
+            // No attempt can have an effect, so this reply is final. The caller may have a version in which the call is no query.
+            reply = reply with { IsRecorded = true };
+        }
+        else if (changesRecord || request.IsResend)
+        {
+            var needsOnlyMark = !changesRecord && request.CanRestart && reply is { Status: RoomStatus.Done, HasActed: false, Json.Length: > MaxStoredReadBytes };
+            reply = needsOnlyMark ? room.Receipts.Mark(request, reply) : room.Receipts.Record(request, reply);
             RequestWrite();
         }
 

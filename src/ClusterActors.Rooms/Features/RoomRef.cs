@@ -198,9 +198,16 @@ internal sealed class RoomRef : IRoomRef
         if (key is not null)
             envelope = (envelope ?? new Envelope(Caller.None, IsRequired: true)) with { IsRequired = true, Key = key };
         var now = Context.Clock.Now;
-        var call = new OutgoingCall(Key, body.In(envelope), now, Context.Caller.DeadlineAfter(now)) { Trace = RoomTraces.Current };
+        var call = new OutgoingCall(Key, body.In(envelope), now, Context.Caller.DeadlineAfter(now))
+        {
+            Trace = RoomTraces.Current,
+            IsQuery = _type.IsQuery(body),
+        };
         if (RoomTurn.Current is not { IsOver: false } turn)
             return Context.Caller.Start<TReply>(call with { Command = CommandScope.Current?.NoteCall() }, cancellation);
+        if (!call.IsQuery && body is not CheckReaderRequest && turn.IsQuery)
+            throw new InvalidOperationException(
+                $"The query {turn.Name} cannot make the call {body.Name} to {Key}, which is not a query. Make both an IRoomQuery<TReply>, or neither.");
 
         // Only a call in the turn's own flow keeps the turn's callers waiting. If they include this room, that earlier turn has ended.
         var isInFlow = TurnFlow.IsCurrent;

@@ -28,6 +28,9 @@ internal sealed record RoomRequest(RoomKey Room, RequestBody Body, RoomCallId Id
     /// <summary>Whether an earlier attempt may have reached the room, or still may.</summary>
     public bool IsResend { get; init; }
 
+    /// <summary>Whether the caller of this resend understands <see cref="RoomReply.MarkType"/>. Version 0.14 ignores it, and drops it when it forwards.</summary>
+    public bool CanRestart { get; init; }
+
     /// <summary>The rooms that wait for this call, outermost first.</summary>
     public RoomKey[] Callers { get; init; } = [];
 
@@ -65,6 +68,9 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
     /// <summary>The <see cref="ErrorType"/> with which a room refuses a one-way call for good, so that its sender sets it aside.</summary>
     public const string CrashType = "crash:";
 
+    /// <summary>The <see cref="ErrorType"/> of the receipt that stands for a large reply of a call that has changed nothing. The caller starts anew.</summary>
+    public const string MarkType = "mark:";
+
     private const int MaxErrorLength = 2000;
 
     /// <summary>The result as JSON; empty if there is none.</summary>
@@ -93,6 +99,9 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
     /// <summary>Whether a nested call has just run, and was recorded although it has changed nothing. Version 0.10 ignores it.</summary>
     public bool HasOnlyRead { get; init; }
 
+    /// <summary>Whether the call has published or called another room, so that it must not start anew. It is not serialized.</summary>
+    public bool HasActed { get; init; }
+
     /// <summary>Why the call failed.</summary>
     public string? Error { get; init; }
 
@@ -116,4 +125,11 @@ internal interface IRoomReplyTarget
 {
     /// <summary>Called on any thread, at most once for each attempt, apart from the pushes to a <see cref="WatchPoll"/>. Must not block or throw.</summary>
     void OnReply(RoomReply reply);
+}
+
+/// <summary>Receives a reply that may have to wait for the network.</summary>
+internal interface IQueuedReplyTarget : IRoomReplyTarget
+{
+    /// <summary>Whether the reply has not left this worker yet. If it is dropped, its caller learns of that. Read on any thread.</summary>
+    bool IsQueued { get; }
 }

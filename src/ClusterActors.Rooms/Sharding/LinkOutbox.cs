@@ -11,7 +11,20 @@ namespace ClusterActors.Rooms.Sharding;
 internal sealed class LinkOutbox : IThreadPoolWorkItem, IDisposable
 {
     /// <summary>Either a request, or a reply with its path.</summary>
-    public readonly record struct Item(RoomRequest? Request, ReturnPath? Path, RoomReply? Reply);
+    public readonly record struct Item(RoomRequest? Request, ReturnPath? Path, RoomReply? Reply)
+    {
+        public RoomCallId Id => Request?.Id ?? Reply!.Id;
+
+        public int JsonBytes => Request?.Body.Wire.Payload.Length ?? Reply!.Json.Length;
+
+        /// <summary>Whether it belongs to a <see cref="WatchPoll"/>.</summary>
+        public bool IsPoll => Path?.IsPoll ?? Request!.Body is WatchRequest;
+
+        public bool HasCaller => Request is not { ReplyTo: null };
+
+        /// <summary>When its caller stops waiting, in Unix milliseconds.</summary>
+        public long AwaitedUntil => Path?.AwaitedUntil ?? (HasCaller ? Request!.Deadline : long.MaxValue);
+    }
 
     /// <summary>Tells the actor to take the items, and then to call <see cref="EndFlush"/>.</summary>
     public sealed record Flush : INoSerializationVerificationNeeded, IDeadLetterSuppression;

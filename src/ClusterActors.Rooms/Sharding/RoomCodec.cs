@@ -22,6 +22,12 @@ internal static class RoomCodec
     /// <summary>A reply, and the shard of the room that sent it.</summary>
     public sealed record ShardReply(int Shard, RoomReply Reply);
 
+    /// <summary>Reports that its sender may have lost items. Only workers with <see cref="RoomLinkActor.ConnectionRole"/> get it.</summary>
+    public sealed record LossReport;
+
+    /// <summary>Announces a reply that waits in the sender's queue. Only workers with <see cref="RoomLinkActor.ConnectionRole"/> get it.</summary>
+    public sealed record Announcement(RoomCallId Call);
+
     private ref struct Reader(ReadOnlySpan<byte> bytes)
     {
         private ReadOnlySpan<byte> _rest = bytes;
@@ -102,6 +108,8 @@ internal static class RoomCodec
 
     private const byte RequestTag = 1;
     private const byte ReplyTag = 2;
+    private const byte LossReportTag = 3;
+    private const byte AnnouncementTag = 4;
     private const int HeaderBytes = 5;
 
     // More than the header and all numbers of an item.
@@ -109,6 +117,7 @@ internal static class RoomCodec
 
     private const byte IsResend = 1;
     private const byte WantsReply = 2;
+    private const byte CanRestart = 4;
 
     // The flags of a reply, which follow the byte that tells of its effects. Version 0.11 takes the flag 2 for a proof that nothing has happened.
     private const byte IsDenial = 1;
@@ -131,7 +140,8 @@ internal static class RoomCodec
             size += SizeOf(caller);
         var item = new Writer(output.GetSpan(size));
         item.Byte((byte)body.Kind);
-        item.Byte((byte)((request.IsResend ? IsResend : 0) | (wantsReply ? WantsReply : 0) | ((request.Trace?.Hops ?? 0) << HopsShift)));
+        var flags = (request.IsResend ? IsResend : 0) | (wantsReply ? WantsReply : 0) | (request.CanRestart ? CanRestart : 0);
+        item.Byte((byte)(flags | ((request.Trace?.Hops ?? 0) << HopsShift)));
         item.Key(request.Room);
         item.Text(body.Call);
         item.Id(request.Id);
@@ -173,7 +183,18 @@ internal static class RoomCodec
         output.Advance(item.Finish(ReplyTag));
     }
 
-    /// <summary>Reads a batch into <see cref="RoutedRequest"/> and <see cref="ShardReply"/> items.</summary>
+    /// <summary>Appends a <see cref="LossReport"/>.</summary>
+    public static void WriteLossReport(IBufferWriter<byte> output) => output.Advance(new Writer(output.GetSpan(HeaderBytes)).Finish(LossReportTag));
+
+    /// <summary>Appends an <see cref="Announcement"/>.</summary>
+    public static void WriteAnnouncement(IBufferWriter<byte> output, RoomCallId call)
+    {
+        var item = new Writer(output.GetSpan(FixedBytes));
+        item.Id(call);
+        output.Advance(item.Finish(AnnouncementTag));
+    }
+
+    /// <summary>Reads a batch into <see cref="RoutedRequest"/> items, and the records of this class.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="sender">The member that sent it.</param>
     /// <exception cref="SerializationException">The batch is malformed.</exception>
@@ -188,6 +209,10 @@ internal static class RoomCodec
                 items.Add(ReadRequest(ref item, sender));
             else if (tag == ReplyTag)
                 items.Add(ReadReply(ref item));
+            else if (tag == LossReportTag)
+                items.Add(new LossReport());
+            else if (tag == AnnouncementTag)
+                items.Add(new Announcement(item.Id()));
         }
 
         return items;
@@ -216,6 +241,7 @@ internal static class RoomCodec
         var request = new RoomRequest(room, RequestBody.Decode(new WireBody(kind, call, payload, numbers) { Trailer = trailer }), id, sentAt, deadline)
         {
             IsResend = (flags & IsResend) != 0,
+            CanRestart = (flags & CanRestart) != 0,
             Trace = trace is null ? null : new TraceOrigin(trace, flags >> HopsShift),
             Callers = callers,
         };

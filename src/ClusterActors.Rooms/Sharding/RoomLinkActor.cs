@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Cluster;
@@ -6,6 +5,7 @@ using Akka.Event;
 using Akka.Remote;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
+using ClusterActors.Membership.Remote;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
@@ -24,6 +24,7 @@ namespace ClusterActors.Rooms.Sharding;
 /// Items gather in the <see cref="LinkOutbox"/> while other work is ready to run, and for a <see cref="Beat"/> while the CPU is short. Batches
 /// therefore grow with the load, and a lone call is not delayed.
 /// </para>
+/// <para>Heartbeats and leases must not wait behind the batches. <see cref="LinkPeer"/> and <see cref="UnplacedRequests"/> see to that.</para>
 /// <para>It also collects the <see cref="LossEvidence"/>.</para>
 /// <para>It has no children and one behavior. A supervisor may resume it, because callers resend what was lost.</para>
 /// </remarks>
@@ -35,56 +36,46 @@ internal sealed class RoomLinkActor : UntypedActor
     /// <summary>The region is about to hand off its shards. It can stop only when no request waits in it.</summary>
     public sealed record Leaving : INoSerializationVerificationNeeded;
 
-    /// <summary>Another worker with rooms.</summary>
-    private sealed class Peer(ICanTell link)
-    {
-        /// <summary>Its link actor: a path until it has sent a batch, and then the reference, which is cheaper.</summary>
-        public ICanTell Link { get; set; } = link;
-
-        public ArrayBufferWriter<byte> Batch { get; } = new();
-
-        /// <summary>How many items the running flush has had for it.</summary>
-        public int Items { get; set; }
-
-        public bool ReportsReconnections { get; set; }
-
-        public bool IsUp { get; set; }
-
-        public bool IsReachable { get; set; } = true;
-
-        /// <summary>Whether a connection with it has failed since this worker last connected to it.</summary>
-        public bool WasDisconnected { get; set; }
-    }
-
     /// <summary>The actor's name, which is the same on all workers.</summary>
     public const string Name = "rooms";
 
     /// <summary>The Akka.Cluster role of the workers that report their reconnections. Versions up to 0.13 lack it.</summary>
     public const string Role = "fleet:room-reconnections";
 
-    // An item adds less than 16 KB to its JSON, and Akka.Remote's frames hold 128,000 bytes.
-    private const int MaxBatchBytes = 100_000;
+    /// <summary>The Akka.Cluster role of the workers that accept a connection for batches. Versions up to 0.14 lack it.</summary>
+    public const string ConnectionRole = "fleet:room-connections";
+
+    // A worker that has gone counts as unreachable after fewer, and the membership reports that.
+    private const int RefusalsOfLostWorker = 10;
+
+    private const string Moving = "the room is moving, or its worker cannot be reached";
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Cluster _cluster = Cluster.Get(Context.System);
-    private readonly Dictionary<Address, Peer> _peers = [];
-    private readonly Peer?[] _homes = new Peer?[RoomShards.Count];
-    private readonly List<Peer> _unflushed = [];
+    private readonly Dictionary<Address, LinkPeer> _peers = [];
+    private readonly LinkPeer?[] _homes = new LinkPeer?[RoomShards.Count];
+    private readonly List<LinkPeer> _unflushed = [];
     private readonly LinkOutbox _outbox;
     private readonly IRoomReplyTarget _replies;
     private readonly Func<RoomRequest, bool> _tryDeliver;
     private readonly LossEvidence _losses;
     private readonly Action _onWorkerLost;
+    private readonly LinkConnections? _connections;
+    private readonly UnplacedRequests? _unplaced;
     private IActorRef? _region;
+    private bool _hasOwnConnections;
     private bool _isLeaving;
 
-    public RoomLinkActor(LinkOutbox outbox, IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, LossEvidence losses, Action onWorkerLost)
+    public RoomLinkActor(
+        LinkOutbox outbox, IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, LossEvidence losses, Action onWorkerLost, LinkConnections? connections)
     {
         _outbox = outbox;
         _replies = replies;
         _tryDeliver = tryDeliver;
         _losses = losses;
         _onWorkerLost = onWorkerLost;
+        _connections = connections;
+        _unplaced = connections is null ? null : new UnplacedRequests(connections, probe => Deliver(new RoutedRequest(probe, _cluster.SelfAddress)));
     }
 
     /// <param name="outbox">Has what this worker sends. The actor disposes of it.</param>
@@ -92,13 +83,21 @@ internal sealed class RoomLinkActor : UntypedActor
     /// <param name="tryDeliver">Passes a request to its room if that is running on this worker.</param>
     /// <param name="losses">Learns of the events that can lose this worker's calls.</param>
     /// <param name="onWorkerLost">Called when another worker has been removed without a hand-off.</param>
-    public static Props Props(LinkOutbox outbox, IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, LossEvidence losses, Action onWorkerLost) =>
-        Akka.Actor.Props.Create(() => new RoomLinkActor(outbox, replies, tryDeliver, losses, onWorkerLost));
+    /// <param name="connections">Null if the fleet has no secret, so that Akka's own transport has the port.</param>
+    public static Props Props(
+        LinkOutbox outbox,
+        IRoomReplyTarget replies,
+        Func<RoomRequest, bool> tryDeliver,
+        LossEvidence losses,
+        Action onWorkerLost,
+        LinkConnections? connections = null) =>
+        Akka.Actor.Props.Create(() => new RoomLinkActor(outbox, replies, tryDeliver, losses, onWorkerLost, connections));
 
     protected override void PreStart()
     {
         _losses.NoteNewMembership();
         _outbox.Attach(Self);
+        _connections?.Transport.Receive(Self);
         _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.ReachabilityEvent));
         Context.System.EventStream.Subscribe(Self, typeof(AllDeadLetters));
         Context.System.EventStream.Subscribe(Self, typeof(AssociationEvent));
@@ -108,6 +107,8 @@ internal sealed class RoomLinkActor : UntypedActor
     protected override void PostStop()
     {
         _outbox.Dispose();
+        foreach (var peer in _peers.Values)
+            peer.Close();
         Context.System.EventStream.Unsubscribe(Self);
         _cluster.Unsubscribe(Self);
     }
@@ -123,7 +124,17 @@ internal sealed class RoomLinkActor : UntypedActor
                 _losses.NoteConnected();
                 break;
             case LinkBatch batch:
-                Unpack(batch);
+                _peers.GetValueOrDefault(Sender.Path.Address)?.Link = Sender;
+                Unpack(batch.Bytes, Sender.Path.Address);
+                break;
+            case BulkEvent.Received received:
+                Unpack(received.Message.Span, received.Peer);
+                break;
+            case BulkEvent change:
+                NoteOwnConnection(change);
+                break;
+            case LinkPeer.Redial due:
+                Redial(due.Peer);
                 break;
             case AllDeadLetters dropped:
                 Bounce(WrappedMessage.Unwrap(dropped.Message));
@@ -140,9 +151,9 @@ internal sealed class RoomLinkActor : UntypedActor
             case ClusterEvent.IMemberEvent changed:
                 NoteMembership(changed.Member);
                 Change(changed.Member, peer => peer.IsUp = changed.Member.Status == MemberStatus.Up);
-                if (changed is ClusterEvent.MemberRemoved removed && _peers.Remove(removed.Member.Address, out var gone)
-                    && (!gone.IsReachable || removed.PreviousStatus == MemberStatus.Down))
-                    _onWorkerLost();
+                if (changed is ClusterEvent.MemberRemoved removed)
+                    Remove(removed);
+                _hasOwnConnections = _peers.Values.Any(peer => peer.HasOwnConnection);
                 _losses.HasOlderWorker = _peers.Values.Any(peer => !peer.ReportsReconnections);
                 break;
             case ClusterEvent.ReachabilityEvent changed:
@@ -153,6 +164,8 @@ internal sealed class RoomLinkActor : UntypedActor
                 break;
             case Leaving:
                 _isLeaving = true;
+                for (var shard = 0; shard < RoomShards.Count; shard++)
+                    Release(shard, RoomStatus.Retry, null);
                 break;
             default:
                 Unhandled(message);
@@ -184,6 +197,7 @@ internal sealed class RoomLinkActor : UntypedActor
         {
             _losses.NoteForAll();
             peer.WasDisconnected = true;
+            peer.Disconnect();
             return;
         }
 
@@ -194,6 +208,28 @@ internal sealed class RoomLinkActor : UntypedActor
             foreach (var each in _peers.Values)
                 each.Link.Tell(new LinkBatch([]), Self);
         }
+    }
+
+    /// <summary>Calls that are made after a break wait for the next connection, so only the earlier ones can be lost.</summary>
+    private void NoteOwnConnection(BulkEvent change)
+    {
+        if (!_peers.TryGetValue(change.Peer, out var peer) || !peer.HasOwnConnection)
+        {
+            (change as BulkEvent.Opened)?.Connection.Close();
+            return;
+        }
+
+        if (peer.Handle(change))
+            _losses.NoteConnected();
+    }
+
+    private void Redial(Address address)
+    {
+        if (!_peers.TryGetValue(address, out var peer))
+            return;
+        if (peer is { Refusals: > RefusalsOfLostWorker, IsUp: true, IsReachable: true })
+            LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, "room connection", "Cannot open the connection for room calls to {Remote}", address);
+        peer.Dial();
     }
 
     private void Flush()
@@ -210,19 +246,42 @@ internal sealed class RoomLinkActor : UntypedActor
         }
         finally
         {
-            SendBatches();
+            _outbox.EndFlush(SendBatches());
         }
     }
 
     private void Route(RoomRequest request)
     {
-        var home = _homes[RoomShards.Of(request.Room)] ?? (_isLeaving ? _peers.Values.FirstOrDefault(peer => peer is { IsUp: true, IsReachable: true }) : null);
+        var shard = RoomShards.Of(request.Room);
+        var home = _homes[shard] ?? (_isLeaving ? _peers.Values.FirstOrDefault(peer => peer is { IsUp: true, IsReachable: true }) : null);
         if (home is not null)
-            RoomCodec.Write(BatchFor(home, request.Body.Wire.Payload.Length), request, wantsReply: request.ReplyTo is not null);
+            Send(home, request);
         else if (_isLeaving)
             Refuse(request, RoomStatus.Refused, "this worker is shutting down, and no other worker runs rooms");
-        else
+        else if (request.ReplyTo is null || _region is null || !_hasOwnConnections || !_unplaced!.TryHold(shard, request))
             Deliver(new RoutedRequest(request, request.ReplyTo is null ? null : _cluster.SelfAddress));
+    }
+
+    private void Send(LinkPeer peer, RoomRequest request)
+    {
+        if (request.IsResend && peer.Holds(request.Id))
+            request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.InProgress));
+        else
+            Add(peer, new LinkOutbox.Item(request, null, null));
+    }
+
+    /// <summary>Sends the requests that have waited for the home of a shard to the worker that has replied, or else to the region.</summary>
+    private void Release(int shard, RoomStatus status, LinkPeer? replier)
+    {
+        for (var waiting = _unplaced?.Release(shard); waiting is not null && waiting.TryTake(out var item);)
+        {
+            if (status == RoomStatus.Retry)
+                Refuse(item.Request!, status, Moving);
+            else if (replier is not null)
+                Add(replier, item);
+            else
+                Deliver(new RoutedRequest(item.Request!, _cluster.SelfAddress));
+        }
     }
 
     private void Deliver(RoutedRequest routed)
@@ -237,35 +296,44 @@ internal sealed class RoomLinkActor : UntypedActor
     {
         if (_peers.TryGetValue(path.Origin, out var peer))
         {
-            RoomCodec.Write(BatchFor(peer, reply.Json.Length), path.Shard, reply);
+            Add(peer, new LinkOutbox.Item(null, path, reply));
         }
         else if (path.Origin.Equals(_cluster.SelfAddress))
         {
             // Another worker has sent this worker's request back, so the shard has moved here.
             _homes[path.Shard] = null;
+            Release(path.Shard, reply.Status, null);
             _replies.OnReply(reply);
         }
     }
 
-    private void Unpack(LinkBatch batch)
+    private void Unpack(ReadOnlySpan<byte> batch, Address origin)
     {
         // The actor of the feeds then takes all pushes of the batch together, on this thread.
         using var turn = InlineTurn.Begin();
-        var origin = Sender.Path.Address;
-        if (_peers.TryGetValue(origin, out var peer))
-            peer.Link = Sender;
+        var peer = _peers.GetValueOrDefault(origin);
         try
         {
-            foreach (var item in RoomCodec.Read(batch.Bytes, origin))
+            foreach (var item in RoomCodec.Read(batch, origin))
             {
                 if (item is RoomCodec.ShardReply(var shard, var reply))
                 {
                     _homes[shard] = reply.Status != RoomStatus.Retry && peer is { IsUp: true, IsReachable: true } ? peer : null;
+                    Release(shard, reply.Status, peer);
                     _replies.OnReply(reply);
                 }
                 else if (item is RoutedRequest routed && (routed.Origin is null || !_tryDeliver(RoomExtractor.Replyable(routed, _outbox))))
                 {
                     Deliver(routed);
+                }
+                else if (item is RoomCodec.Announcement announced)
+                {
+                    peer?.NoteAnnounced(announced.Call);
+                }
+                else if (item is RoomCodec.LossReport)
+                {
+                    peer?.NoteLostReplies();
+                    _losses.NoteConnected();
                 }
             }
         }
@@ -273,6 +341,8 @@ internal sealed class RoomLinkActor : UntypedActor
         {
             LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, Name, "Dropped room calls from {Remote}: {Reason}", origin, failure.Message);
         }
+
+        SendBatches();
     }
 
     /// <summary>Sharding drops requests during a hand-off and when its buffer is full, and Akka.Remote while it has no connection.</summary>
@@ -283,34 +353,45 @@ internal sealed class RoomLinkActor : UntypedActor
         if (message is GuestEnvelope { Message: GuestMessage.Call call })
             message = call.Request;
         if ((message is RoutedRequest routed ? RoomExtractor.Replyable(routed, _outbox) : message as RoomRequest) is { } request)
-            Refuse(request, RoomStatus.Retry, "the room is moving, or its worker cannot be reached");
+            Refuse(request, RoomStatus.Retry, Moving);
     }
 
-    private void Change(Member member, Action<Peer> change)
+    private void Change(Member member, Action<LinkPeer> change)
     {
         if (!member.HasRole(ShardedRooms.Role) || member.Address.Equals(_cluster.SelfAddress))
             return;
         if (!_peers.TryGetValue(member.Address, out var peer))
-            _peers[member.Address] = peer = new Peer(Context.ActorSelection(new RootActorPath(member.Address) / "user" / Name));
+        {
+            var link = Context.ActorSelection(new RootActorPath(member.Address) / "user" / Name);
+            _peers[member.Address] = peer = new LinkPeer(member.Address, link, Self, member.HasRole(ConnectionRole) ? _connections : null);
+            if (member.Status != MemberStatus.Removed)
+                peer.Dial();
+        }
+
         peer.ReportsReconnections = member.HasRole(Role);
         change(peer);
         if (peer is not { IsUp: true, IsReachable: true })
             _homes.AsSpan().Replace(peer, null);
     }
 
-    /// <summary>Returns the batch to which to append an item.</summary>
-    /// <param name="peer">The receiver.</param>
-    /// <param name="jsonBytes">The size of the item's JSON.</param>
-    private ArrayBufferWriter<byte> BatchFor(Peer peer, int jsonBytes)
+    private void Remove(ClusterEvent.MemberRemoved removed)
     {
-        if (peer.Batch.WrittenCount > 0 && peer.Batch.WrittenCount + jsonBytes > MaxBatchBytes)
-            Send(peer);
-        if (peer.Items++ == 0)
-            _unflushed.Add(peer);
-        return peer.Batch;
+        if (!_peers.Remove(removed.Member.Address, out var gone))
+            return;
+        gone.Close();
+        if (!gone.IsReachable || removed.PreviousStatus == MemberStatus.Down)
+            _onWorkerLost();
     }
 
-    private void SendBatches()
+    private void Add(LinkPeer peer, in LinkOutbox.Item item)
+    {
+        if (peer.Items++ == 0)
+            _unflushed.Add(peer);
+        peer.Add(item);
+    }
+
+    /// <returns>The largest number of items for one worker.</returns>
+    private int SendBatches()
     {
         // The actors of Akka.Remote then need no work items of their own.
         using var turn = InlineTurn.Begin();
@@ -319,16 +400,10 @@ internal sealed class RoomLinkActor : UntypedActor
         {
             largest = Math.Max(largest, peer.Items);
             peer.Items = 0;
-            Send(peer);
+            peer.Flush();
         }
 
         _unflushed.Clear();
-        _outbox.EndFlush(largest);
-    }
-
-    private void Send(Peer peer)
-    {
-        peer.Link.Tell(new LinkBatch(peer.Batch.WrittenSpan.ToArray()), Self);
-        peer.Batch.ResetWrittenCount();
+        return largest;
     }
 }

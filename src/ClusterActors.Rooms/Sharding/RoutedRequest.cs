@@ -3,6 +3,7 @@ using Akka.Cluster.Sharding;
 using Akka.Event;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Sharding;
 
@@ -19,11 +20,18 @@ internal sealed record RoutedRequest(RoomRequest Request, Address? Origin) : IRo
 internal sealed record LinkBatch(byte[] Bytes) : IRoomMessage, IDeadLetterSuppression;
 
 /// <summary>Sends a room's reply back to the caller's worker, through this worker's <see cref="RoomLinkActor"/>.</summary>
-internal sealed class ReturnPath(LinkOutbox link, Address origin, int shard) : IRoomReplyTarget
+internal sealed class ReturnPath(LinkOutbox link, Address origin, RoomRequest request) : IQueuedReplyTarget
 {
     public Address Origin => origin;
 
-    public int Shard => shard;
+    public int Shard { get; } = RoomShards.Of(request.Room);
+
+    public bool IsPoll { get; } = request.Body is WatchRequest;
+
+    /// <summary>The deadline of the call. The sender of a one-way call waits longer, to learn that it was cancelled.</summary>
+    public long AwaitedUntil { get; } = request.Deadline + (request.Body is OneWayRequest ? Tolerances.GracePeriod : 0);
+
+    public bool IsQueued { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     public void OnReply(RoomReply reply) => link.Return(this, reply);
 }
@@ -36,7 +44,7 @@ internal sealed class RoomExtractor(LinkOutbox link) : IMessageExtractor
 
     /// <summary>Returns the request with a target for its reply, if its caller expects one.</summary>
     public static RoomRequest Replyable(RoutedRequest routed, LinkOutbox link) => routed is { Request.ReplyTo: null, Origin: { } origin }
-        ? routed.Request with { ReplyTo = new ReturnPath(link, origin, RoomShards.Of(routed.Request.Room)) }
+        ? routed.Request with { ReplyTo = new ReturnPath(link, origin, routed.Request) }
         : routed.Request;
 
     public string? EntityId(object message) => (message as RoutedRequest)?.Request.Room.ToString();

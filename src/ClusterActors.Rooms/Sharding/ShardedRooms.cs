@@ -6,6 +6,7 @@ using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Membership;
 using ClusterActors.Membership.Leases;
+using ClusterActors.Membership.Remote;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Context;
@@ -47,6 +48,12 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
 
     private const string TypeName = "rooms";
 
+    private const string NoLease =
+        "this worker has no lease from the fleet's leader; check that there is a leader and that akkaPort is open between all nodes";
+
+    private const string LapsedLease =
+        "this worker's lease from the fleet's leader has lapsed; check that there is a leader, and that neither the nodes nor their network are overloaded";
+
     // Rooms stop themselves when idle and check the lease themselves. Settings for users' actors must not change that.
     private const string Region = $"""
         role = "{Role}"
@@ -65,11 +72,12 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
     private readonly RoomContext _context = features.Context;
     private readonly LossEvidence _losses = new(features.Context.Clock);
     private Running? _running;
+    private volatile bool _hasHeldLease;
 
     /// <summary>What to run in each membership system.</summary>
     public MemberWorkload Workload => new(
         [
-            Role, StoreAgreementActor.Role, JobsSurvey.Role, RoomLinkActor.Role,
+            Role, StoreAgreementActor.Role, JobsSurvey.Role, RoomLinkActor.Role, RoomLinkActor.ConnectionRole,
             .. ProjectionRoles.Of(features.Projections.All),
             .. _context.Types.All.Select(type => RoomTypeRoles.Of(type.Name)),
         ],
@@ -93,7 +101,7 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
         && ProjectionRoles.HasOutsiders(running.Cluster.State.Members.Where(member => member.HasRole(Role)), witness.ProjectedType, witness.Hash);
 
     /// <inheritdoc/>
-    /// <remarks>A lapsed lease is no evidence, because a backlog of replies can delay its renewal.</remarks>
+    /// <remarks>A lapsed lease is no evidence, because an overload can delay its renewal.</remarks>
     public bool MayHaveLost(RoomKey room, long sentAt) =>
         Volatile.Read(ref _running) is not { Cluster.IsTerminated: false } || _losses.MayHaveLost(room, sentAt);
 
@@ -111,13 +119,15 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
             return;
         }
 
-        if (Volatile.Read(ref _running) is { Lease.IsHeld: true } running)
-            running.Link.Send(request);
-        else
-            request.ReplyTo?.OnReply(RoomReply.Of(
-                request,
-                RoomStatus.Retry,
-                "this worker has no lease from the fleet's leader; check that there is a leader and that akkaPort is open between all nodes"));
+        if (Volatile.Read(ref _running) is not { Lease.IsHeld: true } running)
+        {
+            request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Retry, _hasHeldLease ? LapsedLease : NoLease));
+            return;
+        }
+
+        if (!_hasHeldLease)
+            _hasHeldLease = true;
+        running.Link.Send(request);
     }
 
     /// <summary>Has this worker's shards moved to the workers that stay. Completes when they have moved, or cannot.</summary>
@@ -165,7 +175,11 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
             throw new ConfigurationException($"The shard region \"{TypeName}\" in AddFleetActors needs another name, because the node's rooms use that one.");
         var lease = MemberLease.Of(system);
         var outbox = new LinkOutbox(new Beat(), _context.Clock.Provider);
-        var link = system.ActorOf(RoomLinkActor.Props(outbox, _context.Caller, _context.Caller.TryDeliver, _losses, OnWorkerLost), RoomLinkActor.Name);
+        var connections = NodeParts.Find<FleetTransport>(system) is { } transport
+            ? new LinkConnections(transport, _context.Clock, peer => _context.Monitor.LinkOverflowed(peer.ToString()), _context.Caller.NoteAnnounced)
+            : null;
+        var link = system.ActorOf(
+            RoomLinkActor.Props(outbox, _context.Caller, _context.Caller.TryDeliver, _losses, OnWorkerLost, connections), RoomLinkActor.Name);
         var stopping = new StoppingHosts();
         var cluster = Akka.Cluster.Cluster.Get(system);
         var departure = system.ActorOf(RoomDepartureActor.Props(stopping), RoomDepartureActor.Name);

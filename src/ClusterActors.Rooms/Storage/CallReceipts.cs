@@ -73,6 +73,14 @@ internal sealed class CallReceipts
         return reply;
     }
 
+    /// <summary>Stores only that a request has run, and returns its reply marked as recorded. The request must have changed nothing.</summary>
+    /// <remarks>The mark stops the other attempts of the call. It has the form of a failure, which version 0.14 keeps and returns unchanged.</remarks>
+    public RoomReply Mark(RoomRequest request, RoomReply reply)
+    {
+        Record(request, RoomReply.Of(request, RoomStatus.Failed) with { ErrorType = RoomReply.MarkType });
+        return reply with { IsRecorded = true };
+    }
+
     /// <summary>Adds a receipt. It replaces the earlier one of its slot.</summary>
     public void Add(Receipt receipt)
     {

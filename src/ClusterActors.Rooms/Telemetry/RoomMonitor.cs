@@ -30,6 +30,7 @@ internal sealed class RoomMonitor : IDisposable
     private readonly GuardedCounter _callErrors;
     private readonly GuardedCounter _appended;
     private readonly GuardedCounter _evictions;
+    private readonly GuardedCounter _overflows;
     private readonly GuardedCounter _periodicFailures;
     private readonly GuardedHistogram _duration;
 
@@ -44,6 +45,7 @@ internal sealed class RoomMonitor : IDisposable
         hosting.Changed += LogHosting;
         _failures = Counter("clusteractors.rooms.failures", "{failure}", "Failures in the rooms on this worker, by what failed.");
         _callErrors = Counter("clusteractors.rooms.call.errors", "{call}", "Calls from this worker that ended with an exception, by error.");
+        _overflows = Counter("clusteractors.rooms.link.overflows", "{message}", "Requests and replies that did not fit into the queue for another worker.");
         _periodicFailures = Counter("clusteractors.rooms.periodic.failures", "{failure}", "Passes of periodic work that have thrown.");
         _duration = new(meter.CreateHistogram(
             "clusteractors.rooms.call.duration",
@@ -209,6 +211,17 @@ internal sealed class RoomMonitor : IDisposable
     {
         _periodicFailures.Add(1, Tag("clusteractors.task", task));
         _throttle.Log(_log, LogLevel.WarningLevel, $"rooms periodic {task}", "Cannot {Task}, which is tried again: {Problem}", task, failure);
+    }
+
+    public void LinkOverflowed(string worker)
+    {
+        _overflows.Add(1);
+        _throttle.Log(
+            _log,
+            LogLevel.WarningLevel,
+            "room link",
+            "Too many calls and replies are waiting for the connection to {Remote}. The rest is sent again later, or times out. Check the bandwidth",
+            worker);
     }
 
     public void CensusFailed(Exception failure) => _throttle.Log(

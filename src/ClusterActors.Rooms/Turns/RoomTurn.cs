@@ -160,6 +160,9 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
 
     public bool IsOver => _isOver;
 
+    /// <summary>Whether it runs an <see cref="IRoomQuery{TReply}"/>.</summary>
+    public bool IsQuery => type.IsQuery(Request?.Body);
+
     public IServiceProvider Services => LazyInitializer.EnsureInitialized(ref _scope, context.Services.CreateScope).ServiceProvider;
 
     public string? User => Request?.Body.Caller.User;
@@ -233,6 +236,8 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
             throw new InvalidOperationException("Allows cannot change its room or publish. Do that in a call.");
         if (kind == TurnKind.View)
             throw new InvalidOperationException("A view cannot change its room or publish. Do that in a call.");
+        if (IsQuery)
+            throw new InvalidOperationException($"The query {name} cannot change its room, send or publish. Make it an IRoomCall<TReply> for that.");
     }
 
     /// <summary>Sets an alarm, a timer or a job by its name.</summary>

@@ -48,7 +48,7 @@ internal sealed class TurnAccess(RoomContext context, RoomType type, RoomTurn tu
     /// </remarks>
     public void CheckSubscribers()
     {
-        if (turn.Kind == TurnKind.View || HasOnlyAsked)
+        if (turn.Kind == TurnKind.View || HasOnlyAsked || turn.IsQuery)
             return;
         var relations = turn.Change(turn.Record.Relations);
         if (relations.Subscriptions.IsEmpty && turn.Publications is null)

@@ -43,12 +43,16 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
     /// <summary>Whether the handler returns a task.</summary>
     public bool CanAwait { get; private set; }
 
+    /// <summary>Whether the call is an <see cref="IRoomQuery{TReply}"/>.</summary>
+    public bool IsQuery { get; private set; }
+
     public static RoomMethod Create(string name, RoomHandler handler, RoomJson json)
     {
         var method = handler.Reply is null ? typeof(WithoutReply) : typeof(WithReply<>).MakeGenericType(handler.Reply);
         var created = (RoomMethod)Activator.CreateInstance(
             method, BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions, null, [name, handler, json], null)!;
         created.CanAwait = handler.Method.ReturnType != (handler.Reply ?? typeof(void));
+        created.IsQuery = handler.Reply is { } reply && handler.Call.IsAssignableTo(typeof(IRoomQuery<>).MakeGenericType(reply));
         return created;
     }
 

@@ -124,6 +124,9 @@ internal sealed class RoomType
     public bool Handles(RequestBody body) =>
         body is HandlerRequest call ? MethodsByName.ContainsKey(call.Name) : body is not (KeepAliveRequest or UnknownRequest);
 
+    /// <summary>Whether a request is an <see cref="IRoomQuery{TReply}"/> in this worker's version of the type.</summary>
+    public bool IsQuery(RequestBody? body) => body is HandlerRequest call && MethodsByName.TryGetValue(call.Name, out var method) && method.IsQuery;
+
     /// <summary>Returns whether access rules decide about a reader.</summary>
     /// <exception cref="RoomException">The type has rules, and there is no caller.</exception>
     public bool MustCheck(Caller caller) =>

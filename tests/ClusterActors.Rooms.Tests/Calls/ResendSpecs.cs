@@ -68,6 +68,23 @@ public sealed class ResendSpecs : IRoomRouter, IAsyncLifetime
     }
 
     [Fact]
+    public void A_call_whose_reply_is_announced_is_repeated_only_after_a_break_of_that_route()
+    {
+        var route = new ReplyRoute();
+        Call("a");
+        Worker.Runtime.Caller.NoteAnnounced(_sent.Single().Id, route);
+
+        _losses.NoteForAll();
+        Worker.Runtime.Caller.ResendAll();
+        Pass(20_000);
+        Assert.Equal(0, Resends);
+        route.IsBroken = true;
+        Pass(Step);
+
+        Assert.Equal(1, Resends);
+    }
+
+    [Fact]
     public void A_worker_that_joins_again_repeats_only_its_earlier_attempts()
     {
         Call("b");

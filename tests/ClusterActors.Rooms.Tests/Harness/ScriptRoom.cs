@@ -21,6 +21,9 @@ public sealed record Run(string Step, string Padding = "") : IRoomCall<string>;
 /// <summary>Like <see cref="Run"/>, without a reply.</summary>
 public sealed record RunOneWay(string Step) : IRoomCall;
 
+/// <summary>Like <see cref="Run"/>, as a query.</summary>
+public sealed record RunQuery(string Step) : IRoomQuery<string>;
+
 /// <summary>The input of a <see cref="ScriptJob"/>.</summary>
 public sealed record Work(string Text = "");
 
@@ -126,6 +129,8 @@ public sealed class ScriptRoom(Script script, IRooms rooms)
     public ValueTask<string> HandleAsync(Run call, CancellationToken cancel) => new(script.RunAsync(call.Step, this, cancel));
 
     public Task HandleAsync(RunOneWay call, CancellationToken cancel) => script.RunAsync(call.Step, this, cancel);
+
+    public Task<string> HandleAsync(RunQuery call, CancellationToken cancel) => script.RunAsync(call.Step, this, cancel);
 
     public void Dispose()
     {

@@ -1,0 +1,235 @@
+using System.Buffers;
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Membership.Remote;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Time;
+
+namespace ClusterActors.Rooms.Sharding;
+
+/// <summary>What a <see cref="RoomLinkActor"/> needs for connections of its own.</summary>
+/// <param name="Transport">Opens them.</param>
+/// <param name="Clock">The worker's clock.</param>
+/// <param name="OnOverflow">Called for each item that does not fit into the queue for a worker.</param>
+/// <param name="OnAnnounced">Called for each call of this worker whose reply waits in the queue of another.</param>
+internal sealed record LinkConnections(IBulkTransport Transport, RoomClock Clock, Action<Address> OnOverflow, Action<RoomCallId, ReplyRoute> OnAnnounced)
+{
+    public long MaxQueuedBytes { get; init; } = LinkQueue.DefaultMaxBytes;
+}
+
+/// <summary>Another worker with rooms, and the way of the requests and replies to it. It belongs to a <see cref="RoomLinkActor"/>.</summary>
+/// <remarks>
+/// Batches travel on a connection of their own. While that is full or being dialed, items wait in a <see cref="LinkQueue"/>. Batches travel through
+/// Akka.Remote instead if the worker has version 0.14 or earlier, or if the fleet has no secret.
+/// </remarks>
+/// <param name="address">The worker.</param>
+/// <param name="link">Its link actor.</param>
+/// <param name="self">This worker's link actor.</param>
+/// <param name="connections">Null if all batches travel through Akka.Remote.</param>
+internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, LinkConnections? connections)
+{
+    /// <summary>Tells the link actor to call <see cref="Dial"/>.</summary>
+    public sealed record Redial(Address Peer) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    // An item adds less than 16 KB to its JSON, and frames hold 128,000 bytes.
+    private const int MaxBatchBytes = 100_000;
+
+    // A reply that is not announced can only cost a resend.
+    private const int MaxUnannounced = 100_000;
+
+    // The pause after a refusal. A connection that ends sooner counts as refused.
+    private static readonly TimeSpan RedialPause = TimeSpan.FromSeconds(1);
+
+    private readonly ArrayBufferWriter<byte> _batch = new();
+    private readonly LinkQueue? _queue = connections is null ? null : new LinkQueue(connections.Clock, connections.MaxQueuedBytes);
+
+    // The calls whose replies have been queued since the last batch.
+    private readonly Queue<RoomCallId> _unannounced = new();
+    private ReplyRoute _route = new();
+    private IBulkConnection? _connection;
+    private long _openedAt;
+    private bool _hasLostItems;
+
+    /// <summary>Its link actor: a path until it has sent a batch through Akka.Remote, and then the reference, which is cheaper.</summary>
+    public ICanTell Link { get; set; } = link;
+
+    /// <summary>How many items the running flush has had for it.</summary>
+    public int Items { get; set; }
+
+    public bool ReportsReconnections { get; set; }
+
+    public bool IsUp { get; set; }
+
+    public bool IsReachable { get; set; } = true;
+
+    /// <summary>Whether a connection of Akka.Remote with it has failed since this worker last connected to it.</summary>
+    public bool WasDisconnected { get; set; }
+
+    /// <summary>Whether both workers can use connections of their own.</summary>
+    public bool HasOwnConnection => connections is not null;
+
+    /// <summary>How many dials in a row have failed.</summary>
+    public int Refusals { get; private set; }
+
+    private bool HasRoom => connections is null || _connection is { HasRoom: true };
+
+    /// <inheritdoc cref="LinkQueue.Holds"/>
+    public bool Holds(RoomCallId call) => _queue?.Holds(call) == true;
+
+    /// <summary>Adds an item to the batch or to the queue. Call <see cref="Flush"/> afterwards.</summary>
+    public void Add(in LinkOutbox.Item item)
+    {
+        if (HasRoom && _queue is not { IsEmpty: false })
+        {
+            Write(item);
+        }
+        else if (!_queue!.TryAdd(item))
+        {
+            connections!.OnOverflow(address);
+            Drop(item, "too many calls and replies are waiting for the connection to the room's worker");
+        }
+        else if (item.Reply is { Status: RoomStatus.Done } && _queue.Holds(item.Id) && _unannounced.Count < MaxUnannounced)
+        {
+            _unannounced.Enqueue(item.Id);
+        }
+    }
+
+    /// <summary>Sends the batch, and as much of the queue as fits.</summary>
+    public void Flush()
+    {
+        // An announcement must never follow its reply, for which the caller would then wait.
+        while (HasRoom && _unannounced.TryDequeue(out var call))
+        {
+            if (_batch.WrittenCount > MaxBatchBytes)
+                Send();
+            if (_queue!.Holds(call))
+                RoomCodec.WriteAnnouncement(_batch, call);
+        }
+
+        while (_queue is { IsEmpty: false } && HasRoom && _queue.TryTake(out var item))
+            Write(item);
+
+        // The report makes the worker resend its calls, so it waits for the backlog.
+        if (_hasLostItems && HasRoom && _queue is { IsEmpty: true })
+        {
+            _hasLostItems = false;
+            RoomCodec.WriteLossReport(_batch);
+        }
+
+        Send();
+    }
+
+    /// <summary>Notes that the reply to a call of this worker waits in the other one's queue.</summary>
+    public void NoteAnnounced(RoomCallId call) => connections?.OnAnnounced(call, _route);
+
+    /// <summary>Notes that the replies which the worker has announced so far may be lost.</summary>
+    public void NoteLostReplies()
+    {
+        _route.IsBroken = true;
+        _route = new ReplyRoute();
+    }
+
+    /// <summary>Opens the connection. A failed dial is repeated for as long as the worker is a member.</summary>
+    public void Dial()
+    {
+        if (_connection is null)
+            connections?.Transport.Connect(address, self);
+    }
+
+    /// <summary>Handles an event of the connection to the worker.</summary>
+    /// <returns>Whether this worker's requests or their replies may have been lost.</returns>
+    public bool Handle(BulkEvent change)
+    {
+        switch (change)
+        {
+            case BulkEvent.Opened opened when _connection is not null:
+                opened.Connection.Close();
+                break;
+            case BulkEvent.Opened opened:
+                (_connection, _openedAt) = (opened.Connection, connections!.Clock.Timestamp);
+                break;
+            case BulkEvent.Refused refused when _connection is null:
+                DropQueue($"the room's worker cannot be reached: {refused.Reason}");
+                _ = RedialLaterAsync();
+                break;
+            case BulkEvent.InputEnded:
+                NoteLostReplies();
+                return true;
+            case BulkEvent.Closed closed when closed.Connection == _connection:
+                Disconnect();
+                return true;
+        }
+
+        Flush();
+        return false;
+    }
+
+    /// <summary>Replaces the connection. That is also due after a failure of Akka.Remote, because TCP can take minutes to retransmit.</summary>
+    public void Disconnect()
+    {
+        if (_connection is null)
+            return;
+        _connection.Close();
+        (_connection, _hasLostItems) = (null, true);
+        if (connections!.Clock.Since(_openedAt) < RedialPause)
+        {
+            _ = RedialLaterAsync();
+            return;
+        }
+
+        Refusals = 0;
+        Dial();
+    }
+
+    /// <summary>Closes the connection to a worker that has left, and lets the waiting calls try another one.</summary>
+    public void Close()
+    {
+        _connection?.Close();
+        NoteLostReplies();
+        DropQueue("the room's worker has left");
+    }
+
+    /// <summary>Tells the caller of a request to try again. The caller of a reply learns of its loss from a report.</summary>
+    private void Drop(in LinkOutbox.Item item, string reason)
+    {
+        _hasLostItems |= item.Reply is not null;
+        item.Request?.ReplyTo?.OnReply(RoomReply.Of(item.Request, RoomStatus.Retry, reason));
+    }
+
+    private async Task RedialLaterAsync()
+    {
+        Refusals++;
+        await connections!.Clock.DelayAsync(RedialPause).ConfigureAwait(false);
+        self.Tell(new Redial(address), ActorRefs.NoSender);
+    }
+
+    private void DropQueue(string reason)
+    {
+        while (_queue is not null && _queue.TryTake(out var item))
+            Drop(item, reason);
+    }
+
+    private void Write(in LinkOutbox.Item item)
+    {
+        if (_batch.WrittenCount + item.JsonBytes > MaxBatchBytes)
+            Send();
+        if (item.Request is { } request)
+            RoomCodec.Write(_batch, request, wantsReply: item.HasCaller);
+        else
+            RoomCodec.Write(_batch, item.Path!.Shard, item.Reply!);
+    }
+
+    private void Send()
+    {
+        if (_batch.WrittenCount == 0)
+            return;
+        var bytes = _batch.WrittenSpan.ToArray();
+        _batch.ResetWrittenCount();
+        if (_connection is not null)
+            _connection.Send(bytes);
+        else
+            Link.Tell(new LinkBatch(bytes), self);
+    }
+}
