@@ -19,7 +19,7 @@ namespace ClusterActors.Membership.Hosting;
 internal sealed class FleetMembership(NodeContext node, MembershipSystem member, MemberWorkload? workload)
 {
     private const string NoLease =
-        "this node has no lease from the fleet's leader, so it can neither run nor call rooms and actors; check the leader, and that akkaPort is open";
+        "this node has no lease from the fleet's leader, so it can neither run nor call rooms and actors; check the leader, the load and the network";
 
     // The code that starts users' actors may wait for the application, which waits for the node.
     private static readonly TimeSpan MaxHoldForActors = TimeSpan.FromSeconds(5);

@@ -237,7 +237,7 @@ internal sealed class LeaseActor : PartActor
     {
         if (reply.Kind == LeaseReplyKind.Revoked)
         {
-            DownSelf("it and other members cannot reach each other. Check that akkaPort is open between all nodes");
+            DownSelf("it and other members cannot reach each other. Check the load and the network between all nodes");
             return;
         }
 
