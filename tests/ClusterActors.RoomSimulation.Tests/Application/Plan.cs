@@ -32,6 +32,9 @@ internal enum Verdict
     RefusesLate,
     ThrowsEarly,
     ThrowsLate,
+
+    /// <summary>It changes nothing, and has a reply that is too large to store.</summary>
+    Declines,
 }
 
 /// <summary>What one call, alarm or job does. It saves once, and can begin further plans, which is how a run mixes the features.</summary>
@@ -91,6 +94,9 @@ internal sealed class Plan(int id, Way way, RoomKey room, Plan? parent, long iss
 
     /// <summary>Whether its caller has been told that nothing has happened.</summary>
     public bool WasDenied { get; set; }
+
+    /// <summary>Whether its caller has got the reply of a run that has declined.</summary>
+    public bool WasDeclined { get; set; }
 
     public IEnumerable<Plan> WithDescendants() => Children.SelectMany(child => child.WithDescendants()).Prepend(this);
 

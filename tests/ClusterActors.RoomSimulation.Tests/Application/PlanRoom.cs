@@ -17,10 +17,20 @@ internal sealed record Tally(int[] Runs, string[] Banned);
 internal sealed record Line(int Run, string Text);
 
 /// <summary>The reply of a plan, with the id of its run.</summary>
-internal sealed record Answer(int Run, string Text);
+internal sealed record Answer(int Run, string Text)
+{
+    /// <summary>The text of the reply to a <see cref="Query"/>.</summary>
+    public const string OfQuery = "the reply to a query";
+
+    /// <summary>The reply of a run with <see cref="Verdict.Declines"/>.</summary>
+    public static Answer Declined { get; } = new(Run: 0, new string('x', 1500));
+}
 
 /// <summary>Only reads. The reply is the id of the run that has saved the state, or 0 for the initial state.</summary>
 internal sealed record Peek : IRoomCall<int>;
+
+/// <summary>The same as a declared read.</summary>
+internal sealed record Query : IRoomQuery<Answer>;
 
 /// <summary>Runs a plan in a handler that cannot await.</summary>
 internal sealed record Do(int Plan) : IRoomCall<Answer>;
@@ -40,16 +50,20 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
 
     public int Handle(Peek call) => State.Runs.LastOrDefault();
 
+    public Answer Handle(Query call) => new(State.Runs.LastOrDefault(), Answer.OfQuery);
+
     public Answer Handle(Do call)
     {
         var plan = world.Plans[call.Plan];
-        return Finish(plan, Begin(plan));
+        return Begin(plan) is var verdict and not Verdict.Declines ? Finish(plan, verdict) : Answer.Declined;
     }
 
     public async Task<Answer> HandleAsync(DoAwaiting call, CancellationToken cancel)
     {
         var plan = world.Plans[call.Plan];
         var verdict = Begin(plan);
+        if (verdict == Verdict.Declines)
+            return Answer.Declined;
         try
         {
             foreach (var inner in plan.Children.Where(child => child.Way == Way.InnerCall))
@@ -112,6 +126,8 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
             world.Scheduler.Fail($"A call runs for a user without access: {plan} for {Caller}.");
         if (plan.Way == Way.Send && RoomTurn.Current!.Request!.IsResend)
             world.Starts.CheckSuspect(instance, plan.Room, "call:", RarePath.SuspectCall);
+        if (plan.Way == Way.Call && RoomTurn.Current!.Request!.Body.Envelope?.Key is not null)
+            world.Paths.Add(RarePath.RestartedCall);
         if (verdict is Verdict.RefusesEarly or Verdict.ThrowsEarly)
             End(plan, verdict);
         return verdict;

@@ -22,6 +22,7 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
     private readonly double _deletions = dice.Rate(0.08);
     private readonly double _messages = dice.Rate(0.8);
     private readonly double _largeReplies = dice.Rate(0.3);
+    private readonly double _declines = dice.Rate(0.8);
     private readonly int _padding = dice.Pick(0, 2000, 4500);
 
     public IReadOnlyList<Plan> All => _all;
@@ -68,7 +69,8 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
         for (var run = 0; run < 3; run++)
         {
             plan.Verdicts.Enqueue(
-                mayRefuse && dice.Chance(_refusals) ? dice.Pick(Verdict.RefusesEarly, Verdict.RefusesLate)
+                plan.Way == Way.Call && dice.Chance(_declines) ? Verdict.Declines
+                : mayRefuse && dice.Chance(_refusals) ? dice.Pick(Verdict.RefusesEarly, Verdict.RefusesLate)
                 : dice.Chance(_failures) ? dice.Pick(Verdict.ThrowsEarly, Verdict.ThrowsLate)
                 : Verdict.Saves);
         }

@@ -66,6 +66,13 @@ internal sealed class Ledger(World world)
     {
         if (instance is { IsDead: true })
             return;
+        if (reply == Answer.Declined)
+        {
+            plan.WasDeclined = true;
+            plan.Runs.Where(each => each.IsDurable).ToList().ForEach(CheckDenial);
+            return;
+        }
+
         var run = this[reply.Run];
         if (run.Plan != plan)
             Fail($"A caller gets another call's reply: {plan} returns {run}.");
@@ -215,6 +222,8 @@ internal sealed class Ledger(World world)
 
     private void CheckDenial(Run run)
     {
+        if (run.Plan.WasDeclined && !MayRepeat(run.Plan))
+            Fail($"An outcome is false: the caller of {run.Plan} has got the reply of a run that changed nothing, but {run} is durable.");
         var root = run.Plan;
         while (root.Parent is not null)
             root = root.Parent;

@@ -32,6 +32,12 @@ internal enum RarePath
     /// <summary>A read of a history has succeeded, and its user has lost its access meanwhile.</summary>
     RemovalDuringRead,
 
+    /// <summary>A record has only the mark of a call, in place of its reply.</summary>
+    Mark,
+
+    /// <summary>A caller that was still waiting has got a mark, and has made its call anew.</summary>
+    RestartedCall,
+
     ReportedGap,
     SuspectAlarm,
     SuspectCall,

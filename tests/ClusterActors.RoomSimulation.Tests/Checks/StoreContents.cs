@@ -1,7 +1,10 @@
+using System.Text;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.RoomSimulation.Tests.Application;
 using ClusterActors.RoomSimulation.Tests.Fleet;
 
 namespace ClusterActors.RoomSimulation.Tests.Checks;
@@ -36,6 +39,7 @@ internal sealed class StoreContents(World world)
             Fail($"A record expires too early: that of {room} after {lifetime}.");
         if (changedAt is not { } now)
             return;
+        CheckReceipts(room);
         CheckEntries(room, record);
         CheckKeys(room, record);
         CheckWake(room, record, now);
@@ -76,6 +80,16 @@ internal sealed class StoreContents(World world)
     }
 
     private void Fail(string violation) => world.Scheduler.Fail(violation);
+
+    // R8.
+    private void CheckReceipts(RoomKey room)
+    {
+        var json = Encoding.UTF8.GetString(world.Store.Read(room)!.Json.Span);
+        if (json.Contains(Answer.OfQuery, StringComparison.Ordinal))
+            Fail($"The record of {room} has the receipt of a query.");
+        if (json.Contains(RoomReply.MarkType, StringComparison.Ordinal))
+            world.Paths.Add(RarePath.Mark);
+    }
 
     // R6 and R12.
     private void CheckEntries(RoomKey room, RoomRecord record)

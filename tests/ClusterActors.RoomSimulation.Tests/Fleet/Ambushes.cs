@@ -23,6 +23,11 @@ internal enum Moment
     ClaimOfSegment,
     WriteOfSegment,
 
+    // The first attempt of a call that may change nothing, and the large reply to a resend (R8).
+    FirstAttemptOfCall,
+    FirstAttemptOfQuery,
+    ReplyOfMarkedCall,
+
     // The commit that removes a user's access, and the reply that reports it to the instance of the user's watches.
     RemovalOfAccess,
     DenialOfWatch,
@@ -40,10 +45,10 @@ internal sealed class Ambushes(World world)
 
     private const int MaxAtOnce = 2;
 
-    // Each but a denial is ambushed once. Few runs write segments at all, so those are always among them.
+    // Each but a denial is ambushed once. Few runs write segments or marks at all, so those are always among them.
     private readonly HashSet<Moment> _moments = world.Settings.IsAboutAccess
         ? [.. Enum.GetValues<Moment>().Where(IsOfAccess)]
-        : [.. Enum.GetValues<Moment>().Where(moment => !IsOfAccess(moment) && (IsOfSegment(moment) || world.Dice.Chance(0.4)))];
+        : [.. Enum.GetValues<Moment>().Where(moment => !IsOfAccess(moment) && (IsOfSegment(moment) || IsOfReceipt(moment) || world.Dice.Chance(0.4)))];
 
     private readonly bool _overrunsLeases = world.Dice.Chance(0.2);
     private int _running;
@@ -53,10 +58,11 @@ internal sealed class Ambushes(World world)
 
     private Dice Dice => world.Dice;
 
-    /// <summary>Decides whether an operation is ambushed. If so, the caller must call <see cref="Begin"/>.</summary>
+    /// <summary>Decides whether an operation is ambushed. If so, the caller must call <see cref="Begin"/> or <see cref="DelayPastMove"/>.</summary>
     public bool Chooses(Moment moment)
     {
-        if (!world.Weather.IsStormy || !_moments.Contains(moment) || (_running >= MaxAtOnce && !IsOfSegment(moment)) || !Dice.Chance(ChanceOf(moment)))
+        var isRare = IsOfSegment(moment) || IsOfReceipt(moment);
+        if (!world.Weather.IsStormy || !_moments.Contains(moment) || (_running >= MaxAtOnce && !isRare) || !Dice.Chance(ChanceOf(moment)))
             return false;
         if (moment != Moment.DenialOfWatch)
             _moments.Remove(moment);
@@ -88,6 +94,22 @@ internal sealed class Ambushes(World world)
             _running--;
         }));
 
+    /// <summary>Holds a message back until its call has been sent again, and its room has moved. The next actor knows only the record.</summary>
+    public void DelayPastMove(Moment moment, RoomKey room, Action release) =>
+        world.Scheduler.After(0, machine: null, () => world.Scheduler.Spawn(async () =>
+        {
+            world.Journal.Note($"fault: the {moment} of {room} is held back");
+            if (moment != Moment.ReplyOfMarkedCall)
+                await world.Scheduler.DelayAsync(Dice.Between(500, 1200));
+            world.Cluster.Move(room);
+            await world.Scheduler.DelayAsync(moment == Moment.ReplyOfMarkedCall ? LongestWait : Dice.Between(50, 300));
+            world.Journal.Note($"the {moment} of {room} continues");
+            release();
+            _running--;
+        }));
+
+    private static bool IsOfReceipt(Moment moment) => moment is Moment.FirstAttemptOfCall or Moment.ReplyOfMarkedCall;
+
     private static bool IsOfSegment(Moment moment) => moment is Moment.ClaimOfSegment or Moment.WriteOfSegment;
 
     private static bool IsOfAccess(Moment moment) => moment is Moment.RemovalOfAccess or Moment.DenialOfWatch;
@@ -97,7 +119,7 @@ internal sealed class Ambushes(World world)
     {
         Moment.WriteOfRecord => 0.1,
         Moment.AdditionOfEntry or Moment.RemovalOfEntry or Moment.Publication or Moment.ClaimOfSegment or Moment.RemovalOfAccess => 0.3,
-        Moment.DenialOfWatch => 0.9,
+        Moment.DenialOfWatch or Moment.FirstAttemptOfCall or Moment.ReplyOfMarkedCall => 0.9,
         _ => 0.6,
     };
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text.Json;
 using Akka.Actor;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Primitives;
@@ -20,13 +21,18 @@ internal sealed class Network(World world)
         /// <summary>The room, if the request is the poll of a watch.</summary>
         public RoomKey? Watched { get; init; }
 
+        /// <summary>The room, if it may store only a mark for this attempt.</summary>
+        public RoomKey? Marking { get; init; }
+
         public void OnReply(RoomReply reply)
         {
             if (Target is null || From.IsDead)
                 return;
             if (reply.Status == RoomStatus.Retry && Run is not null)
                 World.Ledger.NoteDropped(Run);
-            if (From == Caller)
+            if (Marking is { } marking && reply is { IsRecorded: true, Json.Length: > 1024 } && World.Ambushes.Chooses(Moment.ReplyOfMarkedCall))
+                World.Ambushes.DelayPastMove(Moment.ReplyOfMarkedCall, marking, Carry);
+            else if (From == Caller)
                 Target.OnReply(reply);
             else if (Watched is { } room && reply.Json.AsSpan().IndexOf("forbidden"u8) >= 0 && World.Ambushes.Chooses(Moment.DenialOfWatch))
                 World.Ambushes.Begin(Moment.DenialOfWatch, From, room, Carry);
@@ -60,8 +66,15 @@ internal sealed class Network(World world)
         }
         else if (world.Cluster.OwnerOf(request.Room)?.Scanners.Contains(request.Room) != true)
         {
-            var back = new Return(world, caller, caller, request.ReplyTo) { Watched = request.Body is WatchRequest ? request.Room : null };
-            Route(caller, request with { ReplyTo = back });
+            var back = new Return(world, caller, caller, request.ReplyTo)
+            {
+                Watched = request.Body is WatchRequest ? request.Room : null,
+                Marking = request.CanRestart ? request.Room : null,
+            };
+            if (MomentOf(request) is { } moment && world.Ambushes.Chooses(moment))
+                world.Ambushes.DelayPastMove(moment, request.Room, () => Route(caller, request with { ReplyTo = back }));
+            else
+                Route(caller, request with { ReplyTo = back });
         }
     }
 
@@ -79,6 +92,16 @@ internal sealed class Network(World world)
         if (!owner.Instance.Runtime.TryDeliver(request))
             owner.Region.Tell(request, ActorRefs.NoSender);
     }
+
+    private Moment? MomentOf(RoomRequest request) => request switch
+    {
+        { IsResend: true } => null,
+        { Body: CallRequest { Name: nameof(Query) } } => Moment.FirstAttemptOfQuery,
+        { Body: CallRequest { Name: nameof(Do) or nameof(DoAwaiting), Call.Json: var json } }
+            when world.Plans[JsonSerializer.Deserialize<Do>(json, JsonSerializerOptions.Web)!.Plan].Verdicts.TryPeek(out var next) && next == Verdict.Declines
+            => Moment.FirstAttemptOfCall,
+        _ => null,
+    };
 
     private void Route(Instance from, RoomRequest request)
     {

@@ -15,6 +15,7 @@ internal sealed class Users(World world)
     private readonly double _keyedCalls = world.Dice.Rate(0.3);
     private readonly double _deletions = world.Dice.Rate(0.1);
     private readonly double _reads = world.Dice.Rate(0.8);
+    private readonly double _queries = world.Dice.Pick(0, 0.5, 1);
     private readonly double _logins = world.Dice.Rate(0.3);
 
     public List<Page> Pages { get; } = [];
@@ -66,8 +67,17 @@ internal sealed class Users(World world)
         if (!instance.Member!.MayAct && instance.Runtime.Types.FindLive(room) is not null)
             world.Paths.Add(RarePath.ReadWithoutLease);
         var durable = world.Ledger[room].Length;
-        world.Journal.Note($"{instance} reads {room}");
-        world.Ledger.NoteRead(instance, room, durable, await instance.Room(room).AsServer().CallAsync(new Peek()));
+        var (isQuery, target) = (world.Dice.Chance(_queries), instance.Room(room).AsServer());
+        world.Journal.Note($"{instance} {(isQuery ? "queries" : "reads")} {room}");
+        try
+        {
+            world.Ledger.NoteRead(instance, room, durable, isQuery ? (await target.CallAsync(new Query())).Run : await target.CallAsync(new Peek()));
+        }
+        catch (RoomException failure) when (isQuery && failure.MayHaveHappened && !instance.IsDead)
+        {
+            world.Scheduler.Fail($"A query may have happened: {failure.Message}");
+            throw;
+        }
     });
 
     public Task<bool> DeleteAsync(RoomKey room, Instance? on = null) => RunAsync(on, instance =>
