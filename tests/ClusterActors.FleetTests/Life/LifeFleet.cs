@@ -62,6 +62,9 @@ internal sealed class LifeFleet(LifePlan plan, string? database, LifeJournal jou
 
     private string SecretFile => field ??= _folder.Write("fleet.secret", "the secret of these nodes");
 
+    /// <summary>Counts the leases that any process has lost.</summary>
+    public int CountLostLeases() => _runs.Sum(run => run.Process.Find("(could not renew its lease)").Count);
+
     /// <summary>Creates an operator's client.</summary>
     public ManagerClient ClientOf(params IEnumerable<LifeRun> managers)
     {

@@ -20,6 +20,9 @@ internal enum Fault
     ClosedClusterPort,
     ClosedAkkaPort,
     ForgottenConnections,
+
+    /// <summary>The victim makes so many reads together that their replies take longer than a lease.</summary>
+    Burst,
 }
 
 /// <summary>How the nodes that have ended start again. A voter always stays the same, because any change would need an operator.</summary>
@@ -100,7 +103,7 @@ internal sealed record LifePlan(int Seed, bool IsOnPostgreSql, bool HasHubs, IRe
                 var seconds = fault switch
                 {
                     Fault.ClosedAkkaPort or Fault.ClosedClusterPort => random.Next(20, 30),
-                    Fault.ForgottenConnections => 0,
+                    Fault.ForgottenConnections or Fault.Burst => 0,
                     _ => random.GetItems([3, 8, 12, 20, 35], 1)[0],
                 };
                 int[] victims = [.. Enumerable.Range(first, count).Select(index => index % Roles.Count)];

@@ -21,13 +21,18 @@ internal sealed class LifeVisitors(LifeFleet fleet, IsolatedNetwork network, Lif
 
     // This is a prime, so that each document is read through each worker in turn.
     private const int DocumentCount = 23;
-    private const int MaxInFlight = 400;
+    private const int LeaseBurstReads = 400;
+    private const int MaxInFlight = 600;
 
     private readonly CancellationTokenSource _end = new();
     private readonly ConcurrentDictionary<LifeRun, ConcurrentStack<LifeClient>> _idle = new();
     private readonly ConcurrentQueue<Task<Visit>> _visits = new();
     private Task _arrivals = Task.CompletedTask;
     private int _inFlight;
+    private int _beforeStart;
+
+    /// <summary>How many visitors have arrived since <see cref="Start"/>.</summary>
+    public int Arrived => _visits.Count - _beforeStart;
 
     public async Task CreateDocumentsAsync()
     {
@@ -37,6 +42,7 @@ internal sealed class LifeVisitors(LifeFleet fleet, IsolatedNetwork network, Lif
 
     public void Start(int readsPerSecond) => _arrivals = Task.Run(async () =>
     {
+        _beforeStart = _visits.Count;
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1) / readsPerSecond);
         for (var number = 0; !_end.IsCancellationRequested && await timer.WaitForNextTickAsync(); number++)
             _visits.Enqueue(VisitAsync(fleet.Workers.ElementAt(number % fleet.Workers.Count()), number));
@@ -51,6 +57,19 @@ internal sealed class LifeVisitors(LifeFleet fleet, IsolatedNetwork network, Lif
         for (var number = 0; number < reads; number++)
             _visits.Enqueue(VisitAsync(node, number));
     });
+
+    /// <summary>Sends a burst whose replies need about twice as long as a lease on the link of their worker, and checks that it costs none.</summary>
+    public async Task<ReadLevel> SurviveBurstAsync(LifeRun node)
+    {
+        var before = fleet.CountLostLeases();
+        var level = await MeasureBurstAsync(node, LeaseBurstReads);
+        journal.Step($"  a burst at {node.Name}: {level}");
+
+        // Without a secret, calls share the connections of Akka.Remote.
+        if (fleet.Plan.HasSecret)
+            Assert.Equal((0, null), (fleet.CountLostLeases() - before, level.Failure));
+        return level;
+    }
 
     /// <summary>Returns the version of each document in the embedded store.</summary>
     public async Task<List<string>> ReadVersionsAsync()

@@ -84,6 +84,12 @@ public sealed class NetworkLifeSpecs(ITestOutputHelper output)
         {
             LifeRun[] victims = [.. episode.Victims.Select(index => fleet.Nodes[index])];
             _journal.Step($"{episode} (for {episode.Absence.TotalSeconds} s)");
+            if (episode.Fault == Fault.Burst)
+            {
+                await visitors.SurviveBurstAsync(victims[0]);
+                return;
+            }
+
             await network.BreakAsync(episode.Fault, victims);
             await Task.Delay(episode.Absence);
 

@@ -9,16 +9,60 @@ public sealed class SlowLinkSpecs(ITestOutputHelper output)
 {
     private const int ReadsPerSecond = 20;
 
+    // These fill two fifths of each link.
+    private const int BusyReadsPerSecond = 45;
+    private const int DocumentsOnce = 23;
+
     // Their replies need about two seconds to pass one link.
     private const int BurstReads = 70;
 
     // Two of three replies cross the network. The rest is for heartbeats and the retransmissions of TCP.
     private const int MaxBytesPerRead = DocumentRoom.Bytes * 5 / 4;
 
+    // The rooms that move write their states twice, to two replicas. So does each read that is resent.
+    private const int MaxBytesPerReadInStall = DocumentRoom.Bytes * 2;
+
     private readonly LifeJournal _journal = new();
 
     [SkippableFact]
-    public async Task Reads_write_nothing_and_cross_the_network_once_when_they_are_slow_and_after_a_cut()
+    public Task Reads_write_nothing_and_cross_the_network_once_when_they_are_slow_and_after_a_cut() => LiveAsync(async (_, network, visitors, follower) =>
+    {
+        await OnlyReadsAsync("a burst", visitors, () => visitors.MeasureBurstAsync(follower, BurstReads));
+
+        visitors.Start(ReadsPerSecond);
+        await network.BreakAsync(Fault.Cut, [follower]);
+        await Task.Delay(TimeSpan.FromSeconds(3));
+        await network.ResetAsync();
+
+        await OnlyReadsAsync("after the cut", visitors, visitors.MeasureAsync);
+    });
+
+    [SkippableFact]
+    [Trait("Category", "Gate")]
+    public Task A_burst_that_outlasts_a_lease_costs_none_and_crosses_the_network_once() => LiveAsync(async (_, _, visitors, follower) =>
+    {
+        await OnlyReadsAsync("the placement", visitors, () => visitors.MeasureBurstAsync(follower, DocumentsOnce));
+
+        Assert.InRange((await visitors.SurviveBurstAsync(follower)).BytesPerRead, 0, MaxBytesPerRead);
+    });
+
+    [SkippableFact]
+    public Task A_stall_under_load_costs_only_the_lease_of_the_stalled_worker() => LiveAsync(async (fleet, network, visitors, follower) =>
+    {
+        await OnlyReadsAsync("the placement", visitors, () => visitors.MeasureBurstAsync(follower, DocumentsOnce));
+        var (leases, bytes) = (fleet.CountLostLeases(), await network.Servers.CountBytesAsync());
+        visitors.Start(BusyReadsPerSecond);
+
+        await new ProcessFaults(fleet, _journal).SufferAsync(new Episode(Fault.Freeze, [follower.Index], default, TimeSpan.FromSeconds(8), Comeback.Same, null));
+        await _journal.UntilAsync(async () => await visitors.MeasureAsync() is var level && level is { Failure: null, Latency.TotalSeconds: < 1 } ? null : $"{level}");
+
+        var bytesPerRead = (await network.Servers.CountBytesAsync() - bytes) / visitors.Arrived;
+        _journal.Step($"calm again, with {bytesPerRead / 1000} KB per read");
+        Assert.Equal(1, fleet.CountLostLeases() - leases);
+        Assert.InRange(bytesPerRead, 0, MaxBytesPerReadInStall);
+    });
+
+    private async Task LiveAsync(Func<LifeFleet, LifeNetwork, LifeVisitors, LifeRun, Task> live)
     {
         var plan = new LifePlan(Seed: 0, IsOnPostgreSql: false, HasHubs: true, [NodeRole.Both, NodeRole.Both, NodeRole.Both], []);
         await using var network = await LifeNetwork.CreateAsync(plan);
@@ -31,16 +75,7 @@ public sealed class SlowLinkSpecs(ITestOutputHelper output)
             await checks.IsHealthyAsync();
             await visitors.CreateDocumentsAsync();
             await network.ResetAsync();
-            var follower = fleet.Nodes.Except([await checks.FindLeaderAsync()]).First();
-
-            await OnlyReadsAsync("a burst", visitors, () => visitors.MeasureBurstAsync(follower, BurstReads));
-
-            visitors.Start(ReadsPerSecond);
-            await network.BreakAsync(Fault.Cut, [follower]);
-            await Task.Delay(TimeSpan.FromSeconds(3));
-            await network.ResetAsync();
-
-            await OnlyReadsAsync("after the cut", visitors, visitors.MeasureAsync);
+            await live(fleet, network, visitors, fleet.Nodes.Except([await checks.FindLeaderAsync()]).First());
         }
         finally
         {
