@@ -12,7 +12,7 @@ public sealed record History(ImmutableList<Line> Lines);
 public sealed record Say(string Text) : IRoomCall<int>;
 
 /// <summary>Returns the latest lines.</summary>
-public sealed record Read : IRoomCall<IReadOnlyList<Line>>;
+public sealed record Read : IRoomQuery<IReadOnlyList<Line>>;
 
 /// <summary>Numbers, stores and publishes the lines. The fleet runs one object per room, and it handles one call at a time.</summary>
 [Room("chat")]

@@ -149,7 +149,7 @@ internal sealed class PersonalLotRoom : Room<Lot>, IRoomView<PersonalLot>
     protected override Lot Initial() => Lot.Initial();
 }
 
-internal sealed record ReadDocument : IRoomCall<string>;
+internal sealed record ReadDocument : IRoomQuery<string>;
 
 internal sealed record WriteDocument(string Text) : IRoomCall;
 
