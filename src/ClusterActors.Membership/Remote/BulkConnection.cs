@@ -62,8 +62,8 @@ internal sealed class BulkConnection : IBulkConnection, IHandleEventListener
     private const int UserTimeout = 18;
     private const int NotSentLowWater = 25;
 
-    // The connection has no heartbeats, and Linux would retransmit for 15 minutes. A member that is silent this long has been removed.
-    private const int UnacknowledgedMilliseconds = 30_000;
+    // The connection has no heartbeats, and Linux would retransmit for 15 minutes. This leaves a call time for its resend.
+    private const int UnacknowledgedMilliseconds = 10_000;
 
     private readonly FleetAssociation _association;
     private readonly IActorRef _owner;
@@ -127,8 +127,8 @@ internal sealed class BulkInput(FleetAssociation association, IActorRef receiver
 
     public void Notify(IHandleEvent ev)
     {
-        if (_peer is not null)
-            receiver.Tell(ev is InboundPayload input ? new BulkEvent.Received(_peer, input.Payload.Memory) : new BulkEvent.InputEnded(_peer), ActorRefs.NoSender);
+        if (_peer is { } peer)
+            receiver.Tell(ev is InboundPayload input ? new BulkEvent.Received(peer, input.Payload.Memory) : new BulkEvent.InputEnded(peer), ActorRefs.NoSender);
         else if (ev is InboundPayload first && !_isRefused)
             Greet(first.Payload.ToStringUtf8());
     }

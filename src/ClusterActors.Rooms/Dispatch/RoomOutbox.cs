@@ -46,8 +46,9 @@ internal sealed class RoomOutbox(RoomContext context, LoadedRoom room, RoomCommi
             (Open.Traces ??= []).Add(activity.Context);
         if (turn.Publications is { } publications)
             Open.Add(publications);
+        var hasActed = turn.Publications is not null || turn.Request?.Nested is not null;
         if (turn.Request is { } request)
-            Answer(request, turn.Publications is null && request.Nested is null ? turn.Reply! : turn.Reply! with { HasActed = true }, changesRecord, turn.Started);
+            Answer(request, hasActed ? turn.Reply! with { HasActed = true } : turn.Reply!, changesRecord, turn.Started);
         else if (changesRecord)
             RequestWrite();
     }
@@ -63,7 +64,8 @@ internal sealed class RoomOutbox(RoomContext context, LoadedRoom room, RoomCommi
         }
         else if (changesRecord || request.IsResend)
         {
-            var needsOnlyMark = !changesRecord && request.CanRestart && reply is { Status: RoomStatus.Done, HasActed: false, Json.Length: > MaxStoredReadBytes };
+            var needsOnlyMark = !changesRecord && request.CanRestart
+                && reply is { Status: RoomStatus.Done, HasActed: false, Json.Length: > MaxStoredReadBytes };
             reply = needsOnlyMark ? room.Receipts.Mark(request, reply) : room.Receipts.Record(request, reply);
             RequestWrite();
         }

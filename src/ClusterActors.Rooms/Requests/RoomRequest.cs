@@ -28,7 +28,7 @@ internal sealed record RoomRequest(RoomKey Room, RequestBody Body, RoomCallId Id
     /// <summary>Whether an earlier attempt may have reached the room, or still may.</summary>
     public bool IsResend { get; init; }
 
-    /// <summary>Whether the caller of this resend understands <see cref="RoomReply.MarkType"/>. Version 0.14 ignores it, and drops it when it forwards.</summary>
+    /// <summary>Whether the caller of this resend understands <see cref="RoomReply.MarkType"/>. Version 0.14 ignores and drops it.</summary>
     public bool CanRestart { get; init; }
 
     /// <summary>The rooms that wait for this call, outermost first.</summary>

@@ -83,10 +83,12 @@ internal sealed class LinkQueue(RoomClock clock, long maxBytes)
     {
         foreach (var lane in (ReadOnlySpan<Queue<Entry>>)[_bulky, _others])
         {
-            while (lane.TryPeek(out var entry) && clock.Uptime - entry.Since >= MinWaitMilliseconds && Tolerances.HasExpired(entry.Item.AwaitedUntil, clock.Now))
+            while (lane.TryPeek(out var entry) && HasExpired(entry))
                 Dequeue(lane);
         }
     }
+
+    private bool HasExpired(in Entry entry) => clock.Uptime - entry.Since >= MinWaitMilliseconds && Tolerances.HasExpired(entry.Item.AwaitedUntil, clock.Now);
 
     private LinkOutbox.Item Dequeue(Queue<Entry> lane)
     {

@@ -228,7 +228,7 @@ internal sealed class RoomLinkActor : UntypedActor
         if (!_peers.TryGetValue(address, out var peer))
             return;
         if (peer is { Refusals: > RefusalsOfLostWorker, IsUp: true, IsReachable: true })
-            LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, "room connection", "Cannot open the connection for room calls to {Remote}", address);
+            LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, "room dial", "Cannot open the connection for room calls to {Remote}", address);
         peer.Dial();
     }
 

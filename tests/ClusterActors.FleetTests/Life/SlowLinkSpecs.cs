@@ -53,8 +53,10 @@ public sealed class SlowLinkSpecs(ITestOutputHelper output)
         var (leases, bytes) = (fleet.CountLostLeases(), await network.Servers.CountBytesAsync());
         visitors.Start(BusyReadsPerSecond);
 
-        await new ProcessFaults(fleet, _journal).SufferAsync(new Episode(Fault.Freeze, [follower.Index], default, TimeSpan.FromSeconds(8), Comeback.Same, null));
-        await _journal.UntilAsync(async () => await visitors.MeasureAsync() is var level && level is { Failure: null, Latency.TotalSeconds: < 1 } ? null : $"{level}");
+        var stall = new Episode(Fault.Freeze, [follower.Index], Moment: default, TimeSpan.FromSeconds(8), Comeback.Same, DuringJoin: null);
+        await new ProcessFaults(fleet, _journal).SufferAsync(stall);
+        await _journal.UntilAsync(async () =>
+            await visitors.MeasureAsync() is var level && level is { Failure: null, Latency.TotalSeconds: < 1 } ? null : $"{level}");
 
         var bytesPerRead = (await network.Servers.CountBytesAsync() - bytes) / visitors.Arrived;
         _journal.Step($"calm again, with {bytesPerRead / 1000} KB per read");

@@ -343,7 +343,10 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
     }
 
     private RoomRequest RequestOf(int sequence, int bytes = 0) =>
-        new(Room, new CallRequest(new SerializedCall("add", new byte[bytes])), new RoomCallId(1, 0, sequence), _clock.Now, _clock.Now + 30_000) { ReplyTo = this };
+        new(Room, new CallRequest(new SerializedCall("add", new byte[bytes])), new RoomCallId(1, 0, sequence), _clock.Now, _clock.Now + 30_000)
+        {
+            ReplyTo = this,
+        };
 
     private async Task ReplyFromPeerAsync(RoomStatus status)
     {
