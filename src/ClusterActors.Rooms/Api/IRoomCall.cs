@@ -9,7 +9,7 @@ public interface IRoomCall;
 /// <typeparam name="TReply">The type of the reply. The method returns exactly this type, directly or in a <c>Task</c> or <c>ValueTask</c>.</typeparam>
 public interface IRoomCall<TReply>;
 
-/// <summary>Marks a type as a call that only reads its room. The room stores nothing for it, even if it has to be sent again.</summary>
+/// <summary>Marks a type as a call that only reads its room. Unless it has an idempotency key, it costs no write, even if it is sent again.</summary>
 /// <remarks>
 /// Its handler fails with an <see cref="InvalidOperationException"/> if it changes the room, sends, publishes, or makes a call that is not a query.
 /// It may run more than once, and its failures have <see cref="RoomException.MayHaveHappened"/> false.

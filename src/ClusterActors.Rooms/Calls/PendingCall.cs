@@ -69,6 +69,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     private volatile string? _lastProblem;
     private volatile ReplyRoute? _announcedOn;
     private volatile bool _isHeld;
+    private volatile bool _isRepeatDeferred;
     private volatile bool _mayHaveEffects;
     private volatile bool _hasNestedEffects;
     private CancellationTokenRegistration _cancellation;
@@ -164,7 +165,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         Volatile.Write(ref _waitingSince, now);
         Volatile.Write(ref _nextAttempt, now + (FirstResendMilliseconds << Math.Min(Math.Min(earlier, _attempts), 2)));
         _attempts++;
-        _isHeld = HasReply = false;
+        _isHeld = _isRepeatDeferred = HasReply = false;
         Owner.Send(earlier == 0 ? _request! : _request! with { IsResend = true, CanRestart = _body is CallRequest { Envelope: not { Key: not null } } });
     }
 
@@ -285,9 +286,12 @@ internal abstract class PendingCall : IRoomReplyTarget
         _isHeld = reply.Status == RoomStatus.InProgress && _body is WatchRequest;
         if (_isHeld)
             RepeatAt(Owner.Clock.Uptime + HeldPollMilliseconds);
+        if (_isHeld || (reply.Status == RoomStatus.InProgress && !_isRepeatDeferred))
+            return;
 
-        // After these replies, the outcome comes with another attempt. A further one would only fetch a large reply once more.
-        if (_isHeld || (others > 0 && reply.Status is RoomStatus.InProgress or RoomStatus.Done))
+        // The latest attempt will probably bring the recorded result. A further one would only fetch a large reply once more.
+        _isRepeatDeferred = reply.Status == RoomStatus.Done && others > 0 && !HasReply;
+        if (_isRepeatDeferred)
             return;
         _lastProblem = reply.Error;
         RepeatAt(Owner.Clock.Uptime + (FirstRetryMilliseconds << Math.Min(_attempts, 5)));

@@ -73,6 +73,11 @@ internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, L
     /// <summary>How many dials in a row have failed.</summary>
     public int Refusals { get; private set; }
 
+    /// <summary>Why the last of them has failed.</summary>
+    public string Problem { get; private set; } = "";
+
+    private bool IsNew => connections!.Clock.Since(_openedAt) < RedialPause;
+
     private bool HasRoom => connections is null || _connection is { HasRoom: true };
 
     /// <inheritdoc cref="LinkQueue.Holds"/>
@@ -152,13 +157,13 @@ internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, L
                 break;
             case BulkEvent.Refused refused when _connection is null:
                 DropQueue($"the room's worker cannot be reached: {refused.Reason}");
-                _ = RedialLaterAsync();
+                _ = RedialLaterAsync(refused.Reason);
                 break;
             case BulkEvent.InputEnded:
                 NoteLostReplies();
                 return true;
             case BulkEvent.Closed closed when closed.Connection == _connection:
-                Disconnect();
+                Reconnect();
                 return true;
         }
 
@@ -166,21 +171,11 @@ internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, L
         return false;
     }
 
-    /// <summary>Replaces the connection. That is also due after a failure of Akka.Remote, because TCP can take minutes to retransmit.</summary>
-    public void Disconnect()
+    /// <summary>Replaces the connection after a failure of Akka.Remote, unless it has just opened. TCP can take minutes to retransmit.</summary>
+    public void DistrustConnection()
     {
-        if (_connection is null)
-            return;
-        _connection.Close();
-        (_connection, _hasLostItems) = (null, true);
-        if (connections!.Clock.Since(_openedAt) < RedialPause)
-        {
-            _ = RedialLaterAsync();
-            return;
-        }
-
-        Refusals = 0;
-        Dial();
+        if (_connection is not null && !IsNew)
+            Reconnect();
     }
 
     /// <summary>Closes the connection to a worker that has left, and lets the waiting calls try another one.</summary>
@@ -198,9 +193,23 @@ internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, L
         item.Request?.ReplyTo?.OnReply(RoomReply.Of(item.Request, RoomStatus.Retry, reason));
     }
 
-    private async Task RedialLaterAsync()
+    private void Reconnect()
     {
-        Refusals++;
+        _connection!.Close();
+        (_connection, _hasLostItems) = (null, true);
+        if (IsNew)
+        {
+            _ = RedialLaterAsync("it was closed right after it had opened");
+            return;
+        }
+
+        Refusals = 0;
+        Dial();
+    }
+
+    private async Task RedialLaterAsync(string problem)
+    {
+        (Refusals, Problem) = (Refusals + 1, problem);
         await connections!.Clock.DelayAsync(RedialPause).ConfigureAwait(false);
         self.Tell(new Redial(address), ActorRefs.NoSender);
     }

@@ -165,7 +165,7 @@ internal sealed class RoomLinkActor : UntypedActor
             case Leaving:
                 _isLeaving = true;
                 for (var shard = 0; shard < RoomShards.Count; shard++)
-                    Release(shard, RoomStatus.Retry, null);
+                    Release(shard, RoomReply.Of(default(RoomCallId), RoomStatus.Retry, "this worker is leaving"), null);
                 break;
             default:
                 Unhandled(message);
@@ -197,7 +197,7 @@ internal sealed class RoomLinkActor : UntypedActor
         {
             _losses.NoteForAll();
             peer.WasDisconnected = true;
-            peer.Disconnect();
+            peer.DistrustConnection();
             return;
         }
 
@@ -228,7 +228,11 @@ internal sealed class RoomLinkActor : UntypedActor
         if (!_peers.TryGetValue(address, out var peer))
             return;
         if (peer is { Refusals: > RefusalsOfLostWorker, IsUp: true, IsReachable: true })
-            LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, "room dial", "Cannot open the connection for room calls to {Remote}", address);
+        {
+            const string Line = "Cannot open the connection for room calls to {Remote}: {Reason}. Check that its akkaPort accepts new connections";
+            LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, "room dial", Line, address, peer.Problem);
+        }
+
         peer.Dial();
     }
 
@@ -271,12 +275,12 @@ internal sealed class RoomLinkActor : UntypedActor
     }
 
     /// <summary>Sends the requests that have waited for the home of a shard to the worker that has replied, or else to the region.</summary>
-    private void Release(int shard, RoomStatus status, LinkPeer? replier)
+    private void Release(int shard, RoomReply reply, LinkPeer? replier)
     {
         for (var waiting = _unplaced?.Release(shard); waiting is not null && waiting.TryTake(out var item);)
         {
-            if (status == RoomStatus.Retry)
-                Refuse(item.Request!, status, Moving);
+            if (reply.Status == RoomStatus.Retry)
+                Refuse(item.Request!, RoomStatus.Retry, reply.Error ?? Moving);
             else if (replier is not null)
                 Add(replier, item);
             else
@@ -302,7 +306,7 @@ internal sealed class RoomLinkActor : UntypedActor
         {
             // Another worker has sent this worker's request back, so the shard has moved here.
             _homes[path.Shard] = null;
-            Release(path.Shard, reply.Status, null);
+            Release(path.Shard, reply, null);
             _replies.OnReply(reply);
         }
     }
@@ -319,7 +323,7 @@ internal sealed class RoomLinkActor : UntypedActor
                 if (item is RoomCodec.ShardReply(var shard, var reply))
                 {
                     _homes[shard] = reply.Status != RoomStatus.Retry && peer is { IsUp: true, IsReachable: true } ? peer : null;
-                    Release(shard, reply.Status, peer);
+                    Release(shard, reply, peer);
                     _replies.OnReply(reply);
                 }
                 else if (item is RoutedRequest routed && (routed.Origin is null || !_tryDeliver(RoomExtractor.Replyable(routed, _outbox))))

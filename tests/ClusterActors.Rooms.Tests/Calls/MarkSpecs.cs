@@ -148,6 +148,25 @@ public class MarkSpecs
         Assert.Equal(0, await call.WaitAsync(Eventually.Limit));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_finished_call_does_not_wait_for_a_resend_that_was_lost(bool isResultFirst)
+    {
+        await using var caller = new RelayedCaller();
+        _ = caller.Room.CallAsync(new Count());
+        var (first, _, latest) = (caller.NextAttempt(), caller.NextAttempt(), caller.NextAttempt());
+
+        if (isResultFirst)
+            await caller.DeliverAsync(first);
+        latest.ReplyTo!.OnReply(RoomReply.Of(latest, RoomStatus.InProgress));
+        if (!isResultFirst)
+            await caller.DeliverAsync(first);
+        caller.Pass(300);
+
+        Assert.True(caller.HasAttempt);
+    }
+
     [Fact]
     public async Task A_call_is_repeated_soon_if_all_its_attempts_have_ended_without_a_final_reply()
     {

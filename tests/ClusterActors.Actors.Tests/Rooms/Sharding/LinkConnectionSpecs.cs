@@ -140,6 +140,17 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
     }
 
     [Fact]
+    public async Task The_requests_that_wait_for_a_probe_get_the_reason_of_its_refusal()
+    {
+        _outbox.Send(RequestOf(1, Large));
+        var probe = RoomExtractor.Replyable(await _region.ExpectMsgAsync<RoutedRequest>(), _outbox);
+
+        probe.ReplyTo!.OnReply(RoomReply.Of(probe, RoomStatus.Retry, "An import is running."));
+
+        await ExpectMsgAsync<RoomReply>(reply => reply is { Status: RoomStatus.Retry, Id.Sequence: 1, Error: "An import is running." });
+    }
+
+    [Fact]
     public async Task Requests_and_small_replies_overtake_a_backlog_of_large_replies_and_timed_out_items_are_dropped()
     {
         await ReplyFromPeerAsync(RoomStatus.Done);
@@ -244,12 +255,15 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
     }
 
     [Fact]
-    public async Task A_failure_of_Akka_Remote_replaces_the_connection()
+    public async Task A_failure_of_Akka_Remote_replaces_the_connection_unless_it_has_just_opened()
     {
-        var first = _connection;
+        var (first, failure) = (_connection, new DisassociatedEvent(Cluster.Get(Sys).SelfAddress, Peer, inbound: false));
+        _link.Tell(failure);
+        await FlushedAsync();
+        Assert.False(first.IsClosed);
         _time.Advance(TimeSpan.FromMinutes(1));
 
-        _link.Tell(new DisassociatedEvent(Cluster.Get(Sys).SelfAddress, Peer, inbound: false));
+        _link.Tell(failure);
         await OpenAsync();
 
         await _wire.ExpectMsgAsync<RoomCodec.LossReport>();
