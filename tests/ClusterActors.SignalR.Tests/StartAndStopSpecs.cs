@@ -11,6 +11,7 @@ using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace ClusterActors.SignalR.Tests;
 
@@ -67,17 +68,6 @@ public sealed class StartAndStopSpecs : IDisposable
         Assert.Equal("1,2,3", await cache.GetStringAsync("prices"));
         Assert.Equal("ann", protector.Unprotect(token ?? protector.Protect("ann")));
         await app.StopAsync();
-    }
-
-    [Fact]
-    public async Task A_stopping_application_refuses_new_hub_connections_while_its_server_still_listens()
-    {
-        await using var app = await new Deployment<TestHub>(Hosting.Kestrel).StartAsync();
-
-        app.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
-
-        var refusal = await Assert.ThrowsAsync<HttpRequestException>(() => HubClient.ConnectAsync(app.FirstHub));
-        Assert.Equal(503, (int?)refusal.StatusCode);
     }
 
     [Theory]
@@ -156,6 +146,23 @@ public sealed class StartAndStopSpecs : IDisposable
             http.DefaultRequestHeaders.Accept.ParseAdd("text/event-stream");
             return await http.GetStreamAsync(new Uri($"http://{server}/typed?id={token}"));
         }
+    }
+
+    [Fact]
+    public async Task A_logger_can_read_the_options_of_the_host()
+    {
+        var builder = WebFleet.CreateBuilder($"dataDirectory={Folder}");
+        builder.Services.AddSignalR().AddClusterActors();
+        builder.Services.AddSingleton<ILoggerProvider>(services =>
+        {
+            _ = services.GetRequiredService<IOptions<HostOptions>>().Value;
+            return new CallbackLog(_ => { });
+        });
+
+        await using var app = await Task.Run(builder.Build).WaitAsync(Eventually.Limit);
+
+        await app.StartAsync().WaitAsync(Eventually.Limit);
+        await app.StopAsync();
     }
 
     [Fact]

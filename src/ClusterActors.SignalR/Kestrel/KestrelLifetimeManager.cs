@@ -40,7 +40,7 @@ internal sealed class KestrelLifetimeManager<THub> : FleetLifetimeManager<THub>
 
         sessions.TryAdd(session);
         connection.Features.Set<IHubSession>(session);
-        _services.GetRequiredService<HubShutdown>().CloseIfLate(session);
+        _services.GetRequiredService<HubShutdown>().CloseIfLate(connection, session);
 
         // SignalR aborts a connection before it calls the hub's OnDisconnectedAsync, which must not count it as present any more.
         connection.ConnectionAborted.Register(() =>

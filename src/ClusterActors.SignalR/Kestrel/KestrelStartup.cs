@@ -13,7 +13,7 @@ using Microsoft.Extensions.Options;
 namespace ClusterActors.SignalR.Kestrel;
 
 /// <summary>Finds the application's hubs when its pipeline is built, and fails its start if they could not work.</summary>
-internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs, HubMap ownTransport, ServiceCatalog catalog)
+internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs, HubMap ownTransport, ServiceCatalog catalog, HubShutdown shutdown)
     : IStartupFilter, IHostedLifecycleService
 {
     private WorkerLifetime? _lifetime;
@@ -44,7 +44,11 @@ internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs
     // A host that stops right after its start may still be sending the operations from before it.
     public Task StoppingAsync(CancellationToken cancellationToken) => _lifetime?.WhenQueueIsEmptyAsync(cancellationToken) ?? Task.CompletedTask;
 
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StopAsync(CancellationToken cancellationToken)
+    {
+        shutdown.OnServerStopping();
+        return Task.CompletedTask;
+    }
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -68,7 +68,7 @@ internal sealed class NegotiatePolicy(BusinessHost host, HubSessions sessions, I
 
     private Task? TryRefuse(HttpContext http)
     {
-        var isDraining = sessions.IsMovingClients || shutdown.HasStopped;
+        var isDraining = sessions.IsMovingClients || shutdown.HasStopped(http);
         if (host.Hosted is not { } clients || (!isDraining && !clients.IsFull))
             return null;
         clients.CountRefusal(isDraining ? ClientCount.RefusedLeaving : ClientCount.RefusedFull);

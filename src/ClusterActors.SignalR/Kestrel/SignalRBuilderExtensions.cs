@@ -34,7 +34,7 @@ public static class SignalRBuilderExtensions
         if (services.Any(service => service.ServiceType == typeof(KestrelHubs)))
             return builder;
         HubServices.AddShared(services);
-        HubShutdown.AddTo(services);
+        services.AddSingleton<HubShutdown>();
         services.AddSingleton(new ApplicationHandler(provider => HandlerServices.OfHost<HubHandler>(provider)));
         services.AddSingleton<KestrelHubs>();
         services.AddSingleton(typeof(HubLifetimeManager<>), typeof(KestrelLifetimeManager<>));
