@@ -264,6 +264,10 @@ globalThis.ClusterActors = (() => {
 
   const otherHistory = "other-history";
 
+  // A page can open its stream before the one-way call that admits its user has arrived. So the first such refusal gets a second chance.
+  const isForbidden = error => / \(forbidden\)$/.test(error?.message);
+  const admissionDelay = 500;
+
   // Keeps one stream open whenever there is a connection and its reader has room.
   class Stream {
     condition = reconnecting();
@@ -277,6 +281,7 @@ globalThis.ClusterActors = (() => {
     #subscription;
     #timer;
     #failures = 0;
+    #mayAwaitAdmission = true;
 
     // The reader has open(), which returns the arguments, receive(item) and fail(error). It can have isFull() and isIdle(),
     // and recover(error), which returns true if the next stream can be opened immediately. With mayBeSilent, it is live without an item.
@@ -296,6 +301,7 @@ globalThis.ClusterActors = (() => {
       this.#phase = "open";
       this.#timer = setTimeout(() => {
         this.#failures = 0;
+        this.#mayAwaitAdmission = false;
         if (this.#reader.mayBeSilent) this.#setCondition(live);
       }, stableTime);
       if (this.#reader.mayBeSilent && !this.condition.error) this.#setCondition(live);
@@ -336,6 +342,7 @@ globalThis.ClusterActors = (() => {
     }
 
     #receive(item) {
+      this.#mayAwaitAdmission = false;
       this.#reader.receive(item);
       this.#setCondition(live);
 
@@ -356,6 +363,9 @@ globalThis.ClusterActors = (() => {
         } else if (this.#reader.recover?.(condition.error)) {
           // An older server trims again while the reader waits, so only a series of refusals is delayed.
           this.#delay(this.#failures++ < 3 ? 0 : delayAfter(0));
+        } else if (this.#mayAwaitAdmission && isForbidden(condition.error)) {
+          this.#mayAwaitAdmission = false;
+          this.#delay(admissionDelay);
         } else {
           this.#setCondition(condition);
           this.#delay(delayAfter(this.#failures++));

@@ -19,10 +19,14 @@ internal abstract partial class LiveStream(HubConnection connection, LiveOptions
     // A stream that has lasted this long resets the delay of retries, and counts as live also without an item.
     private static readonly TimeSpan StableTime = TimeSpan.FromSeconds(5);
 
+    // A client can open its stream before the one-way call that admits its user has arrived. So the first such refusal gets a second chance.
+    private static readonly TimeSpan AdmissionDelay = TimeSpan.FromMilliseconds(500);
+
     private readonly ConnectionMonitor _monitor = ConnectionMonitor.Of(connection);
     private readonly Channel<object> _backlog = Channel.CreateUnbounded<object>();
     private volatile LiveStatus _status = LiveStatus.Opening;
     private Exception? _lastReported;
+    private bool _mayAwaitAdmission = true;
 
     protected HubConnection Connection => connection;
 
@@ -63,6 +67,8 @@ internal abstract partial class LiveStream(HubConnection connection, LiveOptions
     protected virtual Action? Recover(Exception failure) => null;
 
     protected void Enqueue(object item) => _backlog.Writer.TryWrite(item);
+
+    private static bool IsForbidden(Exception? failure) => failure is HubException && failure.Message.EndsWith(" (forbidden)", StringComparison.Ordinal);
 
     private static LiveStatus StatusAfter(Exception failure) => failure switch
     {
@@ -113,13 +119,18 @@ internal abstract partial class LiveStream(HubConnection connection, LiveOptions
             var failure = await StreamAsync(stop).ConfigureAwait(false);
             stop.ThrowIfCancellationRequested();
             if (Stopwatch.GetElapsedTime(openedAt) >= StableTime)
-                failures = 0;
+                (failures, _mayAwaitAdmission) = (0, false);
 
             if (failure is not null && Recover(failure) is { } callback)
             {
                 // An older server trims again while the reader waits, so only a series of refusals is delayed.
                 Enqueue(callback);
                 await Task.Delay(failures++ < 3 ? TimeSpan.Zero : RetryForever.DelayAfter(0), stop).ConfigureAwait(false);
+            }
+            else if (_mayAwaitAdmission && IsForbidden(failure))
+            {
+                _mayAwaitAdmission = false;
+                await Task.Delay(AdmissionDelay, stop).ConfigureAwait(false);
             }
             else if (failure is not null)
             {
@@ -144,6 +155,7 @@ internal abstract partial class LiveStream(HubConnection connection, LiveOptions
         {
             while (await items.MoveNextAsync().ConfigureAwait(false))
             {
+                _mayAwaitAdmission = false;
                 if (!TryReceive(items.Current))
                     return null;
                 SetStatus(LiveStatus.Live);

@@ -260,6 +260,30 @@ public sealed class LiveClientSpecs : IAsyncLifetime, IDisposable
         Assert.Equal(100, views.Current);
     }
 
+    [Theory]
+    [InlineData(false, 1, 0)]
+    [InlineData(false, 2, 1)]
+    [InlineData(true, 1, 1)]
+    public async Task Only_a_first_refusal_by_access_rules_before_any_item_is_not_reported(bool hasItem, int refusals, int reported)
+    {
+        await using var connection = CreateConnection();
+        await connection.StartAsync();
+        var reading = connection.FollowAsync<int>("Read", [], Options).FirstAsync(entry => entry.Number == 2, _limit.Token).AsTask();
+
+        for (var i = 0; i < refusals; i++)
+        {
+            var stream = await AcceptAsync();
+            if (hasItem)
+                stream.Send(new FollowedEntry<int>(1, 1));
+            stream.Items.Complete(new HubException("You are not allowed to read this room. (forbidden)"));
+        }
+
+        (await AcceptAsync()).Send(new FollowedEntry<int>(2, 2));
+
+        await reading;
+        Assert.Equal(reported, _errors.Count);
+    }
+
     [Fact]
     public async Task The_status_follows_a_refused_stream_an_expired_login_and_a_final_close()
     {

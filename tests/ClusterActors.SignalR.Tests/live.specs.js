@@ -304,6 +304,29 @@ test("The status follows the connection and its streams", async context => {
   await shows("refused: The connection is closed.");
 });
 
+const forbidden = "You are not allowed to read this room. (forbidden)";
+
+test("A user who is admitted just after the stream has opened sees no refusal", async context => {
+  const { server, stream, values, errors, statuses } = await begin(context, follow);
+  stream.end(forbidden);
+  (await server.accept()).send({ number: 1, value: "a" });
+  await until(() => values.length > 0);
+  assert.deepEqual([errors, statuses.filter(status => status.startsWith("refused"))], [[], []]);
+});
+
+test("A second refusal is reported, and so is the first after an item", async context => {
+  const stranger = await begin(context, follow);
+  stranger.stream.end(forbidden);
+  (await stranger.server.accept()).end(forbidden);
+  await stranger.shows(`refused: ${forbidden}`);
+
+  const member = await begin(context, watch);
+  member.stream.send(snapshot(1));
+  member.stream.end(forbidden);
+  await member.server.accept();
+  assert.deepEqual([stranger.errors, member.errors], [[forbidden], [forbidden]]);
+});
+
 test("An expired login is reported once and to its own connection, and a new login ends the refusal", async context => {
   const expired = await begin(context, follow);
   const other = await begin(context, follow);
