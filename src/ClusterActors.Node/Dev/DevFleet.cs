@@ -122,7 +122,7 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, DevOpt
 
     private void Start(DevNodeOptions settings)
     {
-        var node = new DevNode(settings, layout.DataDirectory, console, _log, options.Verbose);
+        var node = new DevNode(settings, layout.DataDirectory, console, _log, options.Verbose, () => Volatile.Read(ref _isReady));
         _running.Add(node);
         _starting.Add(node);
     }

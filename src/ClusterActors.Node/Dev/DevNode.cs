@@ -13,21 +13,24 @@ internal sealed class DevNode : IDisposable
     private const int LinesOfStart = 200;
 
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly DevInstanceLog _instanceLog = new();
     private readonly Process _process;
     private readonly OperatorConsole _console;
     private readonly DevLog _log;
     private readonly bool _verbose;
+    private readonly Func<bool> _isFleetReady;
     private readonly DevInstance? _instance;
     private long _lines;
     private bool _showsEntry;
 
-    public DevNode(DevNodeOptions options, string dataDirectory, OperatorConsole console, DevLog log, bool verbose)
+    public DevNode(DevNodeOptions options, string dataDirectory, OperatorConsole console, DevLog log, bool verbose, Func<bool> isFleetReady)
     {
         Name = options.Settings.Node;
         ClusterPort = options.Settings.ClustersPort;
         _console = console;
         _log = log;
         _verbose = verbose;
+        _isFleetReady = isFleetReady;
         _instance = options.Instance;
         var start = _instance?.StartInfo(options.Sets) ?? StartInfo(options.Sets, dataDirectory);
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
@@ -120,19 +123,22 @@ internal sealed class DevNode : IDisposable
     private void OnLog(string line)
     {
         _log.Add(Name, line, isStarting: ++_lines <= LinesOfStart);
+        if (_instance is not null)
+        {
+            Array.ForEach(_verbose ? [line] : _instanceLog.Read(line, isStarting: !_isFleetReady()), Show);
+            return;
+        }
 
         // An indented line continues the entry before it.
         if (line is not ([] or [' ', ..]))
         {
             var isRoutine = line.StartsWith("[INFO]", StringComparison.Ordinal) || line.StartsWith("[WARNING]", StringComparison.Ordinal);
-            _showsEntry = _instance is not null
-                ? !DevInstance.RoutineEntry().IsMatch(line)
-                : !_log.IsRecording && (line.StartsWith("[ERROR]", StringComparison.Ordinal) || (Ready.IsCompleted && !isRoutine));
+            _showsEntry = !_log.IsRecording && (line.StartsWith("[ERROR]", StringComparison.Ordinal) || (Ready.IsCompleted && !isRoutine));
         }
 
         if (_verbose || _showsEntry)
             Show(line);
-        if (_instance is null && line.Contains("ready: node ", StringComparison.Ordinal))
+        if (line.Contains("ready: node ", StringComparison.Ordinal))
             _ready.TrySetResult();
     }
 

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Node.Operator;
 using ClusterActors.Node.Run;
@@ -74,7 +73,7 @@ internal sealed record DevProject(string Folder, string Assembly)
 }
 
 /// <summary>One instance of the user's application, with the port of its own web server.</summary>
-internal sealed partial record DevInstance(DevProject Project, int Port)
+internal sealed record DevInstance(DevProject Project, int Port)
 {
     // An application does not read its input as "dev node" does. This script turns a line, or the end of the input when dev
     // is killed, into SIGTERM. It then becomes the application, so that the process id is the one to attach a debugger to.
@@ -96,10 +95,6 @@ internal sealed partial record DevInstance(DevProject Project, int Port)
 
         return values;
     }
-
-    /// <summary>Matches the first line of an entry in the default console log that is neither an error nor the application's own.</summary>
-    [GeneratedRegex(@"^((info|warn): (Akka|ClusterActors)\b|info: Microsoft\.Hosting\.Lifetime)")]
-    public static partial Regex RoutineEntry();
 
     public ProcessStartInfo StartInfo(IEnumerable<string> sets)
     {
