@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { jobTroubles, ordersFor } from "./jobfigures.js";
+import { jobTroubles, ordersFor, showsWork } from "./jobfigures.js";
 
 test("set-aside work and schedules that need an operator are named in the summary", () => {
   const schedules = [
@@ -23,6 +23,15 @@ test("set-aside work and schedules that need an operator are named in the summar
     "1 1 one-way call of invoice is set aside",
   ]);
   assert.deepEqual(jobTroubles(undefined), []);
+});
+
+test("a listing that fails is an alert only where there are jobs or schedules", () => {
+  const none = { schedules: [], setAside: [] };
+
+  assert.deepEqual([showsWork(none, undefined), showsWork(none, [])], [false, false]);
+  assert.ok(showsWork(none, [{ name: "Send" }]));
+  assert.ok(showsWork({ ...none, schedules: [{ name: "Nightly" }] }, undefined));
+  assert.ok(showsWork({ ...none, setAside: [{ type: "invoice", jobs: 1, calls: 0, alarms: 0 }] }, []));
 });
 
 test("only work that is set aside can be dropped", () => {

@@ -15,6 +15,9 @@ export const timeText = time => new Date(time).toLocaleString([], { dateStyle: "
 
 export const setAsideCount = view => (view?.setAside ?? []).reduce((total, type) => total + type.jobs + type.calls + type.alarms, 0);
 
+/** Whether the panel has anything that can be stale. Otherwise a listing that fails, as during a failover, is no reason for an alert. */
+export const showsWork = (view, jobs) => jobs?.length > 0 || view.schedules.length > 0 || setAsideCount(view) > 0;
+
 /** The orders that apply to a job in each state. */
 export const ordersFor = job => ({ "set-aside": ["retry", "drop"], "failing": ["retry", "cancel"] })[job.state] ?? ["cancel"];
 

@@ -2,7 +2,7 @@
 import { html, useState } from "./lib/preact.js";
 import { post } from "./api.js";
 import { number } from "./fleet.js";
-import { ordersFor, setAsideCount, since, stateText, timeText, until } from "./jobfigures.js";
+import { ordersFor, setAsideCount, showsWork, since, stateText, timeText, until } from "./jobfigures.js";
 import { usePoll } from "./poll.js";
 import { Schedules } from "./schedules.js";
 
@@ -47,10 +47,11 @@ function Controls({ rooms }) {
   const onScheduleOrder = (order, schedule) => send("schedules", order, schedule, { name: schedule.name });
   const { jobs, next, outdated = [] } = list.reply ?? {};
   const why = list.why ?? schedules.why;
+  const isAlert = why && showsWork(rooms.view, jobs);
   const setAside = setAsideCount(rooms.view);
   return html`<section id="jobs" class="card data jobs ${why ? "stale" : ""}">
     <header><h2>Jobs and schedules</h2></header>
-    ${why && html`<p class="notice level-2" role="alert">${jobs && "This view is stale. "}${why}</p>`}
+    ${isAlert && html`<p class="notice level-2" role="alert">${jobs && "This view is stale. "}${why}</p>`}
     ${failure && html`<p class="notice level-2" role="alert">${failure}</p>`}
     ${outdated.length > 0 && html`<p class="notice level-1">Version 0.9 or older runs on ${outdated.join(", ")}. The jobs there can be missing, and cannot be changed.</p>`}
     <${Schedules} schedules=${schedules.reply?.schedules ?? rooms.view.schedules} onOrder=${onScheduleOrder} isBusy=${isBusy}/>
@@ -65,7 +66,9 @@ function Controls({ rooms }) {
     </table>`}
     <footer>
       ${!jobs && !why && html`<span class="quiet" role="status">Loading …</span>`}
-      ${jobs?.length === 0 && html`<span class="quiet">${next || pages.length > 1 ? "No such jobs on this page." : state ? "No such jobs." : "No jobs."}</span>`}
+      ${why && !isAlert && html`<span class="quiet" role="status">${why}</span>`}
+      ${jobs?.length === 0 && !why
+        && html`<span class="quiet">${next || pages.length > 1 ? "No such jobs on this page." : state ? "No such jobs." : "No jobs."}</span>`}
       ${pages.length > 1 && html`<button onClick=${() => setPlace({ state, pages: pages.slice(0, -1) })}>Previous page</button>`}
       ${next && html`<button onClick=${() => setPlace({ state, pages: [...pages, next] })}>Next page</button>`}
     </footer>
