@@ -51,6 +51,7 @@ internal static class LogCategories
         ["ClusterActors.Worker.Commands"] = "ClusterActors.Actors.Worker.Commands",
         ["ClusterActors.Worker.Exchange"] = "ClusterActors.Actors.Exchange",
         ["ClusterActors.Worker.Groups"] = "ClusterActors.Actors.Groups",
+        ["ClusterActors.Worker.Metrics.ManagerLoadActor"] = "ClusterActors.Actors.Metrics",
         ["ClusterActors.Worker.Threads"] = "ClusterActors.Actors.Worker.Threads",
         ["ClusterActors.Worker.Threads.ProcessorActor"] = "ClusterActors.Actors.Worker.Processors",
     }.ToFrozenDictionary();

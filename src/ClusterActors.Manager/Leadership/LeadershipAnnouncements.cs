@@ -234,6 +234,7 @@ internal static class OwnStatus
             Database = state.Database?.Standing.InUse(state.Settings.Lease, now),
             NextDatabase = state.Database?.Standing.Candidate,
             Host = options.Gate.Host,
+            Load = options.Gate.Load,
         };
     }
 

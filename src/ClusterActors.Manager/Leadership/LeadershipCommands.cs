@@ -211,7 +211,13 @@ internal sealed record PeerStatus(string Address, string Run, VoterSetId Set, st
 
     /// <summary>Whether it can run its rooms and actors.</summary>
     public HostState Host { get; init; }
+
+    /// <summary>The load of a dedicated manager. It is null for a worker, whose reports have it, and before version 0.15.</summary>
+    public ManagerLoad? Load { get; init; }
 }
+
+/// <summary>The CPU and memory usage of a dedicated manager, for display. The figures have the names and units of a <see cref="ServerReport"/>.</summary>
+internal sealed record ManagerLoad(double? CpuUsage, double? ProcessCpuUsage, long? MemoryTotal, long? MemoryUsed, long? ProcessMemory);
 
 /// <summary>What a node reports about its rooms and actors (M7).</summary>
 internal enum HostState

@@ -64,6 +64,13 @@ internal sealed class LeadershipGate(TimeProvider clock)
         set => _host = value;
     }
 
+    /// <summary>The newest load of this node; null unless it is a dedicated manager.</summary>
+    public ManagerLoad? Load
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public void Publish(LeadershipSnapshot newest) => Volatile.Write(ref _newest, newest);
 
     /// <summary>Whether this node may act now, at that epoch.</summary>

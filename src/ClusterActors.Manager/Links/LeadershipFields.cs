@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Text;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Manager.Leadership.Registers;
 using ClusterActors.Manager.Leadership.Rules;
@@ -68,6 +69,15 @@ internal sealed class LeadershipFields(AuthorityNote note)
     }
 
     public long? NumberOrNull(string name) => Has(name) ? Number(name) : null;
+
+    public double? PercentOrNull(string name)
+    {
+        if (note.Find(name) is not { } text)
+            return null;
+        if (!NumberReading.TryReadPercent(Encoding.UTF8.GetBytes(text), out var percent))
+            Wrong(name, text, "a percentage from 0 to 100");
+        return percent;
+    }
 
     /// <summary>Reads 0 or 1.</summary>
     public bool Flag(string name) => Number(name, max: 1) == 1;

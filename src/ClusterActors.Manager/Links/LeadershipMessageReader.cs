@@ -65,6 +65,7 @@ internal static class LeadershipMessageReader
                 _ => HostState.Unknown,
             },
             Lease = fields.Has("configuredLease") ? fields.Time("configuredLease", LeadershipLimits.MinLease, LeadershipLimits.MaxLease) : null,
+            Load = ReadLoad(fields),
         };
         reason = note.Action == 69 ? fields.Reason : $"action {note.Action} is not 69";
         return reason is null ? status : null;
@@ -128,6 +129,17 @@ internal static class LeadershipMessageReader
         fields.Number("promised"),
         fields.Table(),
         fields.Time("longest", LeadershipLimits.MinLease, LeadershipLimits.MaxLease));
+
+    private static ManagerLoad? ReadLoad(LeadershipFields fields)
+    {
+        var load = new ManagerLoad(
+            fields.PercentOrNull("cpuUsage"),
+            fields.PercentOrNull("processCpuUsage"),
+            fields.NumberOrNull("memoryTotal"),
+            fields.NumberOrNull("memoryUsed"),
+            fields.NumberOrNull("processMemory"));
+        return load is (null, null, null, null, null) ? null : load;
+    }
 
     private static VoterReport ReadReport(LeadershipFields fields) => new(
         fields.Number("promised"),

@@ -74,6 +74,7 @@ internal static class LeadershipMessageWriter
             .. status.NextDatabase is { } next ? [Text("nextDatabase", next)] : Array.Empty<Parameter>(),
             status.Lease is { } lease ? Time("configuredLease", lease) : null,
             status.Host == HostState.Unknown ? null : Text("hosting", status.Host == HostState.Serving ? "serving" : "locked-out"),
+            .. status.Load is { } load ? Values(load) : [],
         ]);
 
     private static AuthorityNote Write(VoterReply reply) => Note(
@@ -127,6 +128,15 @@ internal static class LeadershipMessageWriter
         Number("epoch", voter.Epoch),
     ];
 
+    private static Parameter?[] Values(ManagerLoad load) =>
+    [
+        Percent("cpuUsage", load.CpuUsage),
+        Percent("processCpuUsage", load.ProcessCpuUsage),
+        Bytes("memoryTotal", load.MemoryTotal),
+        Bytes("memoryUsed", load.MemoryUsed),
+        Bytes("processMemory", load.ProcessMemory),
+    ];
+
     private static AuthorityNote OfVoters(string kind, LeadershipMessage message, params ReadOnlySpan<Parameter?> values) =>
         Note(68, message, [Text("kind", kind), .. values]);
 
@@ -158,6 +168,12 @@ internal static class LeadershipMessageWriter
     private static Parameter Number(string name, long value) => new(name, value.ToString(CultureInfo.InvariantCulture));
 
     private static Parameter? Number(string name, long? value) => value is { } number ? Number(name, number) : null;
+
+    // A figure that is out of range is omitted, because the peer would refuse the whole status.
+    private static Parameter? Percent(string name, double? value) =>
+        value is >= 0 and <= 100 ? Text(name, value.Value.ToString("0.##", CultureInfo.InvariantCulture)) : null;
+
+    private static Parameter? Bytes(string name, long? value) => value is >= 0 and <= LeadershipFields.MaxNumber ? Number(name, value) : null;
 
     private static Parameter Incarnation(string name, Incarnation value) =>
         Text(name, string.Create(CultureInfo.InvariantCulture, $"{value.Number}:{value.Id}"));

@@ -21,12 +21,26 @@ internal static class LeaderViews
         if (gate.Newest is not { } newest)
             return ("", 0, HolderView.None);
         var state = newest.State;
-        var voters = state.Voters.Voters.Select(name => View(name, newest, now)).ToImmutableArray();
+        var voters = state.Voters.Voters.Select(name => WithLoad(View(name, newest, now), LoadOf(name))).ToImmutableArray();
         var epoch = state.Leader?.Epoch ?? 0;
         return state.HasLiveLeader(now)
             ? (newest.NodeOf(state.Leader!.Node), epoch, new HolderView(state.Leader.Node, Milliseconds(now - state.Leader.Since), null, voters))
             : ("", epoch, new HolderView(null, null, NoLeader.Why(newest, now), voters));
+
+        // The last load of a manager that is lost or silent is stale.
+        ManagerLoad? LoadOf(string name) => name == state.Self.Node
+            ? gate.Load
+            : newest.Servers.GetValueOrDefault(name) is { } server && server.IsCurrent(now) ? server.Status.Load : null;
     }
+
+    private static VoterView WithLoad(VoterView view, ManagerLoad? load) => load is null ? view : view with
+    {
+        CpuUsage = load.CpuUsage,
+        ProcessCpuUsage = load.ProcessCpuUsage,
+        MemoryTotal = load.MemoryTotal,
+        MemoryUsed = load.MemoryUsed,
+        ProcessMemory = load.ProcessMemory,
+    };
 
     private static VoterView View(string name, LeadershipSnapshot newest, TimeSpan now)
     {

@@ -56,7 +56,7 @@ internal sealed record ServerRow
         foreach (var voter in view.Voters)
         {
             if (voter.Node is { } node && listed.Add(node))
-                yield return Of(node, voter.Address, voter.Linked, node == view.Manager ? "manager" : MarkOf(voter.Role));
+                yield return Of(node, voter, node == view.Manager ? "manager" : MarkOf(voter.Role));
         }
     }
 
@@ -68,18 +68,18 @@ internal sealed record ServerRow
         _ => "no report yet",
     };
 
-    private static ServerRow Of(string node, string address, bool isLinked, string mark) => new()
+    private static ServerRow Of(string node, VoterView voter, string mark) => new()
     {
         Node = node,
-        State = isLinked ? ServerState.Up : ServerState.Unreachable,
-        StateWord = isLinked ? "up" : "unreachable",
-        StateText = isLinked ? $"up ({mark})" : "unreachable",
-        Address = address,
+        State = voter.Linked ? ServerState.Up : ServerState.Unreachable,
+        StateWord = voter.Linked ? "up" : "unreachable",
+        StateText = voter.Linked ? $"up ({mark})" : "unreachable",
+        Address = voter.Address,
         Clients = HumanUnits.Unknown,
         Bar = "",
-        Cpu = HumanUnits.Unknown,
-        Memory = HumanUnits.Unknown,
-        ProcessMemory = HumanUnits.Unknown,
+        Cpu = HumanUnits.Percents(voter.CpuUsage, voter.ProcessCpuUsage),
+        Memory = HumanUnits.BytesOf(voter.MemoryUsed, voter.MemoryTotal),
+        ProcessMemory = HumanUnits.Bytes(voter.ProcessMemory),
         Threads = HumanUnits.Unknown,
         Queue = HumanUnits.Unknown,
         Age = HumanUnits.Unknown,

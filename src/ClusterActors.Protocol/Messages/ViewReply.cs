@@ -147,6 +147,21 @@ public sealed record VoterView(string Address)
     /// <summary>The URL of its dashboard, if other machines of the fleet can reach it.</summary>
     public string? Dashboard { get; init; }
 
+    /// <summary>CPU of the whole machine, percent, 0-100. Only a dedicated manager has this and the other figures of its load.</summary>
+    public double? CpuUsage { get; init; }
+
+    /// <summary>CPU of its process in percent of the whole machine, 0-100.</summary>
+    public double? ProcessCpuUsage { get; init; }
+
+    /// <summary>The memory of its machine, or the limit of its container, in bytes.</summary>
+    public long? MemoryTotal { get; init; }
+
+    /// <summary>Memory in use of <see cref="MemoryTotal"/>, in bytes.</summary>
+    public long? MemoryUsed { get; init; }
+
+    /// <summary>The working set of its process in bytes.</summary>
+    public long? ProcessMemory { get; init; }
+
     /// <summary>Whether the manager currently has a link to the voter.</summary>
     public bool Linked { get; init; }
 
@@ -192,6 +207,13 @@ internal static class VoterViewJson
         json.WriteIfAny("release"u8, voter.Release);
         json.WriteIfAny("uptime"u8, voter.Uptime);
         json.WriteIfAny("dashboard"u8, voter.Dashboard);
+        if (voter.CpuUsage is { } cpu)
+            json.WriteNumber("cpuUsage"u8, cpu);
+        if (voter.ProcessCpuUsage is { } processCpu)
+            json.WriteNumber("processCpuUsage"u8, processCpu);
+        json.WriteIfAny("memoryTotal"u8, voter.MemoryTotal);
+        json.WriteIfAny("memoryUsed"u8, voter.MemoryUsed);
+        json.WriteIfAny("processMemory"u8, voter.ProcessMemory);
     }
 
     public static VoterView Read(JsonObjectReader members) => new(members.Address("address"))
@@ -201,6 +223,11 @@ internal static class VoterViewJson
         Release = members.TextIfAny("release"),
         Uptime = members.OptionalInteger("uptime", long.MaxValue),
         Dashboard = members.TextIfAny("dashboard"),
+        CpuUsage = members.Number("cpuUsage"),
+        ProcessCpuUsage = members.Number("processCpuUsage"),
+        MemoryTotal = members.OptionalInteger("memoryTotal", long.MaxValue),
+        MemoryUsed = members.OptionalInteger("memoryUsed", long.MaxValue),
+        ProcessMemory = members.OptionalInteger("processMemory", long.MaxValue),
         Linked = members.FlagIfAny("linked") ?? false,
         Seen = members.OptionalInteger("seen", long.MaxValue),
         Promised = members.OptionalInteger("promised", long.MaxValue),

@@ -26,7 +26,8 @@ internal sealed record ReportedEventJson(string Kind, string Text, string? By);
 [Description("A voter in leader elections. See PROTOCOL.md section 4.3.")]
 internal sealed record VoterJson(
     string Address, string? Node, int? Role, bool Linked, long? Seen, long? Promised, bool? Admitted, long? Silent, long? Lease,
-    string? Holder, long? Epoch, string? Release, long? Uptime, string? Dashboard);
+    string? Holder, long? Epoch, string? Release, long? Uptime, string? Dashboard,
+    double? CpuUsage, double? ProcessCpuUsage, long? MemoryTotal, long? MemoryUsed, long? ProcessMemory);
 
 [Description("An event of the fleet. The time is Unix time in milliseconds. See PROTOCOL.md section 4.3.")]
 internal sealed record EventJson(long Time, string Kind, string Node, string Text, string? By);

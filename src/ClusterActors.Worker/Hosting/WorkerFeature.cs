@@ -24,6 +24,7 @@ using ClusterActors.Worker.Metrics;
 namespace ClusterActors.Worker.Hosting;
 
 /// <summary>Starts a worker: its handler and client ports, the actor that executes commands, and its reports.</summary>
+/// <remarks>On a dedicated manager, it only samples the load.</remarks>
 internal sealed class WorkerFeature : INodeFeature
 {
     private WorkerChangesFile? _file;
@@ -55,6 +56,10 @@ internal sealed class WorkerFeature : INodeFeature
                 break;
             case StartStage.Join when node.FindActor<CommandActor>() is { } commands:
                 StartReporter(node, commands);
+                break;
+            case StartStage.Join when node.Settings is { ClustersSwitch: true, RunsWorker: false }:
+                var load = ManagerLoadActor.Props(MachineSampler.Create(node.Time), node.Get<LeadershipGate>(), node.Settings.Report.Interval);
+                node.System.ActorOf(load.WithDispatcher(SleepingDispatcher.Name), "manager-load");
                 break;
         }
     }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ClusterActors.Actors.Tests.Harness;
 
 namespace ClusterActors.Actors.Tests.Leadership;
@@ -66,6 +67,22 @@ public sealed class AuthorityOverSocketsSpecs : IAsyncLifetime
         await browser.SendTextAsync("action=0&seq=7");
         var told = new Parameters(await browser.ReadTextAsync());
         Assert.Equal(("1000", "7", "w-1"), (told["action"], told["seq"], told.Find("node")));
+    }
+
+    [Fact]
+    public async Task The_view_has_the_load_of_each_dedicated_manager_and_lists_none_as_a_worker()
+    {
+        var leader = await HolderAsync();
+        await ServesAsync(leader, threads: 1);
+
+        await UntilAsync(
+            async () => JsonElement.Parse((await AskAsync(leader, "action=9"))["voters"]).EnumerateArray().Count(HasLoad) == _managers.Count,
+            "every manager has its load");
+
+        Assert.Equal(["w-1"], (await Fleet.ViewAsync(_managers[leader].ClusterPort)).Select(server => server.GetProperty("node").GetString()));
+
+        static bool HasLoad(JsonElement voter) =>
+            voter.TryGetProperty("processCpuUsage", out _) && voter.TryGetProperty("processMemory", out var memory) && memory.GetInt64() > 0;
     }
 
     /// <summary>The manager that all managers name as the holder.</summary>

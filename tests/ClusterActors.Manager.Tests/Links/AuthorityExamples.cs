@@ -57,6 +57,8 @@ internal static class AuthorityExamples
         (new PeerStatus("a:1", "r1", Voters.Id, "m-1", 2, 2, new VoterReport(0, false, TimeSpan.FromMinutes(5), TimeSpan.Zero, null, 0)), $"{Head}&node=m-1&role=2&workers=2&promised=0&admitted=0&silent=300000&lease=0&epoch=0"),
         (new PeerStatus("a:1", "r1", Voters.Id, "m-1", 1, 0, null) { Host = HostState.Serving }, $"{Head}&node=m-1&role=1&workers=0&hosting=serving"),
         (new PeerStatus("a:1", "r1", Voters.Id, "m-1", 1, 0, null) { Host = HostState.LockedOut }, $"{Head}&node=m-1&role=1&workers=0&hosting=locked-out"),
+        (new PeerStatus("a:1", "r1", Voters.Id, "m-1", 2, 0, null) { Load = new ManagerLoad(12.5, 0, 8000, 3000, 100) },
+            $"{Head}&node=m-1&role=2&workers=0&cpuUsage=12.5&processCpuUsage=0&memoryTotal=8000&memoryUsed=3000&processMemory=100"),
     ];
 
     public static string Show(AuthorityNote note) => string.Join('&', note.Values.Select(value => $"{value.Name}={value.Value}"));

@@ -130,6 +130,7 @@ public class LeadershipMessageReaderSpecs
     [InlineData("role", "0", "role '0' must be a whole number from 1 to 3")]
     [InlineData("role", "4", "role '4' must be a whole number from 1 to 3")]
     [InlineData("workers", "2147483648", "must be a whole number from 0 to 2147483647")]
+    [InlineData("cpuUsage", "101", "cpuUsage '101' must be a percentage from 0 to 100")]
     [InlineData("promised", null, "action 69 needs promised")]
     [InlineData("admitted", null, "action 69 needs admitted")]
     [InlineData("admitted", "2", "admitted '2' must be a whole number from 0 to 1")]

@@ -54,6 +54,16 @@ public class LeadershipMessageWriterSpecs
         Assert.Equal(("1", "0", "300000"), (note.Find("silent"), note.Find("lease"), longest.Find("silent")));
     }
 
+    [Fact]
+    public void A_load_that_is_out_of_range_is_omitted_so_that_the_status_stays_valid()
+    {
+        var status = AuthorityExamples.Standings[0].Standing with { Load = new ManagerLoad(100.5, double.NaN, long.MaxValue, -1, 100) };
+
+        var read = LeadershipMessageReader.ReadStatus(OverTheWire(LeadershipMessageWriter.Write(status)), out _);
+
+        Assert.Equal(new ManagerLoad(null, null, null, null, 100), read?.Load);
+    }
+
     [Property(MaxTest = 1000)]
     public void Any_written_message_round_trips(int seed)
     {

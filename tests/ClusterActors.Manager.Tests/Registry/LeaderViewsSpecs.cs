@@ -93,6 +93,22 @@ public class LeaderViewsSpecs
         Assert.Equal(new VoterView("m1") { Node = "n1", Role = 2, Linked = false, Seen = 7000 }, LeaderViews.Of(_gate).View.Voters[1]);
     }
 
+    [Fact]
+    public void The_load_of_a_manager_is_shown_only_while_its_status_is_recent()
+    {
+        var voter = Voter();
+        var other = Server("m1", voter.Now);
+        _gate.Load = new ManagerLoad(10, 1, 800, 300, 50);
+        Publish(voter, other with { Status = other.Status with { Load = new ManagerLoad(20, 2, 900, 400, 60) } }, Server("m2", voter.Now));
+
+        Assert.Equal([_gate.Load, new ManagerLoad(20, 2, 900, 400, 60), new ManagerLoad(null, null, null, null, null)], Loads());
+        _clock.Now += TimeSpan.FromMinutes(1);
+        Assert.Equal([50, null, null], Loads().Select(load => load.ProcessMemory));
+
+        IEnumerable<ManagerLoad> Loads() => LeaderViews.Of(_gate).View.Voters
+            .Select(view => new ManagerLoad(view.CpuUsage, view.ProcessCpuUsage, view.MemoryTotal, view.MemoryUsed, view.ProcessMemory));
+    }
+
     private static KnownServer Server(string name, TimeSpan at, VoterReport? voter = null) =>
         new(new PeerStatus(name, $"{name}#1", Three.Id, name.Replace('m', 'n'), 2, 0, voter), at, IsLinked: true);
 }

@@ -119,6 +119,21 @@ public class StatusTableSpecs
     }
 
     [Fact]
+    public void A_dedicated_manager_shows_its_load_and_an_older_one_shows_dashes()
+    {
+        var older = new VoterView("10.0.0.1:9292") { Node = "older", Role = 2, Linked = true };
+        var newer = older with { Node = "newer", CpuUsage = 23, ProcessCpuUsage = 2, MemoryTotal = 8L << 30, MemoryUsed = 3L << 30, ProcessMemory = 90 << 20 };
+
+        // The figures also pass through the reply's JSON.
+        var reply = (Views.Mixed with { Nodes = [], Count = 0, Voters = [older, newer] }).ToReply();
+        Assert.True(ViewReply.TryRead(reply, out var view, out _));
+
+        Assert.Equal(
+            ["newer 23/2 3.0/8.0 GiB 90.0 MiB -", "older - - - -"],
+            ServerRow.Of(view!, unicode: false).Select(row => $"{row.Node} {row.Cpu} {row.Memory} {row.ProcessMemory} {row.Clients}"));
+    }
+
+    [Fact]
     public void A_view_with_voters_shows_the_leader_and_a_line_for_each_voter()
     {
         var lines = Rendered(Views.WithVoters, 120);

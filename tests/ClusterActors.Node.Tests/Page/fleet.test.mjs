@@ -49,6 +49,14 @@ test("servers in trouble stand on top, the others by name, and those that only m
   assert.deepEqual(rows.map(row => row.node), ["w-11", "m", "w-9", "w-10"]);
 });
 
+test("a dedicated manager has its load if it reports one, and adds no capacity", () => {
+  const older = { address: "127.0.0.1:1", node: "m", role: 2, linked: true };
+  const newer = { ...older, node: "n", cpuUsage: 40, processCpuUsage: 2, processMemory: 1024 };
+  const rows = servers(fleet([worker("w")], { voters: [older, newer] }));
+  assert.deepEqual(rows.slice(0, 2).map(row => [row.cpu, row.processMemory, row.isWorker]), [[undefined, undefined, false], [2, 1024, false]]);
+  assert.equal(totals(rows).capacity, 100);
+});
+
 test("a lost server has no clients", () => {
   const { servers: count, clients, capacity } = totals(servers(fleet([worker("a"), worker("b", { state: "unreachable" })])));
   assert.deepEqual([count, clients, capacity], [3, 10, 100]);

@@ -97,6 +97,7 @@ function manager(voter, isViewer) {
   return {
     node: voter.node, state, stateText: state, sign: stateSigns[state], troubles, isWorker: false, level: troubles.length ? Level.trouble : Level.fact,
     role: voter.role ?? (isViewer ? 2 : undefined), address: voter.address, release: voter.release, uptime: voter.uptime,
+    cpu: cpuOf(voter), cpuUsage: voter.cpuUsage, memoryTotal: voter.memoryTotal, memoryUsed: voter.memoryUsed, processMemory: voter.processMemory,
   };
 }
 

@@ -71,6 +71,7 @@ const roles = { 1: "worker", 2: "manager", 3: "manager and worker" };
 
 function Details({ server, events, maySteer, onAct }) {
   const own = events.filter(event => event.node === server.node).slice(0, 5);
+  const machineCpu = server.cpuUsage == null ? "" : `CPU at ${Math.round(server.cpuUsage)} %, `;
   const facts = server.isWorker ? [
     `${roles[server.role] ?? "server"} at ${server.ip}${server.clustersPort ? `:${server.clustersPort}` : ""}`,
     `client ports: ${server.ports?.join(", ") || server.port || "none"}`,
@@ -79,7 +80,10 @@ function Details({ server, events, maySteer, onAct }) {
     `${count(server.queueLength ?? 0, "message")} waiting for a thread`,
     `machine: ${count(server.coreCount, "core")}${server.cpuUsage == null ? "" : ` at ${Math.round(server.cpuUsage)} %`}, ${bytes(server.memoryUsed)} of ${bytes(server.memoryTotal)} in use`,
     `last report ${duration(server.lastReport)} ago`,
-  ] : [`${roles[server.role] ?? "voter"} at ${server.address}`];
+  ] : [
+    `${roles[server.role] ?? "voter"} at ${server.address}`,
+    ...(server.memoryTotal == null ? [] : [`machine: ${machineCpu}${bytes(server.memoryUsed)} of ${bytes(server.memoryTotal)} in use`]),
+  ];
   return html`<tr class="details"><td colspan="9">
     <div class="facts">
       <div><h3>Server</h3><ul>${facts.map(fact => html`<li>${fact}</li>`)}</ul></div>
