@@ -31,15 +31,21 @@ public static class BusinessHandlers
 
     /// <summary>Returns the handler's type if all its constructors need services; otherwise null.</summary>
     /// <param name="name">As for <see cref="Create"/>.</param>
-    /// <exception cref="ArgumentException">There is no such handler.</exception>
-    internal static Type? FindWithServices(string name) =>
-        !IsBuiltIn(name)
-        && Find(name) is { IsAbstract: false } type
-        && typeof(IBusinessHandler).IsAssignableFrom(type)
-        && type.GetConstructor([]) is null
-        && type.GetConstructors().Length > 0
-            ? type
-            : null;
+    /// <exception cref="ArgumentException">There is no such handler, or the type of a constructor's parameter cannot be loaded.</exception>
+    internal static Type? FindWithServices(string name)
+    {
+        if (IsBuiltIn(name) || Find(name) is not { IsAbstract: false } type || !typeof(IBusinessHandler).IsAssignableFrom(type))
+            return null;
+        try
+        {
+            return type.GetConstructor([]) is null && type.GetConstructors().Length > 0 ? type : null;
+        }
+        catch (IOException failure) when (HandlerLoadContext.ExplainMissingAssembly(failure) is { } missing)
+        {
+            // The search for a constructor loads the types of the parameters.
+            throw new ArgumentException($"worker.handler = \"{name}\": {missing}", failure);
+        }
+    }
 
     private static IBusinessHandler Load(string name)
     {

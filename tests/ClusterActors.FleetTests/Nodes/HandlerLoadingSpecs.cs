@@ -178,6 +178,16 @@ public sealed class HandlerLoadingSpecs : IDisposable
         Assert.Contains(message, await FailToStartAsync(2), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("Driver", "needs Driver 99.0.0.0, which was not found beside it")]
+    [InlineData("Akka.Streams", "needs Akka.Streams 99.0.0.0, but it shares this assembly with the node")]
+    public async Task The_type_of_a_constructor_parameter_that_cannot_be_loaded_is_explained(string name, string message)
+    {
+        CompileHandler("""return $"{library}";""", "Library library", references: CompileLibrary($"elsewhere/{name}.dll", "", "99.0.0.0"));
+
+        Assert.Contains(message, await FailToStartAsync(2), StringComparison.Ordinal);
+    }
+
     [SkippableFact]
     public async Task The_handler_has_cultures_and_the_language_of_the_machine_changes_nothing()
     {
